@@ -226,7 +226,8 @@ final class Checkers {
         // A change on its way is committed by the members of before.
         check(
             members.suffix(2).contains { members in holders.count(where: members.voters.contains) >= members.quorum },
-            "durability", "\(what), entry \(index), was reported committed on the disks of \(holders), of \(members.suffix(2))")
+            "durability",
+            "\(what), entry \(index), was reported committed on the disks of \(holders), of \(members.suffix(2))")
     }
 
     /// The same for an operator's change.
