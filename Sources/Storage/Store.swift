@@ -3,7 +3,7 @@
 import ProducerHA
 import Raft
 
-/// The part of the configuration that is fixed once a group has run.
+/// The part of the configuration that an edit of the file cannot change once a group has run.
 public struct GroupShape: Hashable, Sendable {
     public var id: PeerID
     public var peers: [PeerID]
@@ -36,6 +36,8 @@ public final class Store {
     /// Locked while the store is open; nil for a store on its own VFS.
     private let directory: DataDirectory?
     let database: Database
+    /// The newest format that this program knows.
+    let format: Int
     private let insert, truncate, drop, droppable, setPeer, setSnapshot: Statement
     let select, outline: Statement
     var peer: PeerRow
@@ -74,6 +76,7 @@ public final class Store {
     ) throws(StoreError) {
         self.directory = directory
         self.database = database
+        self.format = format
         try database.execute(
             """
             PRAGMA page_size=4096; PRAGMA locking_mode=EXCLUSIVE; PRAGMA temp_store=MEMORY; PRAGMA cache_size=-1024;
@@ -173,6 +176,7 @@ public final class Store {
             // Entries below it are dropped in pieces.
             try cut(from: snapshot.index + 1)
             try save(snapshot)
+            if GroupState(snapshot)?.members != nil { try lockOutOlderVersions() }
             peer.base = (snapshot.index, snapshot.term)
         }
         if let first = persist.entries.first { try cut(from: first.index) }
@@ -183,6 +187,7 @@ public final class Store {
                 Int64(bitPattern: persist.hardState.commit), Int64(bitPattern: persist.hardState.writes),
             ]
             try insert.run(values + [Checksum.of(values)], blob: entry.payload)
+            if entry.kind == .members { try lockOutOlderVersions() }
             newest = entry.index
         }
     }

@@ -25,7 +25,7 @@ public enum StoreError: Error, Hashable, Sendable, CustomStringConvertible {
             "cannot open \(path): \(reason). Check that the directory exists and that this user may write to it."
         case .otherGroup(let path, let what, let stored, let configured):
             "\(path) was written with \(what) \(stored), the configuration says \(configured). "
-                + "This is fixed once a group has run: put the old value back, or start a new group with empty data."
+                + "Put the old value back, or start a new group with empty data. To change the members, use prodha member."
         case .newerFormat(let path, let found, let known):
             "\(path) has format \(found), and this version of prodha knows formats up to \(known). Use a newer prodha."
         case .damaged(let path, let reason):

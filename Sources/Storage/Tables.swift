@@ -4,8 +4,13 @@ import ProducerHA
 import Raft
 
 extension Store {
-    /// The format that this version writes. A later version converts it when it opens the data; an older version then refuses the data.
-    public static let currentFormat = 3
+    /// The newest format that this version knows. An older version refuses data of a newer format.
+    public static let currentFormat = 4
+    /// Data has this format until the members change, so an upgrade can be taken back until then. Format 4 has the same tables.
+    static let formatBeforeMemberChanges = 3
+
+    /// A version that knows no changes of members would ignore them, and count quorums among the peers of its file.
+    func lockOutOlderVersions() throws(StoreError) { try database.execute("PRAGMA user_version = \(format)") }
 
     static func makeTables(_ database: Database, format: Int = currentFormat) throws(StoreError) {
         var found: Int64 = 0
@@ -19,9 +24,9 @@ extension Store {
         guard found <= format else {
             throw .newerFormat(path: database.path, found: Int(found), known: format)
         }
-        guard found != format else { return }
-        // Only in tests of upgrades: the later format differs in its number alone.
-        if found == currentFormat {
+        if found >= formatBeforeMemberChanges {
+            guard format > currentFormat, found < format else { return }
+            // Only in tests of upgrades: the later format differs in its number alone.
             return try database.transaction { () throws(StoreError) in
                 try database.execute("PRAGMA user_version = \(format)")
             }
@@ -29,7 +34,9 @@ extension Store {
         guard found == 0 && !hasTables else {
             throw .damaged(
                 path: database.path,
-                reason: "it has format \(found); this version of prodha knows format \(format) alone")
+                reason:
+                    "it has format \(found); this version of prodha knows formats \(formatBeforeMemberChanges) to \(format)"
+            )
         }
         try database.transaction { () throws(StoreError) in
             // `sum` is a checksum of the columns before it. `payload` stands last because it may be large.
@@ -55,7 +62,7 @@ extension Store {
             let values = PeerRow().values
             try database.prepare("INSERT INTO peer VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12)")
                 .run(values + [Checksum.of(values)])
-            try database.execute("PRAGMA user_version = \(format)")
+            try database.execute("PRAGMA user_version = \(format > currentFormat ? format : formatBeforeMemberChanges)")
         }
     }
 

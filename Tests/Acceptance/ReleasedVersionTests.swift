@@ -65,6 +65,11 @@ extension Acceptance {
                     }
                     try await load.advances(by: 20)
                 }
+                // The released version would count quorums among the three peers of its file.
+                try #require(try await founders[0].terminate() == .exit(0))
+                try await founders[0].start(program: program)
+                #expect(try await founders[0].end() == .exit(78))
+                #expect(founders[0].log.contains("has format 4"))
             }
         }
 

@@ -332,10 +332,21 @@ import Testing
         _ = try place.open(Self.shape(1, [3, 2, 1], 2))
     }
 
-    @Test(arguments: [4, 1000, Int(Int32.max)])
+    @Test func olderVersionsCanOpenTheDataUntilTheMembersChange() throws {
+        try place.open().write([.persist(Persist(state(term: 1), entries(1...2)))])
+        try Store.makeTables(place.open().database, format: 3)
+        let change = Entry(index: 3, term: 1, kind: .members)
+        try place.open().write([.persist(Persist(state(term: 1), [change] + entries(4...5)))])
+        #expect(throws: StoreError.newerFormat(path: place.database, found: 4, known: 3)) {
+            try Store.makeTables(place.open().database, format: 3)
+        }
+        #expect(try Model(try place.open()).log.map(\.index) == [1, 2, 3, 4, 5])
+    }
+
+    @Test(arguments: [5, 1000, Int(Int32.max)])
     func aNewerFormatIsRefused(format: Int) throws {
         try place.open().database.execute("PRAGMA user_version = \(format)")
-        #expect(throws: StoreError.newerFormat(path: place.database, found: format, known: 3)) { try place.open() }
+        #expect(throws: StoreError.newerFormat(path: place.database, found: format, known: 4)) { try place.open() }
     }
 
     @Test(arguments: [-5, 0, 1, 2])
