@@ -57,7 +57,7 @@ sanitize-thread sanitize-address: sanitize-%: test-packages
 
 # The simulator at full speed: SEEDS seeds of 60 simulated seconds; `soak` goes on until it is stopped.
 simulate: $(SOAK)
-	$(SOAK) --seeds $(SEEDS)
+	$(SOAK) --seeds $(SEEDS) $(if $(MEMBERS),--members)
 	$(SOAK) --seeds $(SEEDS) --regions
 
 soak: $(SOAK)
@@ -65,7 +65,7 @@ soak: $(SOAK)
 
 # One seed again, with everything that happens in it: make replay SEED=169, or, of two regions, SEED=169 REGIONS=1
 replay: $(SOAK)
-	PRODHA_TRACE=1 $(SOAK) --first $(SEED) --seeds 1 $(if $(REGIONS),--regions)
+	PRODHA_TRACE=1 $(SOAK) --first $(SEED) --seeds 1 $(if $(REGIONS),--regions) $(if $(MEMBERS),--members)
 
 .PHONY: $(SOAK)
 $(SOAK): packages

@@ -37,6 +37,15 @@ extension Peer {
     }
 }
 
+extension Configuration {
+    var adviceAfterRemoval: String {
+        """
+        peer \(selfID) was removed from the group (prodha history says by whom): disable this service. To let the machine join \
+        again, empty \(dataDirectory) and add it with a new id: prodha member add
+        """
+    }
+}
+
 extension Node {
     var peers: [Peer] {
         guard let members = replica.state.members else { return settings.peers }
@@ -48,11 +57,11 @@ extension Node {
     /// Connects to the members as they are now.
     /// - Parameter change: what has just been applied.
     func followMembers(_ change: MemberChange? = nil) {
-        guard replica.state.members != nil else { return }
+        guard let members = replica.state.members else { return }
         let id = settings.raft.id
+        if members.wasRemoved(id) { return removedFromGroup() }
         if change?.step == .leave {
-            if change?.peer == id { return stopAsFormerMember() }
-            // It has to hear of it first.
+            // The removed peer keeps its link until it has had time to store the change.
             let node = NIOLoopBound(self, eventLoop: eventLoop)
             eventLoop.scheduleTask(in: .seconds(2)) { node.value.followMembers() }
             return
@@ -61,11 +70,13 @@ extension Node {
         for peer in peers where peer.id != id.value {
             addresses[PeerID(peer.id)] = PeerAddress(host: peer.address.host, port: peer.address.port)
         }
-        links?.take(addresses, quorum: quorum, at: replica.state.membersAt)
+        links?.take(addresses, quorum: quorum, highestID: members.highestID, at: replica.state.membersAt)
     }
 
-    private func stopAsFormerMember() {
-        logger.error("this peer was removed from the group and stops for good: disable its service")
+    func removedFromGroup() {
+        guard !wasRemoved else { return }
+        wasRemoved = true
+        logger.error("\(configuration.adviceAfterRemoval)")
         kill(getpid(), SIGTERM)
     }
 

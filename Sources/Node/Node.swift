@@ -61,6 +61,8 @@ final class Node {
     var transferAsked: String?
     var maintenanceHandOvers = Backoff(first: .seconds(1), last: .seconds(30))
     var home: Home?
+    /// This peer is no longer a member, and its process is ending.
+    var wasRemoved = false
     var missedSlots: MissedSlotList
 
     private var lastNodeosWords = ""

@@ -37,6 +37,7 @@ extension Node {
         switch standstill.look(isStill: reason.map { $0.outlook != .intended } ?? false, at: now) {
         case .standsStill(let length):
             guard let reason else { break }
+            if replica.raft.leader == nil, replica.state.groupID != nil { self.links?.askWhetherRemoved() }
             let links = replica.raft.leader == nil || reason == .noQuorum ? linkTrouble : []
             logger.warning(
                 "nobody has been able to produce for \(length.components.seconds) s: \(([reason.message] + links).joined(separator: " "))",

@@ -48,6 +48,9 @@ public struct GroupMembers: Hashable, Sendable {
 
     public subscript(_ peer: PeerID) -> Member? { members.first { $0.id == peer } }
 
+    /// A peer with a higher id than all so far was not removed: it joins later in the log.
+    public func wasRemoved(_ peer: PeerID) -> Bool { peer <= highestID && self[peer] == nil }
+
     public var voters: [PeerID] { members.filter { !$0.isLearner }.map(\.id) }
 
     /// For the consensus core.

@@ -180,6 +180,12 @@ final class Connection: ChannelInboundHandler {
         wireVersion = version
         let theirs = try Greeting(head: head, reading: &reader)
         if role == .accepted {
+            // A peer of another group must not be stopped, so the groups are compared first.
+            if links.settings.wasRemoved(theirs.sender), let group = theirs.group,
+                group == links.makeGreeting(to: theirs.sender)?.group
+            {
+                return refuse(LinkSettings.removalNotice(for: theirs.sender))
+            }
             // A peer that does not belong here gets no greeting. The groups are compared below.
             if let mismatch = links.settings.mismatch(with: theirs, role: role, group: nil) { return refuse(mismatch) }
             guard let greeting = links.makeGreeting(to: theirs.sender) else { return end("this peer stops") }

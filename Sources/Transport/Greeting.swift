@@ -165,11 +165,12 @@ extension LinkSettings {
         case .accepted:
             // It may have joined with an entry that this peer does not have yet.
             if peers[them] == nil, theirs.membersAt <= membersAt {
-                return membersAt > 0 && theirs.group != nil
-                    ? "peer \(them) is not a member of the group any more: stop it for good, or let it join anew with a new id"
-                    : "peer \(them) is not among the peers of peer \(id), which are \(list(members))"
+                return "peer \(them) is not among the peers of peer \(id), which are \(list(members))"
             }
-            if them < id { return "peer \(them) dialled peer \(id), which is for the peer with the higher id to do" }
+            if them < id {
+                return "peer \(them) dialled peer \(id), which is for the peer with the higher id to do: "
+                    + "check that peer \(id) can reach peer \(them)"
+            }
         }
         if let group, let other = theirs.group, group != other {
             return "peer \(them) has the data of group \(other) and peer \(id) that of group \(group)"

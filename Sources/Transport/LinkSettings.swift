@@ -33,6 +33,8 @@ public struct LinkSettings: Sendable {
     public var quorum: Int
     /// The entry of the log that `peers` come from; 0: the configuration files, which must then agree.
     public var membersAt: LogIndex = 0
+    /// The highest id that a member had up to that entry; nil before the first change of the members.
+    public var highestID: PeerID?
     /// The first wire version whose peers know that members change.
     public static let firstWithMembers: UInt16 = 5
     /// The address to listen on; nil for all addresses. The port is that of this peer's entry in `peers`.
@@ -61,6 +63,11 @@ public struct LinkSettings: Sendable {
     }
 
     public var members: [PeerID] { peers.keys.sorted() }
+
+    func wasRemoved(_ peer: PeerID) -> Bool { peers[peer] == nil && highestID.map { peer <= $0 } ?? false }
+
+    /// The refusal that makes a removed peer stop. The peer compares the text, so it is part of the wire format.
+    static func removalNotice(for peer: PeerID) -> String { "peer \(peer) was removed from the group" }
 
     /// Once the members have changed, a peer that does not know of that cannot take part.
     var wireVersions: ClosedRange<UInt16> {

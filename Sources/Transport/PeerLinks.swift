@@ -20,6 +20,8 @@ public protocol PeerLinksOwner: AnyObject {
     func received(report: [UInt8], from peer: PeerID)
     /// Call and answer have at most `LinkLimits.maxCallBytes`. The caller has its own timeout.
     func received(call: [UInt8], from peer: PeerID) -> EventLoopFuture<[UInt8]>
+    /// A member says that this peer was removed.
+    func removedFromGroup()
 }
 
 /// The links from one peer to all others of its group. It connects again by itself. Used only on one event loop.
@@ -75,16 +77,19 @@ public final class PeerLinks {
     }
 
     /// The members have changed: there will be links to the new ones, and those to former ones end.
-    /// - Parameter index: as `LinkSettings.membersAt`.
-    public func take(_ peers: [PeerID: PeerAddress], quorum: Int, at index: LogIndex) {
+    /// - Parameters:
+    ///   - highestID: peers above it keep their links. They join later in the log, and one of them may be sending it.
+    ///   - index: as `LinkSettings.membersAt`.
+    public func take(_ peers: [PeerID: PeerAddress], quorum: Int, highestID: PeerID, at index: LogIndex) {
         eventLoop.preconditionInEventLoop()
-        (settings.peers, settings.quorum, settings.membersAt) = (peers, quorum, index)
-        for (id, remote) in remotes where peers[id] == nil {
+        settings.peers = settings.peers.filter { $0.key > highestID }.merging(peers) { $1 }
+        (settings.quorum, settings.highestID, settings.membersAt) = (quorum, highestID, index)
+        for (id, remote) in remotes where settings.wasRemoved(id) {
             remote.redial?.cancel()
             // The owner is told of the link's end, and not from within its own call.
             eventLoop.assumeIsolated().execute {
-                remote.connection?.refuse("peer \(id) is not a member of the group any more: stop it for good")
-                if self.settings.peers[id] == nil { self.remotes[id] = nil }
+                remote.connection?.refuse(LinkSettings.removalNotice(for: id))
+                self.remotes[id] = nil
             }
         }
         for (id, address) in peers where id != settings.id && remotes[id]?.address != address {
@@ -93,6 +98,15 @@ public final class PeerLinks {
             add(id, address)
             if let known, let remote = remotes[id] { remote.goOn(from: known) }
             if isRunning, let remote = remotes[id], remote.isDialed { dial(remote) }
+        }
+    }
+
+    /// Connects once to each peer that should have connected to this one. Nobody calls a peer that was removed while it was away, so
+    /// it can learn of that only from their refusals.
+    public func askWhetherRemoved() {
+        eventLoop.preconditionInEventLoop()
+        for remote in remotes.values where !remote.isDialed && remote.connection == nil {
+            if remote.status.lastRefusal == nil, settings.peers[remote.id] != nil { dial(remote) }
         }
     }
 
@@ -303,7 +317,7 @@ public final class PeerLinks {
     }
 
     private func dial(_ remote: RemotePeer) {
-        guard isRunning, !remote.isBusy else { return }
+        guard isRunning, !remote.isBusy, remotes[remote.id] === remote else { return }
         // Each attempt also looks the name up again, but uses a known address without waiting, in case the name service is down.
         lookUp(remote)
         guard let address = remote.next else { return }
@@ -367,7 +381,7 @@ public final class PeerLinks {
 
     private func dialLater(_ remote: RemotePeer) {
         remote.isBusy = false
-        guard isRunning, remote.redial == nil else { return }
+        guard isRunning, remote.isDialed, remote.redial == nil else { return }
         let pauses = settings.limits.redialPause
         let pause = remote.pause * Double.random(in: 0.5...1)
         remote.pause = min(remote.pause * 2, pauses.upperBound)
@@ -469,6 +483,9 @@ public final class PeerLinks {
             complain(.warning, kind: "\(who) refused \(reason)", "\(who) at \(from) is refused: \(reason)")
         case .theOtherSide:
             complain(.warning, kind: "\(who) refuses \(reason)", "\(who) at \(from) refuses this peer: \(reason)")
+            // A connection that merely came in could be anybody's.
+            let isMember = connection.isUp || connection.role != .accepted
+            if isMember, reason == LinkSettings.removalNotice(for: settings.id) { owner?.removedFromGroup() }
         }
     }
 
@@ -536,7 +553,7 @@ private final class RemotePeer {
     /// Another address of the same peer.
     func goOn(from known: RemotePeer) {
         known.redial?.cancel()
-        (connection, status, isBusy) = (known.connection, known.status, known.connection != nil)
+        (connection, status, isBusy) = (known.connection, known.status, isDialed && known.connection != nil)
     }
 
     /// nil before the name was looked up.

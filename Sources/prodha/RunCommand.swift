@@ -21,8 +21,8 @@ struct RunCommand: ParsableCommand {
             Exit codes: 0 after SIGTERM or SIGINT; 64 usage; 70 an impossible state, please report the facts it printed; \
             74 a disk that failed, data that is damaged, or a directory that cannot be opened; 75 data in use by another \
             process, a nodeos that another prodha of this machine guards, or an address that cannot be listened on; 78 \
-            wrong configuration, data of another peer, of a group of another shape or of a newer version, or settings \
-            that this version cannot honour.
+            wrong configuration, data of another peer, of a group of another shape or of a newer version, settings \
+            that this version cannot honour, or a peer that was removed from its group.
             """)
 
     @Option(

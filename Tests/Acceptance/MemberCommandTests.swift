@@ -35,15 +35,55 @@ extension Acceptance {
             }
         }
 
-        @Test func aGroupMovesToOtherMachinesWhileItCommits() async throws {
+        /// Six machines, of which the first three run as a group.
+        private func withSpares(_ test: (Cluster) async throws -> Void) async throws {
             var settings = GroupSettings.calm
             settings.ids = [1, 2, 3, 4, 5, 6]
             try await withCluster(settings) { cluster in
-                let founders = Array(cluster.peers.prefix(3))
                 for peer in cluster.peers {
                     try peer.edit { $0["peers"] = .array(Array(try #require($0["peers"]?.array).prefix(3))) }
                 }
-                try await cluster.start(founders)
+                try await cluster.start(Array(cluster.peers.prefix(3)))
+                try await test(cluster)
+            }
+        }
+
+        private func add(_ id: Int, to cluster: Cluster) async throws {
+            let peer = try cluster.peer(id)
+            try join(peer, try await run(cluster, ["member", "add"] + place(peer) + ["--wait", "10ms"]))
+            try await peer.startAndServe()
+            let added = try await run(cluster, ["member", "add"] + place(peer))
+            try #require(added.ending == .exit(0) && added.output.contains("has its vote"), "\(added)")
+        }
+
+        /// The first changes that peer 6 replays do not name its leader, and more than one message follows them.
+        @Test func aNewPeerCatchesUpFromALeaderThatJoinedLate() async throws {
+            try await withSpares { cluster in
+                var chain = try Chain()
+                try await add(4, to: cluster)
+                try await cluster.commit((0..<24).map { _ in try chain.next(size: 262_144) })
+                try await add(5, to: cluster)
+                try #require(try await run(cluster, ["transfer", "--to", "5"]).ending == .exit(0))
+                try await add(6, to: cluster)
+                try await cluster.allReach(try #require(chain.head).number)
+            }
+        }
+
+        @Test func aPeerThatWasRemovedWhileItWasDownStops() async throws {
+            try await withSpares { cluster in
+                try await add(4, to: cluster)
+                let one = try cluster.peer(1)
+                try #require(try await one.terminate() == .exit(0))
+                let removed = try await member(cluster, "remove", "1")
+                try #require(removed.ending == .exit(0), "\(removed)")
+                try await one.start()
+                try await one.says("was removed from the group")
+                #expect(try await one.end() == .exit(78))
+            }
+        }
+
+        @Test func aGroupMovesToOtherMachinesWhileItCommits() async throws {
+            try await withSpares { cluster in
                 try await cluster.underLoad { load in
                     // It does not run yet: the command gives up waiting, and undoes nothing.
                     let four = try cluster.peer(4)
@@ -72,7 +112,7 @@ extension Acceptance {
                     _ = try await run(cluster, ["transfer", "--to", "1"])
                     let removed = try await member(cluster, "remove", "1", "--reason", "sold")
                     try #require(removed.ending == .exit(0), "\(removed)")
-                    try #require(try await one.end() == .exit(0))
+                    try #require(try await one.end() == .exit(78))
                     try await load.advances()
 
                     let six = try cluster.peer(6)
@@ -82,7 +122,7 @@ extension Acceptance {
                     try await six.startAndServe()
                     let replaced = try await run(cluster, ["member", "replace", "2"] + place(six))
                     try #require(replaced.ending == .exit(0), "\(replaced)")
-                    try #require(try await cluster.peer(2).end() == .exit(0))
+                    try #require(try await cluster.peer(2).end() == .exit(78))
                     try await load.advances()
                 }
                 // It does not come back on its data.

@@ -12,6 +12,11 @@ import Testing
         trio.answer(to: .member(request, Self.act), at: 0)
     }
 
+    @Test func aPeerThatJoinsLaterWasNotRemoved() {
+        let members = GroupMembers([2, 3, 4].map { .init(id: PeerID($0)) }, quorum: 2)
+        #expect((1...5).filter { members.wasRemoved(PeerID($0)) } == [1])
+    }
+
     /// Peers are numbered from 0. The fourth one gets the log, then its vote, in the same term; then one of the others leaves.
     @Test func aNewMemberVotesOnceItHasTheLogAndAnotherOneLeaves() throws {
         let trio = try Trio.serving()

@@ -31,13 +31,13 @@ extension World {
     /// What every peer does that applies a change of the members.
     func followMembers(_ host: Int) {
         guard let members = hosts[host].replica?.state.members else { return }
-        if members[PeerID(host + 1)] == nil {
+        if members.wasRemoved(PeerID(host + 1)) {
             trace.add(time, host) { "was removed, and ends" }
             hosts[host].isInService = false
             agenda.add(.kill(host: host, life: hosts[host].life), at: time)
         }
         for other in hosts.indices where other != host {
-            if members[PeerID(other + 1)] == nil {
+            if members.wasRemoved(PeerID(other + 1)) {
                 disconnect(host, other, within: 0...2000)
                 // Former members without data could begin a group of their own, so their machines are turned off.
                 if isFormerMember(other), hosts[other].isInService, hosts[other].disk.image.hasNoSay {
@@ -51,7 +51,7 @@ extension World {
     }
 
     func isFormerMember(_ host: Int) -> Bool {
-        checkers.region.members.map { $0[PeerID(host + 1)] == nil && host < $0.highestID.value } ?? false
+        checkers.region.members?.wasRemoved(PeerID(host + 1)) ?? false
     }
 
     /// Whether a peer lets another one in. One that it does not know may have joined with an entry that it lacks.

@@ -25,6 +25,7 @@ struct Run: ParsableCommand {
     @Option(help: "Simulated seconds of each run.") var seconds = 60
     @Flag(help: "Say nothing of what goes well.") var quiet = false
     @Flag(help: "Two regions, and operators who switch between them.") var regions = false
+    @Flag(help: "Change the members in every seed, instead of in about half of them.") var members = false
 
     private static let batch = 250
 
@@ -34,9 +35,12 @@ struct Run: ParsableCommand {
                 runner.runRegions { $0.duration = .seconds(seconds) }
             }
         } else {
-            try run(Report(), +, \.runs, \.simulatedSeconds, Report.shortfalls) { [seconds] runner in
+            try run(Report(), +, \.runs, \.simulatedSeconds, Report.shortfalls) { [seconds, members] runner in
                 var runner = runner
-                runner.change = { $0.duration = .seconds(seconds) }
+                runner.change = { plan in
+                    plan.duration = .seconds(seconds)
+                    if members, plan.spares == 0 { plan.spares = 3 }
+                }
                 return runner.run()
             }
         }

@@ -9,7 +9,6 @@ import Testing
 /// The members of a group change while its peers run.
 @Suite struct MemberLinkTests {
     private static let group = GroupID(bytes: Array(repeating: 7, count: 16))
-    private static let former = "peer 2 is not a member of the group any more"
 
     private func make(_ settings: LinkSettings, hasGroup: Bool = true) async throws -> PeerHandle {
         try await PeerHandle.make(settings) { greeting in
@@ -19,10 +18,12 @@ import Testing
         }
     }
 
-    private func take(_ peer: PeerHandle, _ ports: [Int: Int], at index: LogIndex) async throws {
+    private func take(_ peer: PeerHandle, _ ports: [Int: Int], highest: Int = 3, at index: LogIndex) async throws {
         try await peer.with { links in
             let peers = ports.map { (PeerID($0.key), PeerAddress(host: "127.0.0.1", port: $0.value)) }
-            links.take(Dictionary(uniqueKeysWithValues: peers), quorum: ports.count / 2 + 1, at: index)
+            links.take(
+                Dictionary(uniqueKeysWithValues: peers), quorum: ports.count / 2 + 1, highestID: PeerID(highest),
+                at: index)
         }
     }
 
@@ -40,7 +41,7 @@ import Testing
         try await take(one, [1: port, 2: 9], at: 8)
         try await eventually("the link ends") { try await one.events() == ["up 3", "down 3"] }
         try await eventually("it is told why") {
-            try await three.status(of: 1).lastRefusal?.contains("not a member of the group any more") == true
+            try await three.on { $0.wasRemoved }
         }
         #expect(try await one.with { $0.links[PeerID(3)] == nil })
         try await three.stop()
@@ -60,20 +61,37 @@ import Testing
         try await one.stop()
     }
 
-    @Test func aFormerMemberLearnsThatItIsNone() async throws {
-        var first = settings(1)
-        first.peers = [
-            PeerID(1): PeerAddress(host: "127.0.0.1", port: 0), PeerID(3): PeerAddress(host: "127.0.0.1", port: 9),
-        ]
-        first.membersAt = 9
-        let one = try await make(first)
-        let port = try await one.start()
-        let two = try await make(settings(2, ports: [1: port]))
-        _ = try await two.start()
-        try await eventually("it is told") { try await two.status(of: 1).lastRefusal?.contains(Self.former) == true }
-        #expect(try await one.events().isEmpty)
-        try await two.stop()
-        try await one.stop()
+    /// A new peer replays changes from before its leader joined.
+    @Test func anOldChangeLeavesTheLinksToLaterMembers() async throws {
+        let three = try await make(settings(3, of: 4))
+        let four = try await make(settings(4, of: 4, ports: [3: try await three.start()]))
+        _ = try await four.start()
+        try await eventually("they are linked") { try await four.isLinked(to: 3) }
+        try await take(four, [1: 9], highest: 2, at: 5)
+        try await eventually("peer 2 is forgotten") { try await four.with { $0.links[PeerID(2)] == nil } }
+        #expect(try await four.events() == ["up 3"])
+        try await four.stop()
+        try await three.stop()
+    }
+
+    /// Peer 3 connects to peer 2 anyway; peer 1 has to ask.
+    @Test(arguments: [1, 3], [true, false])
+    func onlyARemovedPeerOfThisGroupIsToldToStop(id: Int, isOfThisGroup: Bool) async throws {
+        let member = try await make(settings(2, of: 3))
+        let port = try await member.start()
+        try await take(member, [2: port], at: 9)
+        let former = try await PeerHandle.make(settings(id, of: 3, ports: [2: port])) { greeting in
+            var greeting = greeting
+            greeting.group = isOfThisGroup ? Self.group : GroupID(bytes: Array(repeating: 8, count: 16))
+            return greeting
+        }
+        _ = try await former.start()
+        try await former.with { $0.askWhetherRemoved() }
+        try await eventually("it is refused") { try await former.status(of: 2).lastRefusal != nil }
+        #expect(try await former.on { $0.wasRemoved } == isOfThisGroup)
+        #expect(try await member.events().isEmpty)
+        try await former.stop()
+        try await member.stop()
     }
 
     /// It would not understand the entry that changed them.

@@ -53,6 +53,7 @@ final class TestPeer: PeerLinksOwner {
     var greets: (Greeting) -> Greeting = { $0 }
     var events: [String] = []
     var greetingsMade = 0
+    var wasRemoved = false
     var greetings: [PeerID: Greeting] = [:]
     var messages: [Message] = []
     var reports: [[UInt8]] = []
@@ -72,6 +73,8 @@ final class TestPeer: PeerLinksOwner {
             logger: Logger(label: "peer \(settings.id)") { _ in LogRecorder(lines: lines) },
             wallClock: { Int64(Date().timeIntervalSince1970 * 1000) + wallClockAhead })
     }
+
+    func removedFromGroup() { wasRemoved = true }
 
     func makeGreeting(to peer: PeerID) -> Greeting {
         guard let settings = links?.settings else { preconditionFailure() }

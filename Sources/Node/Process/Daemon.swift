@@ -63,12 +63,8 @@ public enum Daemon {
                     """)
                 return Exit.badConfiguration
             }
-            if let members = state.members, members[settings.raft.id] == nil {
-                logger.error(
-                    """
-                    peer \(settings.raft.id) was removed from the group (prodha history says by whom): disable this service. To let the \
-                    machine join again, empty \(configuration.dataDirectory) and add it with a new id: prodha member add
-                    """)
+            if state.members?.wasRemoved(settings.raft.id) == true {
+                logger.error("\(configuration.adviceAfterRemoval)")
                 return Exit.badConfiguration
             }
             return try serve(
@@ -129,7 +125,8 @@ public enum Daemon {
         try eventLoop.flatSubmit { running.value.stop() }.wait()
         thread.stop(withinSeconds: stopSeconds)
         logger.notice("stopped")
-        return 0
+        // After this exit code, systemd does not start the peer again.
+        return try eventLoop.submit { running.value.node.wasRemoved }.wait() ? Exit.badConfiguration : 0
     }
 
     /// Handles signals until one of them ends the process.
