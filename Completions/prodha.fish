@@ -422,7 +422,7 @@ complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options 
 complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha bench" clients' -l 'clients' -d 'Clients that commit at the same time. 1: skip this measurement.' -rfka ''
 complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha bench" seconds' -l 'seconds' -d 'Length of a turn.' -rfka ''
 complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha bench" kills' -l 'kills' -d 'How often the leader is killed, and stopped with SIGTERM.' -rfka ''
-complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha bench" pace' -l 'pace' -d 'From one commit of a client to the next, at least; a chain has a block in 500.' -rfka ''
+complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha bench" pace' -l 'pace' -d 'Time between two commits of the single client, and two samples of the floor. A chain has 500.' -rfka ''
 complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha bench" entries' -l 'entries' -d 'Commits in the log before the measurements.' -rfka ''
 complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha bench" busy' -l 'busy' -d 'Duration of the measurement on a busy machine.' -rfka ''
 complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha bench" readers' -l 'readers' -d 'Clients that read the leader\'s events while blocks are committed.' -rfka ''

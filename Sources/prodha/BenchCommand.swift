@@ -62,7 +62,8 @@ struct BenchCommand: ParsableCommand {
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "From one commit of a client to the next, at least; a chain has a block in 500.", valueName: "ms"))
+            "Time between two commits of the single client, and two samples of the floor. A chain has 500.",
+            valueName: "ms"))
     var pace = 0
 
     @Option(

@@ -18,7 +18,7 @@ public struct Bench {
     /// How many clients commit blocks of 256 bytes at the same time; 1: none do.
     public var clients = 64
     public var turn = Duration.seconds(3)
-    /// From one commit of a client to the next, at least. A chain has a block every half second.
+    /// From one commit of the single client to the next, at least. A chain has a block every half second.
     public var pace = Duration.zero
     public var kills = 5
     /// Commits in the log before anything but `idle` is measured.
@@ -134,7 +134,8 @@ public struct Bench {
     ) throws -> BenchDocument.Floor? {
         let kinds = measurements.contains(.commits) ? kinds : []
         var loads = groups.map { _ in kinds.map { _ in Load() } }
-        var floor = Floor()
+        var floor = Floor(pace: pace)
+        let samples = pace == .zero ? 1000 : max(1, Int(min(turn, .seconds(5)) / pace))
         let bytes = sizes.min() ?? 256
         // The first commits of a group find caches cold and files short.
         if !kinds.isEmpty {
@@ -143,7 +144,7 @@ public struct Bench {
         for round in 1...rounds where !kinds.isEmpty || measurements.contains(.floor) {
             if measurements.contains(.floor) {
                 report("round \(round) of \(rounds): the floor")
-                try floor.measure(in: place, bytes: bytes, members: peers, samples: 1000)
+                try floor.measure(in: place, bytes: bytes, members: peers, samples: samples)
             }
             try takeTurns(groups, kinds, &loads) { group, kind in
                 report(
@@ -161,7 +162,8 @@ public struct Bench {
             for (at, group) in groups.enumerated() {
                 report(group, kind)
                 loads[at][number] += try Load.run(
-                    group, bytes: kind.bytes, clients: kind.clients, readers: readers, for: turn, pace: pace)
+                    group, bytes: kind.bytes, clients: kind.clients, readers: readers, for: turn,
+                    pace: kind.clients == 1 ? pace : .zero)
             }
         }
     }

@@ -8,15 +8,19 @@ import NIOPosix
 struct Floor {
     private static let fileBytes = 8 << 20
 
+    /// From one sample to the next, as for the commits: a disk and a processor that were idle answer later.
+    private let pace: Duration
     private var sync: [Duration] = []
     private var syncAtOnce: [Duration] = []
     private var roundTrip: [Duration] = []
 
+    init(pace: Duration) { self.pace = pace }
+
     /// Adds so many samples of each.
     mutating func measure(in directory: String, bytes: Int, members: Int, samples: Int) throws {
-        sync += try Self.syncs(directory, bytes, writers: 1, samples)
-        syncAtOnce += try Self.syncs(directory, bytes, writers: members, samples)
-        roundTrip += try Self.roundTrips(samples)
+        sync += try syncs(directory, bytes, writers: 1, samples)
+        syncAtOnce += try syncs(directory, bytes, writers: members, samples)
+        roundTrip += try roundTrips(samples)
     }
 
     func document(bytes: Int) -> BenchDocument.Floor {
@@ -26,18 +30,23 @@ struct Floor {
             commitUS: (atOnce.p50 + trip.p50).rounded(to: 1))
     }
 
-    private static func timed(_ samples: Int, _ body: () throws -> Void) rethrows -> [Duration] {
+    private func timed(_ samples: Int, _ body: () throws -> Void) rethrows -> [Duration] {
         let clock = ContinuousClock()
-        return try (0..<samples).map { _ in try clock.measure(body) }
+        let start = clock.now
+        return try (0..<samples).map { sample in
+            let rest = start + pace * (sample + 1) - clock.now
+            if rest > .zero { usleep(UInt32(rest / .microseconds(1))) }
+            return try clock.measure(body)
+        }
     }
 
     /// Each writer appends to a file of its own that has its full size already, so that the file system has no space to
     /// find and no size to change.
-    private static func syncs(_ directory: String, _ bytes: Int, writers: Int, _ samples: Int) throws -> [Duration] {
+    private func syncs(_ directory: String, _ bytes: Int, writers: Int, _ samples: Int) throws -> [Duration] {
         let files = try (0..<writers).map { writer in
             let path = "\(directory)/floor-\(writer)"
             let file = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0o644)
-            let zeros = [UInt8](repeating: 0, count: fileBytes)
+            let zeros = [UInt8](repeating: 0, count: Self.fileBytes)
             guard file >= 0, pwrite(file, zeros, zeros.count, 0) == zeros.count, fsync(file) == 0 else {
                 throw BenchFailure(
                     "cannot write \(path): \(String(cString: strerror(errno))); give another --directory")
@@ -54,7 +63,7 @@ struct Floor {
                 let data = [UInt8](repeating: 1, count: bytes)
                 var offset = 0
                 return try timed(samples) {
-                    if offset + bytes > fileBytes { offset = 0 }
+                    if offset + bytes > Self.fileBytes { offset = 0 }
                     guard pwrite(file, data, bytes, off_t(offset)) == bytes, fdatasync(file) == 0 else {
                         throw BenchFailure("cannot write in \(directory): \(String(cString: strerror(errno)))")
                     }
@@ -67,7 +76,7 @@ struct Floor {
     }
 
     /// One byte to another thread's socket and back, over loopback.
-    private static func roundTrips(_ samples: Int) throws -> [Duration] {
+    private func roundTrips(_ samples: Int) throws -> [Duration] {
         let port = try Ports.free()
         let listener = try Listener(port: port)
         let near = try Socket(port: port, deadline: .now + .seconds(5))

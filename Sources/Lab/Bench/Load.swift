@@ -26,7 +26,7 @@ struct Load {
     /// Runs for a duration, or until there are `limit` commits.
     /// - Parameters:
     ///   - readers: clients that read the leader's events beside it.
-    ///   - pace: from one commit of a client to the next, at least.
+    ///   - pace: from one commit to the next, at least. Only for one client, since nothing is read while it waits.
     static func run(
         _ group: BenchGroup, bytes: Int, clients: Int, readers: Int = 0, for duration: Duration, limit: Int = .max,
         pace: Duration = .zero
@@ -53,7 +53,7 @@ struct Load {
                 sentAt[client] = nil
                 return
             }
-            while case let rest = start + pace * (begun / clients) - .now, rest > .zero {
+            while case let rest = start + pace * begun - .now, rest > .zero {
                 if group.isStopped() { throw BenchStopped() }
                 usleep(UInt32(min(rest, .milliseconds(100)) / .microseconds(1)))
             }
