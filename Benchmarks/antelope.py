@@ -123,13 +123,31 @@ def account(number):
     return 'tx' + text
 
 
+def sized(data):
+    """The bytes, after their length as LEB128."""
+    length, head = len(data), b''
+    while length > 127:
+        length, head = length >> 7, head + bytes([length & 127 | 128])
+    return head + bytes([length]) + data
+
+
+def account_action(text):
+    authority = struct.pack('<I', 1) + b'\1\0' + PUBLIC_BYTES + struct.pack('<H', 1) + b'\0\0'
+    return 'newaccount', name('eosio') + name(text) + authority + authority
+
+
 def new_account(chain_id, block_id, expiration, number):
     """Id and body of push_transaction: `eosio` makes account number `number`."""
-    authority = struct.pack('<I', 1) + b'\1\0' + PUBLIC_BYTES + struct.pack('<H', 1) + b'\0\0'
-    data = name('eosio') + name(account(number)) + authority + authority
-    action = (name('eosio') + name('newaccount') + b'\1' + name('eosio') + name('active') + bytes([len(data)]) + data)
-    packed = (struct.pack('<IHI', expiration, int.from_bytes(block_id[2:4], 'big'),
-                          struct.unpack('<I', block_id[8:12])[0]) + b'\0\0\0\0\1' + action + b'\0')
+    return transaction(chain_id, block_id, expiration, [account_action(account(number))])
+
+
+def transaction(chain_id, block_id, expiration, actions):
+    """Id and body of push_transaction, for actions of `eosio` as pairs of name and data."""
+    packed = struct.pack('<IHI', expiration, int.from_bytes(block_id[2:4], 'big'), struct.unpack('<I', block_id[8:12])[0])
+    packed += b'\0\0\0\0' + bytes([len(actions)])
+    for action, data in actions:
+        packed += name('eosio') + name(action) + b'\1' + name('eosio') + name('active') + sized(data)
+    packed += b'\0'
     signature = sign(hashlib.sha256(chain_id + packed + bytes(32)).digest())
     body = ('{"signatures":["%s"],"compression":"none","packed_context_free_data":"","packed_trx":"%s"}'
             % (signature, packed.hex()))

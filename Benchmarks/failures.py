@@ -2,6 +2,7 @@
 # Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 """What the failures of a producer cost, as an ordinary node of the chain sees them: time slots without a block. Three machines with
 a real nodeos each, in network namespaces. For the worst round of each kind it prints what all peers logged until the next block.
+Beside Spring, the chain runs Savanna.
 
 Needs root, iproute2 and /dev/net/tun; PRODHA and PRODHA_NODEOS name the programs.
 """
@@ -13,7 +14,8 @@ import sys
 
 sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'Tests', 'Hosts'))
 from guarded import Group, figures  # noqa: E402
-from machines import workshop  # noqa: E402
+from chain import is_spring  # noqa: E402
+from machines import PATIENCE, workshop  # noqa: E402
 
 
 def kill(process, number=signal.SIGKILL):
@@ -43,7 +45,7 @@ def transfer(group, leader):
 # What happens to the leader, and what ends it.
 KINDS = {
     'prodha transfer': (transfer, lambda group, leader: None),
-    'prodha ends by SIGTERM': (lambda group, leader: leader.process.terminate(), start_again),
+    'prodha ends by SIGTERM': (lambda group, leader: (leader.process.terminate(), leader.process.wait(PATIENCE)), start_again),
     'nodeos is killed': (lambda group, leader: kill(leader.nodeos), start_again),
     'prodha is killed': (lambda group, leader: kill(leader.process), start_again),
     'both are killed': (lambda group, leader: (kill(leader.nodeos), kill(leader.process)), start_again),
@@ -61,8 +63,10 @@ def main():
     parser.add_argument('--rounds', type=int, default=5, help='of each kind')
     parser.add_argument('--only', nargs='*', choices=KINDS, default=list(KINDS), metavar='KIND', help=', '.join(KINDS))
     parser.add_argument('--settings', type=json.loads, default={'logging_level': 5}, help='more keys for every file, as JSON')
+    parser.add_argument('--rival', action='store_true', help='a second producer has every other turn')
     options = parser.parse_args()
-    with workshop() as (folder, nodeos), Group(f'{folder}/group', ['a', 'b', 'c'], nodeos, 0, options.settings) as group:
+    with workshop() as (folder, nodeos), Group(
+            f'{folder}/group', ['a', 'b', 'c'], nodeos, 0, options.settings, has_rival=options.rival, savanna=is_spring(nodeos)) as group:
         results = {}
         for kind in options.only:
             act, undo = KINDS[kind]

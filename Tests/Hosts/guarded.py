@@ -4,6 +4,7 @@ import datetime
 import http.client
 import json
 import os
+import random
 import signal
 import socket
 import statistics
@@ -15,6 +16,7 @@ from machines import PATIENCE, PROJECT, Distance, Machine
 
 sys.path.append(os.path.join(PROJECT, 'Benchmarks'))
 import antelope  # noqa: E402
+import chain  # noqa: E402
 import cluster  # noqa: E402
 
 # The site of the peer without a nodeos.
@@ -60,8 +62,8 @@ def send(first):
         number += 1
         try:
             info = call(8888, '/v1/chain/get_info', '{}')[1]
-            chain, block = (bytes.fromhex(info[key]) for key in ('chain_id', 'last_irreversible_block_id'))
-            body = antelope.new_account(chain, block, int(time.time()) + 60, number)[1]
+            chain_id, block = (bytes.fromhex(info[key]) for key in ('chain_id', 'last_irreversible_block_id'))
+            body = antelope.new_account(chain_id, block, int(time.time()) + 60, number)[1]
             status, answer = call(9988, '/v1/chain/send_transaction', body, 10)
             if status == 202:
                 print(json.dumps([time.time(), answer['transaction_id']]), flush=True)
@@ -88,7 +90,7 @@ def commit(count, far):
     print(json.dumps([statistics.median(times), statistics.median(trips)]))
 
 
-def configure(machine, identity, sites, settings, has_nodeos, members):
+def configure(machine, identity, sites, settings, has_nodeos, members, has_rival):
     """`members`: how many the group begins with. One that joins names itself beside them."""
     address = '10.231.77.{}:{}'.format
     peers = [*range(1, members + 1), *([identity] if identity > members else [])]
@@ -105,23 +107,25 @@ def configure(machine, identity, sites, settings, has_nodeos, members):
             'p2p': {'node': '127.0.0.1:9877', 'listen': '0.0.0.0:9876',
                     'peers': [address(i, 9876) for i, site in enumerate(sites, 1) if i != identity and site != WITNESS]},
             'signer': {'public_key': antelope.PUBLIC, 'key_file': key}}
+        if has_rival:
+            configuration['nodeos']['producers'] = ['eosio']
     with open(f'{machine.etc}/prodha/group.yaml', 'w') as out:
         json.dump(configuration, out)
 
 
-def start_nodeos(machine, program, listen, lines):
+def start_nodeos(machine, program, listen, lines, producer='eosio'):
     file = os.path.join(machine.folder, 'config.ini')
     with open(os.path.join(NODEOS, 'config.ini')) as source, open(file, 'w') as out:
-        out.write(source.read() + '\n'.join(
+        out.write(source.read().replace('producer-name = eosio', f'producer-name = {producer}') + '\n'.join(
             ['http-server-address = 127.0.0.1:8888', f'p2p-listen-endpoint = {listen}', *lines]) + '\n')
     machine.start_nodeos(program, file)
 
 
 class Group:
     """`sites` has the site of each machine, of which the first `members` are a group; `distance` is the round trip between two sites, in
-    ms."""
+    ms. With `has_rival` the nodeos outside is a second producer. `savanna` needs Spring."""
 
-    def __init__(self, folder, sites, nodeos, distance=0, settings=None, members=None):
+    def __init__(self, folder, sites, nodeos, distance=0, settings=None, members=None, has_rival=False, savanna=False):
         os.mkdir(folder)
         self.sites, self.names, self.nodeos = sites, sorted(set(sites)), nodeos
         network = self.network = Distance(distance / 2000)
@@ -131,26 +135,42 @@ class Group:
         network.start()
         self.helpers = []
         self.members, self.settings = members or len(sites), settings or {}
-        for machine in self.machines[:self.members]:
-            self.serve(machine)
-        if not nodeos:
-            return
-        start_nodeos(self.outside, nodeos, '0.0.0.0:9876', [f'p2p-peer-address = {machine.address}:9876' for machine in self.guarded])
-        self.helpers += [self.help(self.outside, 'watch')] + [self.help(m, 'send') for m in self.guarded if m.process]
-        self.until('blocks come', lambda: (len(self.read(self.outside, 'watch')) > 5, self.status()))
+        self.has_rival, self.savanna = has_rival, savanna
 
     def __enter__(self):
+        try:
+            self.start()
+        except BaseException:
+            self.remove()
+            raise
         return self
 
     def __exit__(self, *_):
         self.remove()
 
+    def start(self):
+        for machine in self.machines[:self.members]:
+            self.serve(machine)
+        if not self.nodeos:
+            return
+        lines = [f'p2p-peer-address = {machine.address}:9876' for machine in self.guarded]
+        lines.append(f'signature-provider = {antelope.PUBLIC}=KEY:{antelope.PRIVATE}')
+        start_nodeos(self.outside, self.nodeos, '0.0.0.0:9876', lines, chain.RIVAL)
+        self.helpers += [self.help(self.outside, 'watch')] + [self.help(m, 'send') for m in self.guarded if m.process]
+        self.until('blocks come', lambda: (len(self.read(self.outside, 'watch')) > 5, self.status()))
+        if self.savanna:
+            chain.begin_savanna(self)
+        if self.has_rival:
+            chain.add_rival(self)
+
     def serve(self, machine):
         identity = machine.identity = self.machines.index(machine) + 1
-        configure(machine, identity, self.sites, self.settings, self.nodeos, self.members)
+        configure(machine, identity, self.sites, self.settings, self.nodeos, self.members, self.has_rival)
         if self.nodeos and machine in self.guarded:
-            start_nodeos(machine, self.nodeos, '127.0.0.1:9877', [
-                f'signature-provider = {antelope.PUBLIC}=KEOSD:http://127.0.0.1:10988/v1/wallet/sign_digest'])
+            providers = [f'{antelope.PUBLIC}=KEOSD:http://127.0.0.1:10988/v1/wallet/sign_digest']
+            if self.savanna:
+                providers.append('=KEY:'.join(chain.FINALIZERS[identity - 1]))
+            start_nodeos(machine, self.nodeos, '127.0.0.1:9877', [f'signature-provider = {provider}' for provider in providers])
         machine.start()
 
     def help(self, machine, what):
@@ -195,10 +215,13 @@ class Group:
     def round(self, what, act, undo=lambda: None):
         """The slots that it cost, and the longest time without a block outside."""
         self.until('the group is well', self.is_well)
-        time.sleep(1 + time.time() % 0.5)
+        # At any moment of a slot; beside a rival, in the first four seconds of the group's turn, which begins every twelve.
+        time.sleep(1 + ((random.uniform(-0.5, 3.5) - time.time() - 1) % 12 if self.has_rival else random.uniform(0, 0.5)))
         begun = time.time()
         act()
-        self.until('blocks go on', lambda: (len(self.blocks_since(begun + 3)) > 2, self.status()))
+        # A planned act ends between two turns, and shows its cost in the next one.
+        end = time.time() + (7 if self.has_rival and time.time() > begun + 1 else 2)
+        self.until('blocks go on', lambda: (len(self.blocks_since(end)) > 2, what))
         undo()
         blocks = self.blocks_since(begun - 1)
         times = [block[0] for block in blocks]

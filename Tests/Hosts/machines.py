@@ -171,13 +171,18 @@ class Machine:
                 ['ip', 'netns', 'exec', self.space, program, '--config-dir', folder, '--data-dir', f'{folder}/data', *new, *more],
                 stdout=log, stderr=log, start_new_session=True)
 
+    def ask(self, route, body=None, port=8888):
+        """What nodeos answers below /v1, or prodha at its port; empty without an answer."""
+        done = subprocess.run(
+            ['ip', 'netns', 'exec', self.space, 'curl', '-s', '-m', str(PATIENCE), '-d', '@-', f'http://127.0.0.1:{port}/v1/{route}'],
+            input=body if isinstance(body, bytes) else json.dumps(body or {}).encode(), stdout=subprocess.PIPE)
+        return json.loads(done.stdout or '{}')
+
     def block(self, number=None):
         """The id of nodeos's block at that height, or its head as a number; None without an answer."""
-        call = ['get_info', '{}'] if number is None else ['get_block', json.dumps({'block_num_or_id': number})]
-        done = subprocess.run(
-            ['ip', 'netns', 'exec', self.space, 'curl', '-s', '-d', call[1], f'http://127.0.0.1:8888/v1/chain/{call[0]}'],
-            stdout=subprocess.PIPE)
-        return json.loads(done.stdout or '{}').get('head_block_num' if number is None else 'id')
+        if number is None:
+            return self.ask('chain/get_info').get('head_block_num')
+        return self.ask('chain/get_block', {'block_num_or_id': number}).get('id')
 
     def let_produce(self):
         """The two lines of the README."""

@@ -1,0 +1,91 @@
+# Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+"""Makes the new chain of a `Group` more like a public one: Savanna's finalizers, and a second producer."""
+import base64
+import struct
+import subprocess
+import time
+
+import antelope
+from antelope import name, sized
+
+RIVAL = 'bpother'
+# Public and private keys, for tests only.
+FINALIZERS = [
+    ('PUB_BLS_TcNDfTRq6oXJn3vFlwBLSKGpVuvIXGIUbcVW6T1SZhVc0xHrLjCtt9IxCyK4PpEH8rOoSuE1'
+     'w88T7sFrRlCI9848zawznck8OpBuvKacLhtwm7g_QgGff-_T2VJxbR4RVfITGw', 'PVT_BLS_5iCrOA1HTXSq0iRAJRBC9qA-cViZP-nijDSE4UbrsBUPQN6p'),
+    ('PUB_BLS_uk63M9TTDF4djE14zR6ejbSI2nXZb0ud62Pce5tlbe91DjeWgHoseCAr7E2a0e0WPMvKbMVs'
+     'DZUzYvSFULl0F01MZAmlWsqM7KLMVvhOSbhMvYrzLx2yG3TrqH6538IFD-1dOg', 'PVT_BLS_a9KfSVq3KqZKkvBsWBDQuLT-AjZ43fO5bbOSPUwFSTjATAvZ'),
+    ('PUB_BLS_dkZs6PvG-UpIikItpjVuexI5bQ6u9eGYoIWhrE-PxpQH98xePAJkfbJMMxqjAysLw_zIBQQh'
+     'D8v_S5qpUA0Kh-Mp081shUnlm_lXQPUBMWGSFCG-_AOpKunTjs4ifnYYzpAX6Q', 'PVT_BLS_UZe8QD_ra8qfnDk3SQ5HzO3By4ivvUDuPxCJVjJgsBaBLpwJ'),
+]
+# WebAssembly: types, and arguments as a type and the instructions that give the value.
+I32, I64 = b'\x7f', b'\x7e'
+ADDRESS, SIZE, ZERO = (I32, b'\x41\x10'), (I32, b'\x10\0'), (I64, b'\x42\0')
+
+
+def is_spring(nodeos):
+    return '--finalizers-dir' in subprocess.run([nodeos, '--help'], stdout=subprocess.PIPE, text=True).stdout
+
+
+def contract(function, arguments, result=b''):
+    """The action that gives `eosio` a contract which passes the data of its nameless action to a function of the host."""
+    def section(number, *items):
+        return bytes([number]) + sized(bytes([len(items)]) + b''.join(items))
+    types = [(b'', I32), (I32 * 2, I32), (b''.join(kind for kind, _ in arguments), result), (I64 * 3, b'')]
+    imports = [b'action_data_size', b'read_action_data', function.encode()]
+    if_nameless, read = b'\x20\2\x50\4\x40', ADDRESS[1] + SIZE[1] + b'\x10\1\x1a'
+    call = b''.join(code for _, code in arguments) + b'\x10\2' + (b'\x1a' if result else b'')
+    module = (b'\0asm\1\0\0\0' + section(1, *(b'\x60' + sized(takes) + sized(gives) for takes, gives in types))
+              + section(2, *(sized(b'env') + sized(text) + bytes([0, at]) for at, text in enumerate(imports)))
+              + section(3, b'\3') + section(5, b'\0\1') + section(7, sized(b'apply') + b'\0\3')
+              + section(10, sized(b'\0' + if_nameless + read + call + b'\x0b\x0b')))
+    return 'setcode', name('eosio') + b'\0\0' + sized(module)
+
+
+def push(group, *actions):
+    """Returns when the transaction is committed."""
+    info = group.outside.ask('chain/get_info')
+    chain, block = (bytes.fromhex(info[key]) for key in ('chain_id', 'last_irreversible_block_id'))
+    body = antelope.transaction(chain, block, int(time.time()) + 120, actions)[1]
+
+    def is_taken():
+        answer = group.machines[0].ask('chain/send_transaction', body, port=9988)
+        return 'transaction_id' in answer, answer
+    group.until('a transaction is committed', is_taken)
+
+
+def wait_for_head(group, what, holds):
+    def look():
+        block = group.outside.ask('chain/get_block', {'block_num_or_id': group.outside.block()})
+        return holds(block), block
+    group.until(what, look)
+
+
+def begin_savanna(group):
+    """The first three nodeos become finalizers, of which two make a block final."""
+    def active():
+        answer = group.outside.ask('chain/get_activated_protocol_features', {'limit': 100})
+        return {feature['feature_digest'] for feature in answer['activated_protocol_features']}
+    features = {feature['feature_digest']: feature for feature in group.outside.ask('producer/get_supported_protocol_features')}
+    first = [digest for digest, feature in features.items() if feature['specification'][0]['value'] == 'PREACTIVATE_FEATURE']
+    group.leader().ask('producer/schedule_protocol_feature_activations', {'protocol_features_to_activate': first})
+    group.until('the first protocol feature is active', lambda: (active(), first))
+    push(group, contract('preactivate_feature', [ADDRESS]))
+    while (done := active()) != set(features):
+        ready = [digest for digest, feature in features.items() if digest not in done and done.issuperset(feature['dependencies'])]
+        push(group, *(('', bytes.fromhex(digest)) for digest in ready))
+        group.until('protocol features are active', lambda: (active().issuperset(ready), ready))
+    policy = struct.pack('<QB', 2, len(FINALIZERS))
+    for number, (public, _) in enumerate(FINALIZERS, 1):
+        key = base64.urlsafe_b64decode(public.removeprefix('PUB_BLS_') + '==')[:96]
+        policy += sized(b'finalizer%d' % number) + struct.pack('<Q', 1) + sized(key)
+    push(group, contract('set_finalizers', [ZERO, ADDRESS, SIZE]), ('', policy))
+    wait_for_head(group, 'Savanna has begun', lambda block: block.get('schedule_version') == 1 << 31)
+
+
+def add_rival(group):
+    """The nodeos outside gets the second of every two turns."""
+    schedule = b'\2' + b''.join(name(producer) + b'\0' + antelope.PUBLIC_BYTES for producer in ('eosio', RIVAL))
+    group.outside.ask('producer/resume')
+    push(group, antelope.account_action(RIVAL), contract('set_proposed_producers', [ADDRESS, SIZE], I64), ('', schedule))
+    wait_for_head(group, 'the other producer makes blocks', lambda block: block.get('producer') == RIVAL)
