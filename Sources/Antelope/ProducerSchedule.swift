@@ -10,6 +10,14 @@ public struct ProducerSchedule: Hashable, Sendable {
 
     public init(_ producers: [Name]) { self.producers = producers }
 
+    /// The first slot of these producers after `last`; nil if they have none.
+    public func nextSlot(of own: (Name) -> Bool, after last: BlockTimestamp) -> BlockTimestamp? {
+        let (first, length) = (Int(last.slot) + 1, Int(Self.turn))
+        let turns = first / length..<first / length + producers.count
+        guard let turn = turns.first(where: { own(producers[$0 % producers.count]) }) else { return nil }
+        return UInt32(exactly: max(first, turn * length)).map(BlockTimestamp.init(slot:))
+    }
+
     /// For how many milliseconds a stop of these producers would leave slots empty; 0: not at this moment.
     ///
     /// Nil if there never is such a moment.

@@ -562,6 +562,7 @@ public struct NodeosControl: Sendable {
         case .resumed: new.production = .resumed
         }
         new.head = head
+        new.headTime = info?.headTime
         new.irreversible = info?.irreversible
         new.chainID = info?.chainID
         if let head, let committed = orders.committed { new.distance = Int64(committed.number) - Int64(head.number) }

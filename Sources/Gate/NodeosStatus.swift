@@ -75,6 +75,8 @@ public struct NodeosStatus: Hashable, Sendable {
     public var condition: Condition
     public var production: Production = .unknown
     public var head: BlockPosition?
+    /// The slot of the head, as of the last `get_info`.
+    public var headTime: BlockTimestamp?
     public var irreversible: BlockPosition?
     public var chainID: Checksum256?
     /// The group's head minus nodeos's, in blocks; negative when nodeos is ahead.

@@ -74,8 +74,6 @@ public final class SignatureGate {
     public private(set) var counters = Counters()
     public private(set) var trouble: Trouble?
     public private(set) var permit = SignaturePermit()
-    /// The next signature is the last one that this process gives.
-    public private(set) var awaitsLast = false
     private let eventLoop: any EventLoop
     private let signers: [any BlockSigner]
     private let longestWait: TimeAmount
@@ -102,10 +100,6 @@ public final class SignatureGate {
         self.owner = owner
         waitsAgainAt = eventLoop.now
     }
-
-    /// The process is about to end, so the next signature says that its connection closes. nodeos notices that only if a response says
-    /// so; otherwise its first request to the next process is lost, and with Spring its time slot.
-    public func expectEnd() { awaitsLast = true }
 
     /// Answers a request for `/v1/wallet/sign_digest`.
     public func answer(_ request: Request) -> EventLoopFuture<Response> {
@@ -147,7 +141,7 @@ public final class SignatureGate {
         case .sign: sign(pending)
         case .again(let signature):
             counters.repeated += 1
-            end(pending, Self.signed(signature), isRefused: false)
+            send(signature, for: pending)
         case .refuse(let refusal):
             waitOrRefuse(pending, refusal)
             if permit.wantsQuestion { owner.askForHead(permit.ask()) }
@@ -196,10 +190,7 @@ public final class SignatureGate {
                 } else if permit.signed(call, signature) {
                     counters.signed += 1
                     trouble = nil
-                    var answer = Self.signed(signature)
-                    answer.closesConnection = awaitsLast
-                    awaitsLast = false
-                    end(pending, answer, isRefused: false)
+                    send(signature, for: pending)
                 } else {
                     waitOrRefuse(pending, .abandoned)
                 }
@@ -211,6 +202,15 @@ public final class SignatureGate {
             // A later request may be waiting for this one.
             look()
         }
+    }
+
+    /// Each signature closes its connection. nodeos would not notice that an idle connection has ended with this process, so its first
+    /// request to the next process would be lost, and with Spring its time slot.
+    private func send(_ signature: Signature, for pending: Pending) {
+        var answer = Response.json(.created, Array("\"\(signature.text)\"".utf8))
+        answer.closesConnection = true
+        permit.closedConnection()
+        end(pending, answer, isRefused: false)
     }
 
     private func end(_ pending: Pending, _ answer: Response, isRefused: Bool) {
@@ -234,12 +234,10 @@ public final class SignatureGate {
 
     public func confirmedPaused() { permit.confirmedPaused() }
 
+    public func nodeosMayHaveRestarted() { permit.mayHaveRestarted() }
+
     /// The gate made this signature, and its block is not committed yet.
     public func gave(_ signature: Signature) -> Bool { permit.outstanding?.has(signature) ?? false }
-
-    private static func signed(_ signature: Signature) -> Response {
-        .json(.created, Array("\"\(signature.text)\"".utf8))
-    }
 
     /// An error in nodeos's own format. nodeos writes the text to its log.
     private func refusal(_ code: Int, name: String, _ what: String) -> Response {

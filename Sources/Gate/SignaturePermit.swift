@@ -8,7 +8,7 @@ import Antelope
 /// The permit is restored when the block with this signature was committed. It is also restored when nodeos, asked
 /// after the signing call has ended, reports the committed head as its own head, because then it has not used the
 /// signature. nodeos signs one block at a time, so a later call proves that the earlier one has ended, if only by a
-/// timeout. After a restart of either side, and on another connection, the gate cannot know what nodeos has, so nodeos
+/// timeout. After a restart of either side, and on an unexpected connection, the gate cannot know what nodeos has, so nodeos
 /// has to report its head first. A paused nodeos has no signing call in progress.
 ///
 /// A refused call may wait and be decided again, by `request` with the same call. The rule still holds:
@@ -99,6 +99,8 @@ public struct SignaturePermit: Sendable {
     private var latest: UInt64 = 0
     private var isOpen = false
     private var connection: Connection?
+    /// A new connection is no surprise.
+    public var expectsNewConnection: Bool { connection == nil && latest > 0 }
     /// The next call may come on any connection. For tests.
     var takesAnyConnection: Bool { connection == nil && state == .free }
     /// The latest question, and whether its answer still counts. It does not if something was signed since.
@@ -157,11 +159,7 @@ public struct SignaturePermit: Sendable {
         isOpen = true
         let isAnother = connection.map { $0 != call.connection } ?? false
         connection = call.connection
-        if isAnother {
-            // nodeos may have been restarted since it was asked, and may have lost blocks.
-            answerCounts = false
-            if state == .free { state = .unconfirmed }
-        }
+        if isAnother { mayHaveRestarted() }
     }
 
     private mutating func sign(_ call: Call, earlier: Issued?) {
@@ -197,6 +195,16 @@ public struct SignaturePermit: Sendable {
     /// The call has its response, or nodeos has closed the connection.
     public mutating func ended(_ call: Call) {
         if call.number == latest { isOpen = false }
+    }
+
+    /// The gate has closed the connection after a signature, so a new one is no sign of a restart; `mayHaveRestarted` is. A restart
+    /// that nobody notices has the same limited effect as in `confirmedPaused`.
+    public mutating func closedConnection() { connection = nil }
+
+    /// nodeos may have been restarted since it was asked, and may have lost blocks.
+    public mutating func mayHaveRestarted() {
+        answerCounts = false
+        if state == .free { state = .unconfirmed }
     }
 
     /// The group committed a block with this signature.

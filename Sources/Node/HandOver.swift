@@ -13,34 +13,23 @@ extension NodeosAttachment {
     private static let recently = Duration.milliseconds(100)
 
     /// As `drain`, once the next block of this peer is committed. Does not wait if there was one a moment ago, or if it makes none.
-    /// - Parameter isLast: the process ends then, and the block must be one whose signature said so.
-    func drainAfterNextBlock(isLast: Bool = false) -> EventLoopFuture<Void> {
+    func drainAfterNextBlock() -> EventLoopFuture<Void> {
         let now = Clock.now()
-        let waits = lastBlockAt.map { isLast ? now - $0 < Self.longestSilence : now - $0 >= Self.recently } ?? false
-        guard waits, node.obstacle(at: now) == nil, driver?.status.isReadyToProduce == true else { return drain() }
-        if isLast { signatures?.expectEnd() }
+        let isFresh = lastBlockAt.map { now - $0 < Self.recently } ?? true
+        guard !isFresh, node.obstacle(at: now) == nil, driver?.status.isReadyToProduce == true else { return drain() }
         let promise = node.eventLoop.makePromise(of: Void.self)
         blockPromises.append(promise)
-        node.eventLoop.assumeIsolated().scheduleTask(in: Self.longestSlot * (isLast ? 2 : 1)) { [weak self] in
-            self?.endWaitForBlock()
-        }
+        node.eventLoop.assumeIsolated().scheduleTask(in: Self.longestSlot) { [weak self] in self?.endWaitForBlock() }
         return promise.futureResult.assumeIsolated().flatMap { [unowned self] in drain() }.nonisolated()
     }
 
-    /// A nodeos that makes all blocks asks for a signature in every slot. Without one, it hangs.
     private func isBlockOverdue(_ now: Instant) -> Bool {
-        guard let lastRequestAt, now - lastRequestAt > Self.longestSilence, settings.producers == .all,
-            node.replica.raft.commitIndex == node.replica.raft.lastIndex, node.replica.obstacle(at: now) == nil,
-            let head = node.replica.state.head
+        guard node.replica.raft.commitIndex == node.replica.raft.lastIndex, node.replica.obstacle(at: now) == nil,
+            let own = node.replica.state.head?.block.slot
         else { return false }
-        let due = head.block.slot.unixMilliseconds + BlockTimestamp.slotMilliseconds
-        return .milliseconds(Clock.unixMilliseconds() - due) > Self.longestDelay
+        let head = settings.producers == .all ? own : max(own, driver?.status.headTime ?? own)
+        return overdue.isOverdue(after: head, schedule: turns.schedule, at: now, wallClock: Clock.unixMilliseconds())
     }
-
-    /// Blocks of a round may be made early, so there is up to a slot's time between two requests, and then a slot (Spring 1.x).
-    private static let longestSilence = Duration.milliseconds(900)
-    /// By how much a block may be later than its slot.
-    private static let longestDelay = Duration.milliseconds(400)
 
     func endWaitForBlock() {
         let promises = blockPromises

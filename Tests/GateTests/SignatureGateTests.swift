@@ -271,7 +271,7 @@ private struct Stage {
     }
 
     /// Only then is nodeos's next connection a new one when this process ends. Each new connection costs nodeos's word.
-    @Test func theConnectionIsClosedWhereAnotherPeerProducesAndNowhereElse() async throws {
+    @Test func aRefusalClosesTheConnectionOnlyWhereAnotherPeerProduces() async throws {
         try await Stage().turn { bench in
             for (obstacle, closes) in [
                 (SigningObstacle("not_leader", .standingBy), true), (Bench.late, false),
@@ -282,19 +282,26 @@ private struct Stage {
             }
             bench.owner.obstacle = nil
             bench.gate.confirmedPaused()
-            #expect(bench.ask("a").response?.closesConnection == false)
+            #expect(bench.ask("a").isSigned)
             #expect(bench.ask("b").response?.closesConnection == false)
         }
     }
 
     /// nodeos's first request to the next process would else go into a closed connection.
-    @Test func theLastSignatureClosesItsConnection() async throws {
+    @Test func eachSignatureClosesItsConnectionAndTheNextOneIsExpected() async throws {
         try await Stage().turn { bench in
             bench.gate.confirmedPaused()
-            bench.gate.expectEnd()
-            #expect(bench.gate.awaitsLast)
-            let last = bench.ask("a")
-            #expect(last.isSigned && last.response?.closesConnection == true && !bench.gate.awaitsLast)
+            let first = bench.ask("a")
+            #expect(first.isSigned && first.response?.closesConnection == true)
+            bench.gate.committed(try bench.given())
+            #expect(bench.ask("b", on: 2).isSigned && bench.owner.questions.isEmpty)
+            // A new connection gives no new permit, and one that the gate did not cause needs nodeos's head.
+            #expect(bench.ask("c", on: 3).text.contains("uncommitted_block"))
+            bench.gate.committed(try bench.given())
+            #expect(bench.ask("c", on: 4).text.contains("unconfirmed_head"))
+            bench.gate.confirmedPaused()
+            bench.gate.nodeosMayHaveRestarted()
+            #expect(bench.ask("d", on: 5).text.contains("unconfirmed_head"))
         }
     }
 }

@@ -12,6 +12,9 @@ private struct Bench {
         var id: BlockID
         /// nil: another peer's.
         var signature: Signature?
+
+        /// The signature is no part of a block's identity: a lost block may be signed again with another key.
+        static func == (one: Block, other: Block) -> Bool { one.id == other.id }
     }
 
     typealias Call = SignaturePermit.Call
@@ -33,6 +36,8 @@ private struct Bench {
     var answer: SignaturePermit.Decision?
     var calls: UInt64 = 0
     var connection: SignaturePermit.Connection = 1
+    /// The permit accepted this connection without asking for nodeos's head. It gets one signature at most.
+    var uncheckedConnection: SignaturePermit.Connection?
     /// What the gate works on; an earlier call may still be with the key.
     var pending: [Pending] = []
     /// Calls of which the gate knows that nodeos waits no more.
@@ -137,7 +142,8 @@ private struct Bench {
         let new = Call(
             number: calls, digest: digest, key: Int.random(in: 0..<5, using: &random) / 4, connection: connection)
         (call, answer) = (new, nil)
-        let tookAny = permit.takesAnyConnection
+        if permit.takesAnyConnection { uncheckedConnection = connection }
+        let tookAny = uncheckedConnection == connection
         abandoned.formUnion(pending.map(\.call.number))
         decide(Pending(call: new, tookAny: tookAny))
         // As the gate does: what waited is decided after what overtook it.
@@ -190,6 +196,9 @@ private struct Bench {
     mutating func give(_ call: Call, _ decision: SignaturePermit.Decision) {
         permit.ended(call)
         if call == self.call { answer = decision }
+        if case .refuse = decision { return }
+        permit.closedConnection()
+        connection += 1
     }
 
     mutating func finishSigning() {

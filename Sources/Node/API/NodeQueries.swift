@@ -235,7 +235,7 @@ extension Node {
         let node = NIOLoopBound(self, eventLoop: eventLoop)
         let drained =
             replica.raft.role == .leader
-            ? attachment?.drainAfterNextBlock(isLast: true) ?? eventLoop.makeSucceededVoidFuture()
+            ? attachment?.drainAfterNextBlock() ?? eventLoop.makeSucceededVoidFuture()
             : eventLoop.makeSucceededVoidFuture()
         return drained.flatMap {
             let node = node.value

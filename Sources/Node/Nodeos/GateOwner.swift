@@ -21,7 +21,7 @@ extension NodeosAttachment: SignatureGateOwner {
     func sawRequest(isRefused: Bool) {
         driver?.saw(isRefused ? .refused : .signed)
         let now = Clock.now()
-        lastRequestAt = now
+        overdue.sawSigningRequest(at: now)
         if signatures?.trouble == nil { troubleSeen = nil } else { troubleSeen = (troubleSeen?.first ?? now, now) }
         if !isRefused { halt.at(.signed) }
     }
@@ -97,7 +97,10 @@ extension NodeosAttachment: P2PGateOwner {
 
     func withholds(packed: Checksum256) -> Bool { node.transactions.queue?.given.contains(packed) ?? false }
 
-    func nodeosLeft() { driver?.lostLinks() }
+    func nodeosLeft() {
+        signatures?.nodeosMayHaveRestarted()
+        driver?.lostLinks()
+    }
 
     func held(block: SignedBlockView) {
         halt.at(.held)

@@ -35,8 +35,7 @@ final class NodeosAttachment {
     var drainTimer: Scheduled<Void>?
     /// Hand-overs that wait for the next block.
     var blockPromises: [EventLoopPromise<Void>] = []
-    /// When nodeos last asked for a signature, since this peer leads.
-    var lastRequestAt: Instant?
+    var overdue: OverdueBlockWatch
     /// When this peer's log got its last block, while it led.
     private(set) var lastBlockAt: Instant?
     private var lastSigningConnection: UInt64 = 0
@@ -74,6 +73,7 @@ final class NodeosAttachment {
         self.settings = settings
         self.node = node
         self.halt = halt
+        overdue = OverdueBlockWatch(producers: settings.producers)
         lock = try NodeosLock(settings.http)
         http = HTTPClient(eventLoop: node.eventLoop)
         feed = BlockFeedSession(
@@ -164,7 +164,7 @@ final class NodeosAttachment {
             }
             if request.connection != lastSigningConnection {
                 lastSigningConnection = request.connection
-                driver?.saw(.newConnection)
+                if !signatures.permit.expectsNewConnection { driver?.saw(.newConnection) }
             }
             let started = Clock.now()
             let answer = signatures.answer(request)
@@ -187,7 +187,6 @@ final class NodeosAttachment {
 
     /// Must be called after anything that may have changed what the group wants.
     func follow(_ now: Instant) {
-        if node.replica.raft.role != .leader { lastRequestAt = nil }
         let obstacle = isDraining ? .draining : node.replica.obstacle(at: now)
         var new = NodeosOrders()
         switch obstacle {
@@ -204,6 +203,7 @@ final class NodeosAttachment {
         let region = node.replica.state.region
         new.isStandby = region.epoch > 0 && region.activity == .standby
         new.lacksVotes = lacksVotes
+        if !new.mayProduce || new.lacksVotes { overdue.stop() }
         if new != orders {
             orders = new
             driver?.follow(new)
@@ -238,7 +238,7 @@ final class NodeosAttachment {
         if let signatures, let signature = (try? FeedBlock(bytes))?.signature { signatures.committed(signature) }
         halt.at(.released)
         lastBlockAt = node.replica.raft.role == .leader ? Clock.now() : nil
-        if signatures?.awaitsLast != true { endWaitForBlock() }
+        endWaitForBlock()
         endDrain()
     }
 
@@ -325,6 +325,7 @@ final class NodeosAttachment {
         }
         publicBlocks.nodeosChanged()
         readSchedule()
+        if status.isReadyToProduce { overdue.start(at: Clock.now()) }
         node.nodeosChanged(to: status)
         leaveLeadershipIfUnwell(Clock.now())
     }

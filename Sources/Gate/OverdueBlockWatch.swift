@@ -1,0 +1,43 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import Raft
+
+/// Recognizes a hanging nodeos by the block that it does not make. Calls to it would take seconds to time out.
+public struct OverdueBlockWatch: Sendable {
+    /// By how much a block may be later than its slot. The successor needs the rest of the slot to make the next block.
+    static let longestDelay = Duration.milliseconds(300)
+    /// A nodeos that asked for a signature within this time is alive, even if the request was refused.
+    static let longestSilence = Duration.milliseconds(BlockTimestamp.slotMilliseconds) + longestDelay
+
+    private let producers: GuardedProducers
+    private var readySince: Instant?
+    private var lastRequestAt: Instant?
+
+    public init(producers: GuardedProducers) { self.producers = producers }
+
+    public mutating func sawSigningRequest(at now: Instant) { lastRequestAt = now }
+
+    /// nodeos was resumed. It owes blocks from now on, even if it stops answering.
+    public mutating func start(at now: Instant) { readySince = readySince ?? now }
+
+    /// nodeos may no longer produce.
+    public mutating func stop() { readySince = nil }
+
+    /// - Parameters:
+    ///   - head: the slot of the latest block of any producer.
+    ///   - wallClock: `now` in milliseconds since 1970.
+    public func isOverdue(
+        after head: BlockTimestamp, schedule: ProducerSchedule?, at now: Instant, wallClock: Int64
+    ) -> Bool {
+        guard let readySince, now - (lastRequestAt ?? readySince) > Self.longestSilence else { return false }
+        let due =
+            producers == .all
+            ? head.unixMilliseconds + BlockTimestamp.slotMilliseconds
+            : schedule?.nextSlot(of: { producers.contains($0) }, after: head)?.unixMilliseconds
+        guard let due else { return false }
+        let delay = Duration.milliseconds(wallClock - due)
+        // A slot that began before nodeos was ready says nothing about it. Otherwise leadership would go round while the chain stands.
+        return delay > Self.longestDelay && now - readySince >= delay + .milliseconds(BlockTimestamp.slotMilliseconds)
+    }
+}
