@@ -14,7 +14,8 @@ ROUNDS ?= 2
 SECONDS ?= 60
 DEMO ?= --duration 60
 RELEASE := --scratch-path .build-release -c release
-STATIC := --scratch-path .build-static -c release --static-swift-stdlib
+# Nothing looks up the program's symbols, and their table would take 3 MB of each peer's memory.
+STATIC := --scratch-path .build-static -c release --static-swift-stdlib -Xlinker --no-export-dynamic
 CODE := Sources Tests Fuzz/Targets Fuzz/Package.swift Package.swift
 SOAK := .build-soak/release/soak
 
