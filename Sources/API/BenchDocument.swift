@@ -54,7 +54,7 @@ public struct BenchDocument: Document {
         /// One write with fdatasync, alone and while every other member writes too.
         public var syncUS: Latency
         public var syncAtOnceUS: Latency
-        /// A byte there and back over loopback.
+        /// So many bytes there and one back, over loopback.
         public var roundTripUS: Latency
         /// The medians of the last two together: a durable commit cannot take less.
         public var commitUS: Double

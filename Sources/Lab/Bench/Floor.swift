@@ -20,7 +20,7 @@ struct Floor {
     mutating func measure(in directory: String, bytes: Int, members: Int, samples: Int) throws {
         sync += try syncs(directory, bytes, writers: 1, samples)
         syncAtOnce += try syncs(directory, bytes, writers: members, samples)
-        roundTrip += try roundTrips(samples)
+        roundTrip += try roundTrips(bytes, samples)
     }
 
     func document(bytes: Int) -> BenchDocument.Floor {
@@ -75,8 +75,8 @@ struct Floor {
         return try writing.map { thread in Result { try thread.wait() } }.flatMap { try $0.get() }
     }
 
-    /// One byte to another thread's socket and back, over loopback.
-    private func roundTrips(_ samples: Int) throws -> [Duration] {
+    /// A block's bytes to another thread's socket and one byte back, over loopback.
+    private func roundTrips(_ bytes: Int, _ samples: Int) throws -> [Duration] {
         let port = try Ports.free()
         let listener = try Listener(port: port)
         let near = try Socket(port: port, deadline: .now + .seconds(5))
@@ -85,19 +85,21 @@ struct Floor {
         let echo = NIOThreadPool(numberOfThreads: 1)
         echo.start()
         echo.submit { _ in
-            var byte: UInt8 = 0
-            while recv(far, &byte, 1, 0) == 1, send(far, &byte, 1, Int32(MSG_NOSIGNAL)) == 1 {}
+            var block = [UInt8](repeating: 0, count: bytes)
+            while recv(far, &block, bytes, Int32(MSG_WAITALL)) == bytes, send(far, block, 1, Int32(MSG_NOSIGNAL)) == 1 {
+            }
         }
         defer {
             shutdown(near.descriptor, Int32(SHUT_RDWR))
             try? echo.syncShutdownGracefully()
         }
-        var byte: UInt8 = 1
+        let block = [UInt8](repeating: 1, count: bytes)
+        var byte: UInt8 = 0
         return try timed(samples) {
             var waiting = pollfd(fd: near.descriptor, events: Int16(POLLIN), revents: 0)
-            guard send(near.descriptor, &byte, 1, Int32(MSG_NOSIGNAL)) == 1, poll(&waiting, 1, 1000) == 1,
-                recv(near.descriptor, &byte, 1, 0) == 1
-            else { throw BenchFailure("a byte over loopback did not come back") }
+            try near.send(block, deadline: .now + .seconds(5))
+            guard poll(&waiting, 1, 1000) == 1, recv(near.descriptor, &byte, 1, 0) == 1
+            else { throw BenchFailure("a block over loopback was not answered") }
         }
     }
 }
