@@ -1,0 +1,148 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import API
+import NIOCore
+import Vocabulary
+
+// Turns the leader's answer, or the history's record if the answer was lost, into an outcome for the operator.
+
+extension ActRunner {
+    func done(
+        _ bytes: ByteBufferView, from target: PeerTarget, _ region: RegionView, _ run: Run
+    ) throws(MalformedDocument) -> ActOutcome {
+        switch run.act {
+        case .pause, .resume:
+            let document = try RegionDocument(json: bytes)
+            let state =
+                document.paused ? "is paused" : document.regionActive ? "may produce" : "is standby, and not paused"
+            let head = document.head.map { ", block \($0.blockNum) is the last" } ?? ""
+            let facts: [Tree.Field] = [
+                .init("epoch", Tree(document.epoch)), .init("paused", .bool(document.paused)),
+                .init("region_active", .bool(document.regionActive)), .init("index", Tree(document.index)),
+                .init("head_block_num", Tree(document.head.map { UInt64($0.blockNum) })),
+            ]
+            guard document.changed else {
+                let pause = region.pause.map { "; \($0.words())" } ?? ""
+                return run.outcome(
+                    .unchanged, "\(region.label) \(state) already (epoch \(document.epoch))\(pause); nothing was done",
+                    facts)
+            }
+            let undo = document.paused ? "; prodha resume ends it" : ""
+            return run.outcome(
+                .done, "\(region.label) \(state) now (epoch \(document.epoch))\(document.paused ? head : "")\(undo)",
+                facts)
+        case .confirm:
+            let document = try RegionDocument(json: bytes)
+            let facts: [Tree.Field] = [
+                .init("epoch", Tree(document.epoch)), .init("region_active", .bool(document.regionActive)),
+                .init("index", Tree(document.index)),
+            ]
+            guard document.changed else {
+                return run.outcome(
+                    .unchanged, "\(region.label) waits for no confirmation (epoch \(document.epoch)); nothing was done",
+                    facts)
+            }
+            return run.outcome(
+                .done,
+                "\(region.label) is confirmed (epoch \(document.epoch)): it asks no other region before it produces",
+                facts)
+        case .maintenance:
+            let document = try MaintenanceDocument(json: bytes)
+            let facts: [Tree.Field] = [
+                .init("peer", Tree(document.peer)), .init("on", .bool(document.on)),
+                .init("index", Tree(document.index)), .init("leader_id", Tree(document.leaderID)),
+            ]
+            let state = document.on ? "is in maintenance" : "takes part as before"
+            guard document.changed else {
+                return run.outcome(
+                    .unchanged, "peer \(document.peer) of \(region.label) \(state) already; nothing was done", facts)
+            }
+            let stillLeads = document.on && document.leaderID == document.peer
+            let leader =
+                stillLeads
+                ? ", and leads until another peer can take over"
+                : document.leaderID >= 0 ? "; peer \(document.leaderID) leads" : "; no peer is known to lead"
+            return run.outcome(.done, "peer \(document.peer) of \(region.label) \(state) now\(leader)", facts)
+        case .addMember(let member, _):
+            return run.added(member.id, try MembersDocument(json: bytes), .done)
+        case .removeMember(let peer, _):
+            return run.removed(peer, try MembersDocument(json: bytes))
+        case .transfer:
+            let document = try TransferDocument(json: bytes)
+            return handedOver(to: document.leaderID, term: document.term, region, run)
+        }
+    }
+
+    private func handedOver(to leader: Int, term: UInt64, _ region: RegionView, _ run: Run) -> ActOutcome {
+        let facts: [Tree.Field] = [
+            .init("leader_id", Tree(leader)), .init("term", Tree(term)),
+            .init("previous_leader_id", Tree(run.before?.leader?.id)),
+        ]
+        guard let before = run.before, before.leader?.id != leader else {
+            return run.outcome(
+                .unchanged, "peer \(leader) leads \(region.label) already; nothing was done", facts)
+        }
+        let was = before.leader.map { " (it was peer \($0.id))" } ?? ""
+        let gap = before.isSeenProducing ? gap(leader: leader, term: term, region) : nil
+        return run.outcome(
+            .done, "peer \(leader) leads \(region.label) now\(was)\(gap.map { "; \($0.words)" } ?? "")",
+            facts + (gap?.facts ?? []))
+    }
+
+    /// What the change of leader cost the chain: the time slots without a block between the last block of the old leader
+    /// and the first of the new one.
+    private struct Gap {
+        var slots: Int64?
+
+        var words: String {
+            switch slots {
+            case nil: "no block was committed since: see prodha status"
+            case 0?: "no time slot was missed"
+            case let slots?: "\(counted(Int(slots), "time slot")) went without a block"
+            }
+        }
+
+        var facts: [Tree.Field] { [.init("missed_slots", slots.map { .integer($0) } ?? .null)] }
+    }
+
+    private func gap(leader: Int, term: UInt64, _ region: RegionView) -> Gap {
+        guard let target = region.target(of: leader) else { return Gap() }
+        let deadline = clock.now + .milliseconds(3000)
+        repeat {
+            if let log = try? inspector.document(LogDocument.self, "/v1/prodha/log?limit=200", of: target) {
+                let blocks = log.entries.compactMap { entry in entry.block.map { (entry.term, $0) } }
+                if let first = blocks.firstIndex(where: { $0.0 >= term }), first > 0 {
+                    let time =
+                        blocks[first].1.timestamp.unixMilliseconds - blocks[first - 1].1.timestamp.unixMilliseconds
+                    return Gap(slots: max(0, time / Incident.slot - 1))
+                }
+            }
+            Pause.until(clock.now + .milliseconds(Self.pauseMS), clock)
+        } while clock.now < deadline && !Invocation.current.isStopped
+        return Gap()
+    }
+
+    func history(of peer: PeerView) -> HistoryDocument? {
+        try? inspector.document(HistoryDocument.self, "/v1/prodha/history", of: peer.report.target)
+    }
+
+    /// The request's own record. Any peer that has it proves it.
+    func findInHistory(_ region: RegionView, _ run: Run) -> Step? {
+        for peer in region.peers where peer.status != nil {
+            guard let history = history(of: peer),
+                let entry = history.entries.last(where: { $0.act?.operation == run.metadata.operation })
+            else { continue }
+            let facts: [Tree.Field] = [.init("index", Tree(entry.index)), .init("epoch", Tree(entry.epoch))]
+            let words = "its answer was lost, and the history has it as entry \(entry.index)"
+            switch entry.result {
+            case .done:
+                return run.end(.done, "it was done: \(words)\(entry.outcome.map { "; \(printable($0))" } ?? "")", facts)
+            case .failed:
+                return run.end(
+                    .failed, reason: "transfer_failed", "\(words): \(printable(entry.outcome ?? "it failed"))", facts)
+            default: return .again
+            }
+        }
+        return nil
+    }
+}

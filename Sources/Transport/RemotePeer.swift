@@ -1,0 +1,54 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import NIOCore
+import Raft
+
+/// What `PeerLinks` keeps of another peer: its addresses, the attempts to connect, and the link.
+final class RemotePeer {
+    let id: PeerID
+    let address: PeerAddress
+    let isDialed: Bool
+    let isNamed: Bool
+    /// The configured address, or all addresses from the last look-up of the name.
+    private var addresses: [SocketAddress]
+    /// Selects the next address.
+    private var turn = 0
+    /// When the first attempt failed since the last link.
+    var unreachedSince: NIODeadline?
+    var isLookingUp = false
+    /// There is a connection, or an attempt.
+    var isBusy = false
+    var dial: EventLoopFuture<Void>?
+    var redial: Scheduled<Void>?
+    var pause: Duration
+    /// The link: both sides have greeted.
+    var connection: Connection?
+    var status = LinkStatus()
+
+    init(id: PeerID, address: PeerAddress, isDialed: Bool, limits: LinkLimits) {
+        self.id = id
+        self.address = address
+        self.isDialed = isDialed
+        addresses = [try? SocketAddress(ipAddress: address.host, port: address.port)].compactMap(\.self)
+        isNamed = addresses.isEmpty
+        pause = limits.redialPause.lowerBound
+    }
+
+    /// Another address of the same peer.
+    func goOn(from known: RemotePeer) {
+        known.redial?.cancel()
+        (connection, status, isBusy) = (known.connection, known.status, isDialed && known.connection != nil)
+    }
+
+    /// nil before the name was looked up.
+    var next: SocketAddress? { addresses.isEmpty ? nil : addresses[turn % addresses.count] }
+
+    /// Takes the result of a look-up. The next address stays the same if the name still has it.
+    func take(_ found: [SocketAddress]) {
+        turn = next.flatMap(found.firstIndex) ?? 0
+        addresses = found
+    }
+
+    /// The next attempt uses another address.
+    func passOn() { turn += 1 }
+}
