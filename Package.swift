@@ -207,13 +207,16 @@ let tests: [Target] = [
             product("NIOConcurrencyHelpers", "swift-nio"), product("NIOCore", "swift-nio"),
             product("NIOHTTP1", "swift-nio"), product("NIOPosix", "swift-nio"),
         ]),
-    .target(name: "Said", dependencies: ["API", "Configuration", "Operations", "Vocabulary"], path: "Tests/Said"),
+    .target(
+        name: "StatusFixtures", dependencies: ["API", "Configuration", "Operations", "Vocabulary"],
+        path: "Tests/StatusFixtures"),
     .testTarget(
-        name: "ConsoleTests", dependencies: ["API", "Configuration", "Console", "Operations", "Said", "Vocabulary"]),
+        name: "ConsoleTests",
+        dependencies: ["API", "Configuration", "Console", "Operations", "StatusFixtures", "Vocabulary"]),
     .testTarget(
         name: "OperationsTests",
         dependencies: [
-            "API", "Configuration", "Failover", "HTTP", "Operations", "Said", "Vocabulary",
+            "API", "Configuration", "Failover", "HTTP", "Operations", "StatusFixtures", "Vocabulary",
             product("Logging", "swift-log"),
             product("NIOConcurrencyHelpers", "swift-nio"), product("NIOCore", "swift-nio"),
             product("NIOHTTP1", "swift-nio"), product("NIOPosix", "swift-nio"),

@@ -3,7 +3,7 @@ import Operations
 import Testing
 
 @testable import Console
-@testable import Said
+@testable import StatusFixtures
 
 private let grammar = Grammar(
     commands: [
@@ -33,7 +33,7 @@ private func completer(_ reports: [PeerReport] = said(.follower(1), .leader(), .
     Completer(grammar: grammar, values: LiveValues(ClusterView(Inspection(reports: reports)), region: "east"))
 }
 
-private func said(_ said: Said...) -> [PeerReport] { said.map(\.report) }
+private func said(_ said: PeerFixture...) -> [PeerReport] { said.map(\.report) }
 
 @Suite struct CompleterTests {
     private func words(_ line: String, _ completer: Completer = completer()) -> [String] {

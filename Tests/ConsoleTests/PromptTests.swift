@@ -4,10 +4,10 @@ import Operations
 import Testing
 
 @testable import Console
-@testable import Said
+@testable import StatusFixtures
 
 @Suite struct PromptTests {
-    private func prompt(_ said: Said?, age: Duration = .zero, isEnabled: Bool = false) -> String {
+    private func prompt(_ said: PeerFixture?, age: Duration = .zero, isEnabled: Bool = false) -> String {
         let now = ContinuousClock.now
         let target = PeerTarget(region: nil, id: nil, api: url("east", 2), origin: .given)
         return Prompt(target, said.map { LastStatus(status: $0.status, at: now - age) }, now: now, isEnabled: isEnabled)
@@ -48,12 +48,13 @@ import Testing
             .map { ($0.region.map { $0 + ": " } ?? "") + $0.text }
     }
 
-    private let well = [Said.follower(1), .leader(), .follower(3)].map(\.report)
+    private let well = [PeerFixture.follower(1), .leader(), .follower(3)].map(\.report)
 
     @Test func nothingIsToldWhereNothingHasChanged() {
         #expect(events(well, well) == [])
         let moved = [
-            Said.follower(1) { ($0.head, $0.commit) = (1040, 130) }, .leader { ($0.head, $0.commit) = (1040, 130) },
+            PeerFixture.follower(1) { ($0.head, $0.commit) = (1040, 130) },
+            .leader { ($0.head, $0.commit) = (1040, 130) },
             .follower(3),
         ]
         #expect(events(well, moved.map(\.report)) == [])
@@ -61,7 +62,7 @@ import Testing
 
     @Test func aNewLeaderAndItsLeaseAreTold() {
         let new = [
-            Said.leader(1) { ($0.term) = 8 }, .follower(2) { ($0.term, $0.leader) = (8, 1) },
+            PeerFixture.leader(1) { ($0.term) = 8 }, .follower(2) { ($0.term, $0.leader) = (8, 1) },
             .follower(3) { ($0.term, $0.leader) = (8, 1) },
         ].map(\.report)
         #expect(
@@ -70,13 +71,14 @@ import Testing
 
     @Test func aLeaseThatIsLostIsTold() {
         let new = [
-            Said.follower(1), .leader { ($0.can, $0.lease, $0.reason) = (false, false, .leaseExpired) }, .follower(3),
+            PeerFixture.follower(1), .leader { ($0.can, $0.lease, $0.reason) = (false, false, .leaseExpired) },
+            .follower(3),
         ].map(\.report)
         #expect(events(well, new) == ["east: nobody holds the lease (peer 2 did)"])
     }
 
     @Test func peersThatGoAndComeAreTold() {
-        let without = [missing(1)] + [Said.leader(), .follower(3)].map(\.report)
+        let without = [missing(1)] + [PeerFixture.leader(), .follower(3)].map(\.report)
         #expect(events(well, without) == ["east: peer 1 does not answer (connection refused)"])
         #expect(events(without, well) == ["east: peer 1 answers now"])
     }
@@ -89,13 +91,13 @@ import Testing
 
     @Test func anotherStandingAndAPauseAreTold() {
         let stopped = [1, 2, 3].map { id in
-            Said(
+            PeerFixture(
                 id: id, role: id == 2 ? .leader : .follower, active: false, epoch: 4,
                 reason: id == 2 ? .regionStandby : .notLeader, lease: id == 2, state: .standby
             ).report
         }
         let active = [1, 2, 3].map { id in
-            Said(
+            PeerFixture(
                 id: id, role: id == 2 ? .leader : .follower, can: id == 2, reason: id == 2 ? nil : .notLeader,
                 state: .active
             ).report

@@ -9,11 +9,11 @@ import Testing
 import Vocabulary
 
 @testable import Operations
-@testable import Said
+@testable import StatusFixtures
 
 /// What one canned peer has to tell.
 private struct SwitchRecord: Sendable {
-    var said: Said
+    var said: PeerFixture
     var history: HistoryDocument
     var configuration: ConfigurationDocument
     var daemonLog: DaemonLogDocument
@@ -24,7 +24,7 @@ private struct SwitchRecord: Sendable {
     var firstKept: UInt64 = 1
 
     /// - Parameter members: of the group.
-    init(_ said: Said, of members: [Int] = [1, 2, 3]) {
+    init(_ said: PeerFixture, of members: [Int] = [1, 2, 3]) {
         self.said = said
         self.said.members = members
         let (region, id) = (said.region, said.id)
@@ -38,7 +38,7 @@ private struct SwitchRecord: Sendable {
             lastID: "1-1", missed: false,
             events: [
                 EventDocument(
-                    id: "1-1", at: UTCInstant(unixMilliseconds: Said.now), type: .role, region: region, peer: id,
+                    id: "1-1", at: UTCInstant(unixMilliseconds: PeerFixture.now), type: .role, region: region, peer: id,
                     message: "peer 2 leads", details: ["term": .integer(7)])
             ])
     }
@@ -48,7 +48,7 @@ private struct SwitchRecord: Sendable {
             index: index, term: 7, kind: .block, size: 200,
             block: .init(
                 number: UInt32(index), id: "aa", previous: "bb", producer: "bp",
-                timestamp: UTCInstant(unixMilliseconds: Said.now + Int64(index) * 500)))
+                timestamp: UTCInstant(unixMilliseconds: PeerFixture.now + Int64(index) * 500)))
     }
 
     /// As a peer answers.
@@ -221,7 +221,7 @@ private enum Secret {
         #expect(try text(files, "status.txt").contains("peer 2 leads"))
         #expect(try text(files, "east/incident.txt").contains("peer 2 leads"))
         let json = try text(files, "east/peer-3/status.json")
-        #expect(try StatusDocument(json: json) == Said.follower(3).status)
+        #expect(try StatusDocument(json: json) == PeerFixture.follower(3).status)
         #expect(
             try HistoryDocument(json: text(files, "east/peer-3/history.json")) == SwitchRecord(.follower(3)).history)
         #expect(
@@ -437,7 +437,8 @@ private enum Secret {
                 said.queueTrouble = Secret.text
                 said.version = "amqp://bp:hunter2@h"
                 said.knows = [
-                    KnownStatus(id: 2, ageMS: 5, status: Said.follower(2) { $0.queueTrouble = Secret.text }.status)
+                    KnownStatus(
+                        id: 2, ageMS: 5, status: PeerFixture.follower(2) { $0.queueTrouble = Secret.text }.status)
                 ]
             })
         let act = ActDocument(

@@ -5,7 +5,7 @@ import Configuration
 import Operations
 import Testing
 
-@testable import Said
+@testable import StatusFixtures
 
 @Suite struct ClusterViewTests {
     @Test(arguments: situations)
@@ -23,7 +23,7 @@ import Testing
     }
 
     @Test func everyShortcomingAloneMakesAWellGroupDegraded() {
-        let changes: [(String, (inout Said) -> Void)] = [
+        let changes: [(String, (inout PeerFixture) -> Void)] = [
             ("term", { $0.term = 6 }), ("leader", { $0.leader = -1 }), ("lag", { $0.commit = 90 }),
             ("applied", { $0.applied = 1 }), ("quorum", { $0.quorum = 3 }), ("members", { $0.members = [1, 2, 3, 5] }),
             ("link", { $0.cutOff = [3] }), ("active", { $0.active = false }), ("epoch", { $0.epoch = 9 }),
@@ -87,7 +87,7 @@ import Testing
     }
 
     @Test func theFileIsAWitnessToQuorumAndMembers() {
-        let reports = [Said.follower(1), .leader(), .follower(3)].map(\.report)
+        let reports = [PeerFixture.follower(1), .leader(), .follower(3)].map(\.report)
         let wrongQuorum = view(reports, quorumInFile: ["east": 3])
         #expect(
             wrongQuorum.regions[0].disagreements.map(\.sentence) == [
@@ -136,11 +136,11 @@ import Testing
     }
 
     @Test func aRefusedPeerThatOthersHearCouldBePartOfAQuorum() {
-        let wrongAddresses = view([missing(1), Said.follower(2) { $0.leader = -1 }.report, missing(3)])
+        let wrongAddresses = view([missing(1), PeerFixture.follower(2) { $0.leader = -1 }.report, missing(3)])
         #expect(!wrongAddresses.regions[0].isCertain)
         let dead = view([
             missing(1),
-            Said.follower(2) {
+            PeerFixture.follower(2) {
                 $0.leader = -1
                 $0.cutOff = [1, 3]
             }.report, missing(3),
@@ -151,7 +151,7 @@ import Testing
     // MARK: - Regions
 
     @Test func twoWellRegionsAreWell() {
-        let east = [Said.follower(1), .leader(), .follower(3)].map(\.report)
+        let east = [PeerFixture.follower(1), .leader(), .follower(3)].map(\.report)
         let view = view(east + standby("west"))
         #expect(view.verdict == .well)
         #expect(
@@ -161,7 +161,7 @@ import Testing
     }
 
     @Test func aRegionOutOfReachIsNotLeftOut() {
-        let east = [Said.follower(1), .leader(), .follower(3)].map(\.report)
+        let east = [PeerFixture.follower(1), .leader(), .follower(3)].map(\.report)
         let view = view(east + (1...3).map { missing($0, silence, region: "west") })
         #expect(view.verdict == .degraded)
         #expect(
@@ -172,7 +172,7 @@ import Testing
     }
 
     @Test func twoActiveRegionsAreAnAlarm() {
-        let east = [Said.follower(1), .leader(), .follower(3)]
+        let east = [PeerFixture.follower(1), .leader(), .follower(3)]
         let west = east.map { said in
             var said = said
             said.region = "west"
@@ -230,13 +230,14 @@ import Testing
     }
 
     @Test func ofASilentPeerTheLatestThatAnybodyKnowsIsTold() throws {
-        let old = KnownStatus(id: 1, ageMS: 9000, status: Said.follower(1) { $0.commit = 50 }.status)
-        let newer = KnownStatus(id: 1, ageMS: 4000, status: Said.leader(1) { $0.commit = 60 }.status)
+        let old = KnownStatus(id: 1, ageMS: 9000, status: PeerFixture.follower(1) { $0.commit = 50 }.status)
+        let newer = KnownStatus(id: 1, ageMS: 4000, status: PeerFixture.leader(1) { $0.commit = 60 }.status)
         let seen = view(
             [
                 missing(1, silence),
-                Said.leader { $0.knows = [old, .init(id: 3, ageMS: 1, status: Said.leader(3).status)] }.report,
-                Said.follower(3) { $0.knows = [.init(id: 2), newer] }.report,
+                PeerFixture.leader { $0.knows = [old, .init(id: 3, ageMS: 1, status: PeerFixture.leader(3).status)] }
+                    .report,
+                PeerFixture.follower(3) { $0.knows = [.init(id: 2), newer] }.report,
             ])
         let peers = seen.regions[0].peers
         let known = try #require(peers[0].lastKnown)
@@ -248,11 +249,13 @@ import Testing
     }
 
     @Test func noNumberAPeerSendsStopsTheTool() {
-        let extreme = Said(
+        let extreme = PeerFixture(
             id: .max, role: .leader, term: .max, leader: .min, commit: .max, applied: 0, quorum: .max,
             members: [.min, .max, 0] + Array(1...500), epoch: .max, can: true, leaseRest: 1e300, head: .max,
             headAge: .min / 2, uptime: -1e300)
-        let view = view([extreme.report, Said(id: 0, commit: 0, quorum: .min, uptime: 1e15).report, missing(.min)])
+        let view = view([
+            extreme.report, PeerFixture(id: 0, commit: 0, quorum: .min, uptime: 1e15).report, missing(.min),
+        ])
         #expect(view.regions[0].total <= 3 + ClusterView.maxHearsay)
         for format in OutputFormat.allCases {
             #expect(!StatusReport(format: format).text(view, width: 60).isEmpty)
@@ -263,7 +266,7 @@ import Testing
         let escape = "\u{1b}[2J\u{9b}31m\u{202e}"
         let view = view([
             missing(1, .httpError(status: 500, name: escape, message: escape)), missing(2, .garbage(escape)),
-            Said.leader(3) {
+            PeerFixture.leader(3) {
                 $0.version = escape
                 $0.reason = .init(rawValue: escape)
                 $0.can = false

@@ -10,7 +10,7 @@ import Testing
 import Vocabulary
 
 @testable import Operations
-@testable import Said
+@testable import StatusFixtures
 
 /// Two regions of three peers each, east active and west standby, that keep the rules of regions and of switches: every
 /// change is compare-and-set, a request that comes again is not carried out again. Requests can be lost, late, doubled, and
@@ -257,7 +257,7 @@ final class FakeRegions: Sendable {
             request,
             act: ActDocument(
                 operation: metadata.operation ?? "", who: metadata.who ?? "", from: "127.0.0.1",
-                reason: metadata.reason ?? "", at: UTCInstant(unixMilliseconds: Said.now)))
+                reason: metadata.reason ?? "", at: UTCInstant(unixMilliseconds: PeerFixture.now)))
         if let operation = metadata.operation { state.operations.insert(operation) }
         return document(state, changed: true)
     }
@@ -353,10 +353,10 @@ final class FakeRegions: Sendable {
     }
 
     private static func status(_ region: String, _ id: Int, _ world: World) -> StatusDocument {
-        guard let state = world.regions[region] else { return Said(id: id).status }
+        guard let state = world.regions[region] else { return PeerFixture(id: id).status }
         let leads = id == state.leader
         let isActive = state.standing == .active
-        var said = Said(
+        var said = PeerFixture(
             id: id, region: region, role: leads ? .leader : .follower, leader: state.leader, active: isActive,
             epoch: state.epoch, can: leads && isActive,
             reason: leads ? (isActive ? nil : .regionStandby) : .notLeader, lease: leads, head: state.head.number,

@@ -3,11 +3,13 @@ import API
 import Operations
 import Testing
 
-@testable import Said
+@testable import StatusFixtures
 
 /// One time line out of several, whose clocks disagree.
 @Suite struct IncidentTests {
-    private func time(_ milliseconds: Int64) -> UTCInstant { UTCInstant(unixMilliseconds: Said.now + milliseconds) }
+    private func time(_ milliseconds: Int64) -> UTCInstant {
+        UTCInstant(unixMilliseconds: PeerFixture.now + milliseconds)
+    }
 
     private func event(_ peer: Int, _ at: Int64, _ type: EventType, _ message: String, term: Int64? = nil)
         -> EventDocument

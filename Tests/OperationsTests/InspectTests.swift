@@ -13,7 +13,7 @@ import NIOPosix
 import Testing
 
 @testable import Operations
-@testable import Said
+@testable import StatusFixtures
 
 /// Servers on loopback for one test, and the loop that they and the inspector live on.
 final class Loopback: Sendable {
@@ -117,7 +117,7 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
 
     /// The API of peer 1, which passes calls on to peers 2 and 3 of the region.
     private func door(_ asked: NIOLockedValueBox<[String]>, passes: Bool = true) async throws -> Int {
-        let (own, other) = (Said.leader(1).status.json(), Said.follower(2).status.json())
+        let (own, other) = (PeerFixture.leader(1).status.json(), PeerFixture.follower(2).status.json())
         let loop = net.loop
         return try await net.serve { request in
             asked.withLockedValue { $0.append("\(request.method) \(request.path)") }
@@ -171,10 +171,10 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
 
     @Test func everyPeerIsReportedAndNoneWaitsForAnother() async throws {
         let half = "HTTP/1.1 200 OK\r\ncontent-length: 500\r\n\r\n{\"schema_version\""
-        let well = Said.leader(1) { $0.members = Array(1...9) }.status.json()
+        let well = PeerFixture.leader(1) { $0.members = Array(1...9) }.status.json()
         let newer = Array(#"{"schema_version": 2, "peer": "what a later version may say"}"#.utf8)
         let overloaded = ErrorDocument(.tooManyConnections).json()
-        let stranger = Said.follower(3) { $0.region = "west" }.status.json()
+        let stranger = PeerFixture.follower(3) { $0.region = "west" }.status.json()
         let ports = [
             try await net.serve { _, _ in well },
             try net.closedPort(),
@@ -215,8 +215,8 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
     }
 
     @Test func allRegionsOfTheFileAreAsked() async throws {
-        let east = try await net.serve { _, _ in Said.leader(1).status.json() }
-        let west = try await net.serve { _, _ in Said.leader(7) { $0.region = "west" }.status.json() }
+        let east = try await net.serve { _, _ in PeerFixture.leader(1).status.json() }
+        let west = try await net.serve { _, _ in PeerFixture.leader(7) { $0.region = "west" }.status.json() }
         let regions = [
             Region(name: "west", peers: [.init(id: 7, api: api(west)), .init(id: 8, api: api(try net.closedPort()))]),
             Region(name: "east", peers: [.init(id: 1, api: api(east))]),
@@ -251,7 +251,7 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
                 try await net.serve { path, token in
                     let ports = shared.ports
                     if token == "Bearer secret", id != 1 { return Array("the token was told to a stranger".utf8) }
-                    var said = id == 1 ? Said.leader(1) : .follower(id) { $0.leader = 1 }
+                    var said = id == 1 ? PeerFixture.leader(1) : .follower(id) { $0.leader = 1 }
                     said.members = [1, 2, 3]
                     var status = said.status
                     status.peer.address = "127.0.0.1:\(30000 + id - 1)"
@@ -287,7 +287,7 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
         // The given peer: well at first, then garbage.
         let given = try await net.serve { path, _ in
             if !gate.ports.isEmpty, path == "/v1/prodha/status" {
-                var status = Said.leader(1).status
+                var status = PeerFixture.leader(1).status
                 status.peer.address = "127.0.0.1:\(ports[1] - 1)"
                 status.peer.api = "http://127.0.0.1:\(ports[1] - 1)"
                 status.peers[0].api = "http://127.0.0.1:\(ports[1])"
@@ -385,7 +385,7 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
 
 @Suite struct NeighbourTests {
     @Test func anAPIThatIsNoneIsNotAsked() throws {
-        var status = Said.leader(1).status
+        var status = PeerFixture.leader(1).status
         status.peers[0].api = nil
         status.peers[1].api = "nonsense"
         #expect(status.neighbours.map(\.id) == [2, 3])

@@ -4,7 +4,7 @@ import Configuration
 import Operations
 import Testing
 
-@testable import Said
+@testable import StatusFixtures
 
 /// What runs is not what the file says.
 @Suite struct LiveCheckTests {
@@ -20,10 +20,10 @@ import Testing
         return LiveCheck(directory, result.configuration, Inspection(reports: reports))
     }
 
-    private func well(_ change: (inout Said) -> Void = { _ in }) -> [PeerReport] {
-        var third = Said.follower(3)
+    private func well(_ change: (inout PeerFixture) -> Void = { _ in }) -> [PeerReport] {
+        var third = PeerFixture.follower(3)
         change(&third)
-        return [Said.follower(1).report, Said.leader().report, third.report]
+        return [PeerFixture.follower(1).report, PeerFixture.leader().report, third.report]
     }
 
     private func expect(
@@ -59,14 +59,16 @@ import Testing
                 Self.text.replacing("\"is_active_raft_cluster\": true", with: "\"is_active_raft_cluster\": false")),
             .warning, nil, "is active (epoch 3)")
         expect(
-            try check([Said.follower(1).report, Said.leader().report, missing(3, .noAnswer(withinMS: 500))]), .warning,
+            try check([
+                PeerFixture.follower(1).report, PeerFixture.leader().report, missing(3, .noAnswer(withinMS: 500)),
+            ]), .warning,
             3,
             "no answer within 500 ms")
     }
 
     @Test func clocksAreComparedAsFarAsTheyCanBe() throws {
         func clocks(_ offsets: Int64?...) throws -> LiveCheck {
-            let said = [Said.follower(1), Said.leader(), Said.follower(3)]
+            let said = [PeerFixture.follower(1), PeerFixture.leader(), PeerFixture.follower(3)]
             return try check(
                 zip(said, offsets).map { said, offset in
                     var said = said
@@ -84,7 +86,7 @@ import Testing
     /// It is older than the group, and nothing that runs is wrong.
     @Test func aFileFromBeforeTheMembersChangedGetsItsNewLines() throws {
         let reports = [2, 3, 4].map { id -> PeerReport in
-            var said = id == 2 ? Said.leader() : Said.follower(id)
+            var said = id == 2 ? PeerFixture.leader() : PeerFixture.follower(id)
             (said.members, said.membersIndex) = ([2, 3, 4], 93)
             return said.report
         }
@@ -114,9 +116,9 @@ import Testing
     @Test func whoPausedAndWhoIsInMaintenanceIsOnTheScreen() {
         let act = ActDocument(
             operation: "p", who: "alice@bp1", from: "10.0.0.1", reason: "disk\u{1b}[2J swap",
-            at: UTCInstant(unixMilliseconds: Said.now))
+            at: UTCInstant(unixMilliseconds: PeerFixture.now))
         let reports = [1, 2, 3].map { id -> PeerReport in
-            var said = id == 2 ? Said.leader() : Said.follower(id)
+            var said = id == 2 ? PeerFixture.leader() : PeerFixture.follower(id)
             (said.can, said.paused, said.pause, said.reason) = (false, true, act, id == 2 ? .regionPaused : .notLeader)
             said.maintenance = [.init(peer: 3, act: act)]
             return said.report

@@ -9,7 +9,7 @@ import NIOHTTP1
 import Testing
 
 @testable import Operations
-@testable import Said
+@testable import StatusFixtures
 
 /// Peers 1 to 3 of a group, and more that may join it. It keeps the rules of changes of members.
 private final class FakeGroup: Sendable {
@@ -77,13 +77,13 @@ private final class FakeGroup: Sendable {
                 index: state.index, term: 7, epoch: 3, at: nil, event: .memberAdded,
                 act: ActDocument(
                     operation: operation ?? "", who: "", from: "", reason: "",
-                    at: UTCInstant(unixMilliseconds: Said.now))))
+                    at: UTCInstant(unixMilliseconds: PeerFixture.now))))
         if state.losesAnswer == call { return .json(.conflict, ErrorDocument(.outcomeUnknown).json()) }
         return .json(.ok, MembersDocument(status(id, state)).json())
     }
 
     private func status(_ id: Int, _ state: State) -> StatusDocument {
-        var said = id == state.leader ? Said.leader(id) : Said.follower(id) { $0.leader = state.leader }
+        var said = id == state.leader ? PeerFixture.leader(id) : PeerFixture.follower(id) { $0.leader = state.leader }
         (said.members, said.membersIndex) = (state.members, state.index)
         said.quorum = (state.members.count - (state.joining == nil ? 0 : 1)) / 2 + 1
         if let new = state.joining { said.joining = [new] }
@@ -185,9 +185,9 @@ private final class FakeGroup: Sendable {
 
 @Suite struct MemberViewTests {
     /// Peer 1 was removed and peer 4 joins, as the others say. The file still lists 1 to 3.
-    private func reports(_ change: (inout Said) -> Void = { _ in }) -> [PeerReport] {
+    private func reports(_ change: (inout PeerFixture) -> Void = { _ in }) -> [PeerReport] {
         [2, 3, 4].map { id -> PeerReport in
-            var said = id == 2 ? Said.leader() : Said.follower(id)
+            var said = id == 2 ? PeerFixture.leader() : PeerFixture.follower(id)
             (said.members, said.membersIndex, said.joining) = ([2, 3, 4], 93, [4])
             change(&said)
             var report = said.report
@@ -208,7 +208,7 @@ private final class FakeGroup: Sendable {
     }
 
     @Test func aRemovedPeerThatStillRunsIsTold() {
-        let old = Said.follower(1) { $0.membersIndex = 40 }
+        let old = PeerFixture.follower(1) { $0.membersIndex = 40 }
         let view = view([old.report] + reports())
         #expect(view.headline.contains("peer 1 was removed from the group and still runs"), "\(view.headline)")
     }

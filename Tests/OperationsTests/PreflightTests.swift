@@ -6,18 +6,18 @@ import Testing
 import Vocabulary
 
 @testable import Operations
-@testable import Said
+@testable import StatusFixtures
 
 /// Two regions of three peers: east produces, peer 2 leads it; west is standby, peer 1 leads it.
 struct TwoRegions {
-    var east: [Said]
-    var west: [Said]
+    var east: [PeerFixture]
+    var west: [PeerFixture]
     /// Peers that give no status, by region and id.
     var silent: [String: [Int: PeerFailure]] = [:]
 
     init() {
         east = (1...3).map { id in
-            var said = id == 2 ? Said.leader() : Said.follower(id)
+            var said = id == 2 ? PeerFixture.leader() : PeerFixture.follower(id)
             said.state = .active
             said.activatedEpoch = 3
             said.clock = 0
@@ -25,7 +25,7 @@ struct TwoRegions {
             return said
         }
         west = (1...3).map { id in
-            Said(
+            PeerFixture(
                 id: id, region: "west", role: id == 1 ? .leader : .follower, term: 4, leader: 1, commit: 15,
                 active: false, epoch: 2, reason: id == 1 ? .regionStandby : .notLeader, lease: id == 1, head: 1000,
                 headAge: nil, clock: 0, state: .standby, activatedEpoch: 0,
@@ -33,8 +33,12 @@ struct TwoRegions {
         }
     }
 
-    mutating func eachOfWest(_ change: (inout Said) -> Void) { for index in west.indices { change(&west[index]) } }
-    mutating func eachOfEast(_ change: (inout Said) -> Void) { for index in east.indices { change(&east[index]) } }
+    mutating func eachOfWest(_ change: (inout PeerFixture) -> Void) {
+        for index in west.indices { change(&west[index]) }
+    }
+    mutating func eachOfEast(_ change: (inout PeerFixture) -> Void) {
+        for index in east.indices { change(&east[index]) }
+    }
 
     var reports: [PeerReport] {
         (east + west).map { said in
@@ -56,7 +60,7 @@ func report(_ region: String, epoch: UInt64, activated: UInt64? = nil, head: UIn
 
 let alice = ActDocument(
     operation: "pause-1", who: "alice@ops-1", from: "127.0.0.1", reason: "disk swap",
-    at: UTCInstant(unixMilliseconds: Said.now))
+    at: UTCInstant(unixMilliseconds: PeerFixture.now))
 
 /// What is wrong, what the pre-flight calls it, how bad it is, and the words that must be in it and its remedy.
 struct Flaw: Sendable, CustomTestStringConvertible {
@@ -306,7 +310,7 @@ let flaws: [Flaw] = [
     @Test func readinessIsSaidInWords() throws {
         var regions = TwoRegions()
         regions.eachOfWest {
-            $0.lastDrill = .init(at: UTCInstant(unixMilliseconds: Said.now - 12 * 86_400_000 - 5000), gapMS: 812)
+            $0.lastDrill = .init(at: UTCInstant(unixMilliseconds: PeerFixture.now - 12 * 86_400_000 - 5000), gapMS: 812)
         }
         #expect(regions.view.regions[1].readiness?.words == "ready, last drill 12 days ago: 0.8 s")
         #expect(TwoRegions().view.regions[1].readiness?.words == "ready, never rehearsed")

@@ -7,7 +7,7 @@ import Testing
 import Vocabulary
 
 @testable import Operations
-@testable import Said
+@testable import StatusFixtures
 
 private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Look(reports: reports) }
 
@@ -15,13 +15,13 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
     // MARK: - Who leads
 
     @Test func onlyALeaderWithALeaseSpeaksForItsRegion() {
-        let deposed = Said.leader(1) {
+        let deposed = PeerFixture.leader(1) {
             $0.term = 6
             $0.epoch = 99
         }
-        let west = look([deposed.report, Said.leader(2).report, Said.follower(3).report])
+        let west = look([deposed.report, PeerFixture.leader(2).report, PeerFixture.follower(3).report])
         #expect(west.leader?.status.peer.id == 2, "the later term counts")
-        let waiting = Said.leader(2) {
+        let waiting = PeerFixture.leader(2) {
             $0.can = false
             $0.lease = false
         }
@@ -29,7 +29,7 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
         #expect(none.leader == nil)
         #expect(none.trouble == "peer 2 leads and holds no lease")
         #expect(look([missing(1), missing(2)]).trouble == "no peer gives a status: connection refused")
-        #expect(look([Said.follower(1).report]).trouble == "no peer that answers leads")
+        #expect(look([PeerFixture.follower(1).report]).trouble == "no peer that answers leads")
     }
 
     /// The silent peer would be waited for half a minute.
@@ -37,8 +37,8 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
         let net = Loopback()
         let ports = [
             try await net.listen(writing: "", thenClose: false),
-            try await net.serve { _, _ in Said.leader(2).status.json() },
-            try await net.serve { _, _ in Said.follower(3).status.json() },
+            try await net.serve { _, _ in PeerFixture.leader(2).status.json() },
+            try await net.serve { _, _ in PeerFixture.follower(3).status.json() },
         ]
         let inspector = net.inspector(.directory(try directory("east", ports)), timeout: .seconds(30))
         let targets = try directory("east", ports).targets
@@ -60,7 +60,7 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
     @Test func moreArePolledUntilEnoughHoldTheBlock() async throws {
         let loop = Loopback().loop
         let (held, behind) = (nodeos(1034, "aa"), nodeos(1030, "bb"))
-        let leader = Said.leader(1) { $0.nodeos = behind }.report
+        let leader = PeerFixture.leader(1) { $0.nodeos = behind }.report
         func round(_ block: Block?, _ reports: [PeerReport]) -> [Bool] {
             let promise = loop.makePromise(of: RegionGroup.Look.self)
             let round = RegionGroup.Round(promise, expected: 3, block)
@@ -71,14 +71,16 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
             }
         }
         let block = Block(number: 1034, id: "aa")
-        let holder = Said(id: 2, leader: 1, nodeos: held).report
-        let third = Said(id: 3, leader: 1, nodeos: held).report
+        let holder = PeerFixture(id: 2, leader: 1, nodeos: held).report
+        let third = PeerFixture(id: 3, leader: 1, nodeos: held).report
         #expect(round(nil, [leader, holder]) == [false, true])
         #expect(round(block, [leader, holder, third]) == [false, false, true])
         #expect(round(block, [leader, holder, missing(3)]) == [false, false, true], "all have answered")
-        let well = Said.leader(1) { $0.nodeos = held }.report
+        let well = PeerFixture.leader(1) { $0.nodeos = held }.report
         #expect(round(block, [well, holder]) == [false, true], "enough hold it")
-        #expect(round(block, [Said.leader(1).report, Said.follower(2).report]) == [false, true], "there is no nodeos")
+        #expect(
+            round(block, [PeerFixture.leader(1).report, PeerFixture.follower(2).report]) == [false, true],
+            "there is no nodeos")
     }
 
     // MARK: - The chain
@@ -91,7 +93,7 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
 
     private func chain(_ nodeos: [StatusDocument.Nodeos?], last: Block?, head: Block? = nil) -> Chain {
         let reports = nodeos.enumerated().map { index, nodeos in
-            Said(id: index + 1, region: "west", nodeos: nodeos).report
+            PeerFixture(id: index + 1, region: "west", nodeos: nodeos).report
         }
         return Chain(look(reports), needed: 2, last: last, head: head)
     }
@@ -149,7 +151,7 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
             region: "east",
             superseded: .init(
                 by: "west", epoch: 1_000_000, base: BlockReference(blockNum: 1030, blockID: "00"),
-                at: UTCInstant(unixMilliseconds: Said.now)),
+                at: UTCInstant(unixMilliseconds: PeerFixture.now)),
             blocks: (0..<blocks).map {
                 .init(
                     blockNum: UInt32(1031 + $0), blockID: "0000040\($0)",
@@ -159,7 +161,9 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
     }
 
     private func losses(_ first: [UInt8], _ second: [UInt8]) async throws -> [RegionLoss] {
-        let (leader, follower) = (Said.leader(1) { $0.members = [1, 2] }, Said.follower(2) { $0.members = [1, 2] })
+        let (leader, follower) = (
+            PeerFixture.leader(1) { $0.members = [1, 2] }, PeerFixture.follower(2) { $0.members = [1, 2] }
+        )
         let ports = [
             try await net.serve { path, _ in path.hasSuffix("/loss") ? first : leader.status.json() },
             try await net.serve { path, _ in path.hasSuffix("/loss") ? second : follower.status.json() },
@@ -234,7 +238,7 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
         _ region: String, _ known: GivenUpDocument.Known?, base: UInt32? = 120, epoch: UInt64 = 1_000_000
     ) -> HistoryEntry {
         HistoryEntry(
-            index: 9, term: 2, epoch: epoch, at: UTCInstant(unixMilliseconds: Said.now - 60_000), event: .active,
+            index: 9, term: 2, epoch: epoch, at: UTCInstant(unixMilliseconds: PeerFixture.now - 60_000), event: .active,
             base: base, givenUp: GivenUpDocument(region: region, epoch: 3, known: known))
     }
 

@@ -5,7 +5,7 @@ import Foundation
 import Testing
 
 @testable import Operations
-@testable import Said
+@testable import StatusFixtures
 
 private let folder = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "Snapshots")
 
@@ -24,7 +24,7 @@ private enum Scene: String, CaseIterable {
     case well, degraded, twoLeaders, fiveByTwo, halfway, overtaken, nodeos
 
     /// As on a big chain: nine digits of blocks.
-    private func big(_ said: inout Said) {
+    private func big(_ said: inout PeerFixture) {
         said.commit = 4_318_204
         said.head = 412_345_678
         said.term = 112
@@ -36,8 +36,9 @@ private enum Scene: String, CaseIterable {
         case .well:
             return ClusterView(
                 Inspection(
-                    reports: [Said.follower(1, change: big), .leader(change: big), .follower(3, change: big)].map(
-                        \.report)
+                    reports: [PeerFixture.follower(1, change: big), .leader(change: big), .follower(3, change: big)]
+                        .map(
+                            \.report)
                         + standby("west")))
         case .degraded:
             return ClusterView(
@@ -46,13 +47,14 @@ private enum Scene: String, CaseIterable {
                         missing(1), .init(target: missing(2).target, outcome: .failed(.noAnswer(withinMS: 2000))),
                     ]
                         + [
-                            Said.leader(3) {
+                            PeerFixture.leader(3) {
                                 $0.members = [1, 2, 3, 4, 5]
                                 $0.quorum = 3
                                 $0.cutOff = [1]
                                 $0.knows = [
                                     .init(id: 1),
-                                    .init(id: 2, ageMS: 12_400, status: Said.follower(2) { $0.commit = 97 }.status),
+                                    .init(
+                                        id: 2, ageMS: 12_400, status: PeerFixture.follower(2) { $0.commit = 97 }.status),
                                 ]
                             },
                             .follower(4) {
@@ -73,7 +75,7 @@ private enum Scene: String, CaseIterable {
             return ClusterView(
                 Inspection(
                     reports: [
-                        Said.leader(1) {
+                        PeerFixture.leader(1) {
                             $0.term = 6
                             $0.cutOff = [2, 3]
                         },
@@ -90,7 +92,7 @@ private enum Scene: String, CaseIterable {
         case .fiveByTwo:
             let reports = ["east", "west"].flatMap { region in
                 (1...5).map { id in
-                    Said(
+                    PeerFixture(
                         id: id, region: region, role: id == 2 ? .leader : .follower, quorum: 3,
                         members: [1, 2, 3, 4, 5],
                         active: region == "east", can: id == 2 && region == "east",
@@ -125,7 +127,7 @@ private enum Scene: String, CaseIterable {
                 $0.superseded = .init(
                     by: "west", epoch: 1_000_000, base: BlockReference(blockNum: 1030, blockID: "00"),
                     head: BlockReference(blockNum: 1034, blockID: "00"))
-                $0.lastDrill = .init(at: UTCInstant(unixMilliseconds: Said.now - 12 * 86_400_000), gapMS: 812)
+                $0.lastDrill = .init(at: UTCInstant(unixMilliseconds: PeerFixture.now - 12 * 86_400_000), gapMS: 812)
                 $0.hears = [
                     .init(name: "west", ageMS: 1200, report: report("west", epoch: 1_000_000, activated: 1_000_000))
                 ]
@@ -154,7 +156,7 @@ private enum Scene: String, CaseIterable {
             return ClusterView(
                 Inspection(
                     reports: [
-                        Said.follower(1) { $0.nodeos = beside("unreachable", "connection refused\u{1b}[2J") },
+                        PeerFixture.follower(1) { $0.nodeos = beside("unreachable", "connection refused\u{1b}[2J") },
                         .leader {
                             $0.can = false
                             $0.reason = .nodeosSignerFailed
@@ -218,7 +220,7 @@ private enum Scene: String, CaseIterable {
     }
 
     @Test func wholeStatusDocumentsAreInTheJSON() throws {
-        let said = Said.leader()
+        let said = PeerFixture.leader()
         let view = ClusterView(Inspection(reports: [said.report]))
         let data = Data(view.document.json().utf8)
         let root = try #require(try JSONSerialization.jsonObject(with: data) as? [String: Any])
@@ -303,7 +305,7 @@ private enum Scene: String, CaseIterable {
 
 /// The same for what happened: the history, the log and the incident.
 @Suite struct StoryTests {
-    private func time(_ seconds: Int64) -> UTCInstant { UTCInstant(unixMilliseconds: Said.now + 1000 * seconds) }
+    private func time(_ seconds: Int64) -> UTCInstant { UTCInstant(unixMilliseconds: PeerFixture.now + 1000 * seconds) }
 
     private func act(_ operation: String, _ seconds: Int64, _ reason: String) -> ActDocument {
         ActDocument(

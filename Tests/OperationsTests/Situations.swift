@@ -5,7 +5,7 @@ import Configuration
 import Operations
 import Testing
 
-@testable import Said
+@testable import StatusFixtures
 
 /// A situation, and the sentence and verdict that are true in it.
 struct Situation: Sendable, CustomTestStringConvertible {
@@ -29,7 +29,7 @@ struct Situation: Sendable, CustomTestStringConvertible {
     }
 }
 
-func said(_ said: Said...) -> [PeerReport] { said.map(\.report) }
+func said(_ said: PeerFixture...) -> [PeerReport] { said.map(\.report) }
 
 let silence = PeerFailure.noAnswer(withinMS: 2000)
 
@@ -52,7 +52,7 @@ let situations: [Situation] = [
         "two dead peers: no quorum",
         [
             missing(1),
-            Said.follower(2) {
+            PeerFixture.follower(2) {
                 $0.leader = -1
                 $0.role = .candidate
                 $0.reason = .noLeader
@@ -65,7 +65,7 @@ let situations: [Situation] = [
         "two silent peers could be a quorum of their own, which this side cannot see",
         [
             missing(1, silence),
-            Said.follower(2) {
+            PeerFixture.follower(2) {
                 $0.leader = -1
                 $0.reason = .noLeader
                 $0.cutOff = [1, 3]
@@ -78,7 +78,7 @@ let situations: [Situation] = [
         "standby in the eyes of a minority without a leader is hearsay",
         [
             missing(1, silence),
-            Said.follower(2) {
+            PeerFixture.follower(2) {
                 $0.leader = -1
                 $0.reason = .noLeader
                 $0.active = false

@@ -5,7 +5,7 @@ import Operations
 import Vocabulary
 
 /// What one peer says, with the values of a well follower of peer 2 in east where nothing else is given.
-struct Said {
+struct PeerFixture {
     var id: Int
     var region = "east"
     var role = RaftRole.follower
@@ -57,14 +57,14 @@ struct Said {
     static let now: Int64 = 1_790_000_000_000
 
     /// The leader of a producing region.
-    static func leader(_ id: Int = 2, change: (inout Said) -> Void = { _ in }) -> Said {
-        var said = Said(id: id, role: .leader, leader: id, can: true, reason: nil)
+    static func leader(_ id: Int = 2, change: (inout PeerFixture) -> Void = { _ in }) -> PeerFixture {
+        var said = PeerFixture(id: id, role: .leader, leader: id, can: true, reason: nil)
         change(&said)
         return said
     }
 
-    static func follower(_ id: Int, change: (inout Said) -> Void = { _ in }) -> Said {
-        var said = Said(id: id)
+    static func follower(_ id: Int, change: (inout PeerFixture) -> Void = { _ in }) -> PeerFixture {
+        var said = PeerFixture(id: id)
         change(&said)
         return said
     }
@@ -122,14 +122,14 @@ func missing(_ id: Int, _ failure: PeerFailure = .refused, region: String = "eas
 /// A standby region whose peer 1 leads.
 func standby(_ region: String) -> [PeerReport] {
     (1...3).map { id in
-        Said(
+        PeerFixture(
             id: id, region: region, role: id == 1 ? .leader : .follower, term: 4, leader: 1, commit: 15, active: false,
             epoch: 2, reason: id == 1 ? .regionStandby : .notLeader, lease: id == 1, head: 1000, headAge: nil
         ).report
     }
 }
 
-func view(_ said: Said...) -> ClusterView { ClusterView(Inspection(reports: said.map(\.report))) }
+func view(_ said: PeerFixture...) -> ClusterView { ClusterView(Inspection(reports: said.map(\.report))) }
 func view(_ reports: [PeerReport], quorumInFile: [String: Int] = [:]) -> ClusterView {
     ClusterView(Inspection(reports: reports, quorumInFile: quorumInFile))
 }
