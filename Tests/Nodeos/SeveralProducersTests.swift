@@ -136,6 +136,7 @@ extension Guarded {
                         let done = try await Program.run(
                             words + ["--config", machine.peer.configurationFile.path], in: chain.cluster.directory)
                         try #require(done.ending == .exit(0), "\(done)")
+                        #expect(act != "transfer" || done.output.contains("no time slot was missed"), "\(done)")
                     }
                     let next = try await chain.producer(among: chain.others(than: machine))
                     try await bothHaveTurns(chain.outside, after: chain.outside.head().number)

@@ -83,7 +83,10 @@ extension ActRunner {
                 .unchanged, "peer \(leader) leads \(region.label) already; nothing was done", facts)
         }
         let was = before.leader.map { " (it was peer \($0.id))" } ?? ""
-        let gap = before.isSeenProducing ? gap(leader: leader, term: term, region) : nil
+        // Between two turns no block is due, and the slots until the next one belong to other producers.
+        let isBetweenTurns = before.leaderStatus?.production.turnEndsInMS?.value == 0
+        let gap =
+            isBetweenTurns ? Gap(slots: 0) : before.isSeenProducing ? gap(leader: leader, term: term, region) : nil
         return run.outcome(
             .done, "peer \(leader) leads \(region.label) now\(was)\(gap.map { "; \($0.words)" } ?? "")",
             facts + (gap?.facts ?? []))
