@@ -73,12 +73,8 @@ struct ActOptions: ParsableArguments {
             if isPlain { try? invocation.outlet.write(text) } else { target.note(text) }
         }
         progress.clear()
-        let text =
-            switch target.output {
-            case .json: outcome.document.json() + "\n"
-            case .yaml: outcome.document.yaml()
-            case .table, .tsv: outcome.message + "\n"
-            }
+        let line = outcome.message + "\n"
+        let text = target.output.text(table: line, document: outcome.document, tsv: line)
         if Invocation.current.isStopped || isPlain && outcome.kind.exitCode != 0 {
             Invocation.current.outlet.conclude((isPlain ? "prodha: " : "") + text)
         } else {
@@ -256,14 +252,14 @@ struct HistoryCommand: ParsableCommand {
         let runner = ActRunner(try target.inspector(environment: environment))
         if loss {
             let losses = try target.naming { try runner.losses(region: region) }
-            let report = LossReport(format: target.output, style: style, width: terminal.width)
+            let report = Report<RegionLoss>(format: target.output, style: style, width: terminal.width)
             try target.print(report.text(losses))
             if losses.contains(where: \.isDenied) { throw ExitCode.denied }
             if losses.contains(where: { $0.document == nil }) { throw ExitCode.unreachable }
             return
         }
         let histories = try target.naming { try runner.histories(region: region) }
-        let report = HistoryReport(format: target.output, style: style, width: terminal.width)
+        let report = Report<RegionHistory>(format: target.output, style: style, width: terminal.width)
         try target.print(report.text(histories))
         if histories.contains(where: \.isDenied) { throw ExitCode.denied }
         if histories.contains(where: { $0.teller == nil }) { throw ExitCode.unreachable }

@@ -60,7 +60,7 @@ struct BundleCommand: ParsableCommand {
             progress.show("writing \(path)")
             try bundle.write(to: path)
             progress.clear()
-            let report = BundleReport(
+            let report = Report<SupportBundle>(
                 format: target.output, style: terminal.style(noColor: target.noColor, environment: environment),
                 width: terminal.width)
             try target.print(report.text(bundle, path: path))

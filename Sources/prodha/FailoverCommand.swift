@@ -93,7 +93,7 @@ struct FailoverCommand: ParsableCommand {
     func run() throws {
         let environment = Invocation.current.environment
         let terminal = Invocation.current.terminal
-        let report = FailoverReport(
+        let report = Report<FailoverOutcome>(
             format: target.output, style: terminal.style(noColor: target.noColor, environment: environment),
             width: terminal.width)
         let recorder = try recorder()

@@ -120,7 +120,7 @@ struct LogCommand: ParsableCommand {
             try runner.incident(region: region, lastSeconds: since?.seconds)
         }
         progress.clear()
-        let report = IncidentReport(
+        let report = Report<Incident>(
             format: target.output, style: terminal.style(noColor: target.noColor, environment: environment),
             width: terminal.width)
         try target.print(report.text(incident))

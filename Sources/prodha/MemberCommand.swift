@@ -48,11 +48,11 @@ struct MemberListCommand: ParsableCommand {
     func run() throws {
         let environment = Invocation.current.environment
         let terminal = Invocation.current.terminal
-        let report = MemberReport(
+        let report = Report<RegionMembers>(
             format: target.output, style: terminal.style(noColor: target.noColor, environment: environment),
             width: terminal.width)
         let view = ClusterView(try target.inspector(environment: environment).inspectAndWait())
-        let groups = try target.naming { try view.regions(named: region) }.map { MemberReport.Group($0) }
+        let groups = try target.naming { try view.regions(named: region) }.map { RegionMembers($0) }
         try target.print(report.text(groups))
         if view.isDenied { throw ExitCode.denied }
         if groups.contains(where: { $0.members == nil }) { throw ExitCode.unreachable }

@@ -315,7 +315,7 @@ private enum Secret {
             #expect(line?.hasSuffix(": \(why)") == true, "\(name) in \(manifest)")
         }
         for format in OutputFormat.allCases {
-            let shown = BundleReport(format: format, width: 100).text(bundle, path: "/tmp/x.tar.gz")
+            let shown = Report<SupportBundle>(format: format, width: 100).text(bundle, path: "/tmp/x.tar.gz")
             for name in missing.keys { #expect(shown.contains(name), "\(shown)") }
             #expect(format == .tsv || shown.contains("/tmp/x.tar.gz"), "\(shown)")
             if format == .tsv { #expect(shown.split(separator: "\n").count == bundle.items.count + 1) }
@@ -463,7 +463,7 @@ private enum Secret {
             for secret in Secret.all { #expect(!text.contains(secret), "\(secret) is in \(name):\n\(text)") }
         }
         for format in OutputFormat.allCases {
-            let shown = BundleReport(format: format, width: 100).text(bundle, path: "x")
+            let shown = Report<SupportBundle>(format: format, width: 100).text(bundle, path: "x")
             for secret in Secret.all { #expect(!shown.contains(secret), "\(secret) is in \(shown)") }
         }
         // What is no secret is there.

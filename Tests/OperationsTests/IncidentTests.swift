@@ -112,12 +112,12 @@ import Testing
             testimonies: [.init(peer: 1, term: .max, clock: clock(1, 1e300), events: [hostile], missed: true)],
             log: [])
         for width in [20, 60, 200] {
-            let text = IncidentReport(format: .table, width: width).text(incident)
+            let text = Report<Incident>(format: .table, width: width).text(incident)
             #expect(!text.contains("\u{1b}"))
             #expect(text.split(separator: "\n").allSatisfy { $0.count <= max(width, 36) }, "\(width): \(text)")
         }
         for format in OutputFormat.allCases {
-            #expect(!IncidentReport(format: format, width: 80).text(incident).isEmpty)
+            #expect(!Report<Incident>(format: format, width: 80).text(incident).isEmpty)
         }
     }
 }

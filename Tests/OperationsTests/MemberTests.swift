@@ -215,8 +215,8 @@ private final class FakeGroup: Sendable {
 
     @Test(arguments: [OutputFormat.table, .json, .yaml, .tsv])
     func membersAreListed(_ format: OutputFormat) {
-        let groups = view(reports()).regions.map { MemberReport.Group($0) }
-        let text = MemberReport(format: format, width: 100).text(groups)
+        let groups = view(reports()).regions.map { RegionMembers($0) }
+        let text = Report<RegionMembers>(format: format, width: 100).text(groups)
         switch format {
         case .table:
             #expect(

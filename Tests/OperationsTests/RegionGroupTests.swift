@@ -180,15 +180,15 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
     @Test func theBlocksThatOnlyOneRegionHasAreListedWithTheirTransactions() async throws {
         let found = try await losses(loss(2, truncated: false), Array("no".utf8))
         #expect(found.map(\.teller) == [1])
-        let text = LossReport(format: .table, width: 100).text(found)
+        let text = Report<RegionLoss>(format: .table, width: 100).text(found)
         #expect(
             text.hasPrefix(
                 "east: west went on from block 1030 at 2026-09-21T14:13:20.000Z, epoch 1000000; 2 blocks with 2\n"),
             "\(text)")
         #expect(text.contains("1031  00000400  t1 t2") && text.contains("1032  00000401  none"), "\(text)")
-        let tsv = LossReport(format: .tsv, width: 100).text(found)
+        let tsv = Report<RegionLoss>(format: .tsv, width: 100).text(found)
         #expect(tsv.contains("east\twest\t1000000\t1031\t00000400\tt1 t2\tlost\n"), "\(tsv)")
-        let written = LossReport(format: .json, width: 100).text(found)
+        let written = Report<RegionLoss>(format: .json, width: 100).text(found)
         let json = try JSONDecoder().decode(JSONValue.self, from: Data(written.utf8))
         guard case .object(let root) = json, case .array(let regions)? = root["regions"] else {
             Issue.record("\(json)")
@@ -202,7 +202,8 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
         #expect(found[0].teller == 2 && found[0].document?.blocks.count == 3)
         let cut = try await losses(loss(2, truncated: true), loss(1, truncated: true))
         #expect(cut[0].teller == 1)
-        #expect(LossReport(format: .table, width: 300).text(cut).contains("at least 2 blocks with 2 transactions"))
+        #expect(
+            Report<RegionLoss>(format: .table, width: 300).text(cut).contains("at least 2 blocks with 2 transactions"))
     }
 
     /// It must not be told that nothing is lost where that is not known.
@@ -215,7 +216,7 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
             region: "east", superseded: .init(by: "west", epoch: 1_000_000), forkKnown: false)
         for (told, words) in [(unknown, "up to 3 blocks"), (none, "up to 0 blocks")] {
             let found = try await losses(told.json(), Array("no".utf8))
-            let text = LossReport(format: .table, width: 500).text(found)
+            let text = Report<RegionLoss>(format: .table, width: 500).text(found)
             #expect(text.contains("is not known here: \(words)") && !text.contains("no block is here alone"), "\(text)")
         }
     }
@@ -223,10 +224,10 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
     @Test func silenceIsNoLoss() async throws {
         let found = try await losses(Array("no".utf8), Array("no".utf8))
         #expect(found[0].document == nil)
-        #expect(LossReport(format: .table, width: 100).text(found).contains("peer 1 leads"))
+        #expect(Report<RegionLoss>(format: .table, width: 100).text(found).contains("peer 1 leads"))
         let none = try await losses(LossDocument(region: "east").json(), Array("no".utf8))
         #expect(
-            LossReport(format: .table, width: 100).text(none) == "east: no other region went on without it\n")
+            Report<RegionLoss>(format: .table, width: 100).text(none) == "east: no other region went on without it\n")
     }
 }
 
@@ -254,7 +255,7 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
         return RegionLoss(region: "east", note: "no peer answers", givenUp: found)
     }
 
-    private func text(_ loss: RegionLoss) -> String { LossReport(format: .table, width: 500).text([loss]) }
+    private func text(_ loss: RegionLoss) -> String { Report<RegionLoss>(format: .table, width: 500).text([loss]) }
 
     @Test func whileARegionHasNotReturnedItIsSaidWhatWasKnownWhenItWasGivenUp() throws {
         let loss = find([entry("north", nil), entry("east", nil, epoch: 7), entry("east", known)])
@@ -268,9 +269,9 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
         let nothing = text(find([entry("east", nil)]))
         #expect(
             nothing.contains("no block of it was known") && nothing.contains("how many blocks are lost"), "\(nothing)")
-        let json = LossReport(format: .json, width: 80).text([loss])
+        let json = Report<RegionLoss>(format: .json, width: 80).text([loss])
         #expect(
-            LossReport(format: .tsv, width: 80).text([loss])
+            Report<RegionLoss>(format: .tsv, width: 80).text([loss])
                 .contains("east\twest\t1000000\t123\t0000007bab12cd340000\t\tlast_known\n"))
         #expect(json.contains("\"at_least\": 3") && json.contains("\"told_by\": 2"), "\(json)")
     }

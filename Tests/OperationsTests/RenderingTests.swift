@@ -394,8 +394,9 @@ private enum Scene: String, CaseIterable {
     func theTablesStayAsTheyAre(_ width: Int) throws {
         var log = LogReport(format: .table, width: width)
         for (name, text) in [
-            ("history", HistoryReport(format: .table, width: width).text(histories)), ("log", log.text(entries)),
-            ("incident", IncidentReport(format: .table, width: width).text(incident)),
+            ("history", Report<RegionHistory>(format: .table, width: width).text(histories)),
+            ("log", log.text(entries)),
+            ("incident", Report<Incident>(format: .table, width: width).text(incident)),
         ] {
             #expect(text.split(separator: "\n").allSatisfy { $0.count <= width }, "\(text)")
             try compare(text, "\(name)-\(width).txt")
@@ -405,8 +406,8 @@ private enum Scene: String, CaseIterable {
     @Test(arguments: [(OutputFormat.json, "json"), (.yaml, "yaml"), (.tsv, "tsv")])
     func theDocumentsStayAsTheyAre(_ format: OutputFormat, _ suffix: String) throws {
         var log = LogReport(format: format, width: nil)
-        try compare(HistoryReport(format: format, width: 80).text(histories), "history.\(suffix)")
+        try compare(Report<RegionHistory>(format: format, width: 80).text(histories), "history.\(suffix)")
         try compare(log.text(entries), "log.\(suffix)")
-        try compare(IncidentReport(format: format, width: 80).text(incident), "incident.\(suffix)")
+        try compare(Report<Incident>(format: format, width: 80).text(incident), "incident.\(suffix)")
     }
 }

@@ -1,37 +1,23 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
 
-/// The members of every region's group, in one of the formats.
-public struct MemberReport: Sendable {
-    public var format: OutputFormat
-    public var style: Style
-    public var width: Int
+public struct RegionMembers: Sendable {
+    let region: RegionView
+    /// As its leader has them, else as that peer has them which has applied most. Nil: no peer answers.
+    public let members: MembersDocument?
 
-    public init(format: OutputFormat, style: Style = .plain, width: Int) {
-        (self.format, self.style, self.width) = (format, style, width)
+    public init(_ region: RegionView) {
+        self.region = region
+        members = region.tellers.first?.status.map { MembersDocument($0) }
+    }
+}
+
+extension Report<RegionMembers> {
+    public func text(_ groups: [RegionMembers]) -> String {
+        format.text(table: groups.map(table).joined(separator: "\n"), document: document(groups), tsv: tsv(groups))
     }
 
-    public struct Group: Sendable {
-        let region: RegionView
-        /// As its leader has them, else as that peer has them which has applied most. Nil: no peer answers.
-        public let members: MembersDocument?
-
-        public init(_ region: RegionView) {
-            self.region = region
-            members = region.tellers.first?.status.map { MembersDocument($0) }
-        }
-    }
-
-    public func text(_ groups: [Group]) -> String {
-        switch format {
-        case .table: groups.map(table).joined(separator: "\n")
-        case .json: document(groups).json() + "\n"
-        case .yaml: document(groups).yaml()
-        case .tsv: tsv(groups)
-        }
-    }
-
-    private func table(_ group: Group) -> String {
+    private func table(_ group: RegionMembers) -> String {
         guard let members = group.members else {
             return wrapped("! \(group.region.headline)", width: width, indent: 2).map { style.yellow($0) + "\n" }
                 .joined()
@@ -49,7 +35,7 @@ public struct MemberReport: Sendable {
         return (wrapped(heading, width: width).map(style.bold) + listing.lines(style)).map { $0 + "\n" }.joined()
     }
 
-    private func document(_ groups: [Group]) -> Tree {
+    private func document(_ groups: [RegionMembers]) -> Tree {
         .map([
             .init("schema_version", .integer(1)),
             .init(
@@ -66,7 +52,7 @@ public struct MemberReport: Sendable {
         ])
     }
 
-    private func tsv(_ groups: [Group]) -> String {
+    private func tsv(_ groups: [RegionMembers]) -> String {
         let rows = groups.flatMap { group in
             (group.members?.members ?? []).map { member in
                 [

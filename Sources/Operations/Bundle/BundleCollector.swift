@@ -299,7 +299,7 @@ public struct BundleCollector: Sendable {
         }
         let log = told.lazy.map(\.1.log.entries).first { !$0.isEmpty } ?? []
         let incident = Incident(region: region.name, testimonies: testimonies, log: log, notes: notes)
-        return IncidentReport(format: .table, width: Self.width).text(incident)
+        return Report<Incident>(format: .table, width: Self.width).text(incident)
     }
 }
 

@@ -219,27 +219,12 @@ extension Tree {
     }
 }
 
-/// What is in a bundle, in one of the formats.
-public struct BundleReport: Sendable {
-    public var format: OutputFormat
-    public var style: Style
-    public var width: Int
-
-    public init(format: OutputFormat, style: Style = .plain, width: Int) {
-        self.format = format
-        self.style = style
-        self.width = width
-    }
-
+extension Report<SupportBundle> {
     /// - Parameter path: where the archive is.
     public func text(_ bundle: SupportBundle, path: String) -> String {
-        switch format {
-        case .table: table(bundle, path)
-        case .json: document(bundle, path).json() + "\n"
-        case .yaml: document(bundle, path).yaml()
-        case .tsv:
-            ([["name", "size", "sha256", "what", "missing"]] + bundle.items.map(\.fields)).map(tsvRow).joined()
-        }
+        format.text(
+            table: table(bundle, path), document: document(bundle, path),
+            tsv: ([["name", "size", "sha256", "what", "missing"]] + bundle.items.map(\.fields)).map(tsvRow).joined())
     }
 
     private func table(_ bundle: SupportBundle, _ path: String) -> String {

@@ -174,26 +174,10 @@ extension FailoverPlan {
     }
 }
 
-/// An outcome in one of the formats.
-public struct FailoverReport: Sendable {
-    public var format: OutputFormat
-    public var style: Style
-    public var width: Int
-
-    public init(format: OutputFormat, style: Style = .plain, width: Int) {
-        self.format = format
-        self.style = style
-        self.width = width
-    }
-
+extension Report<FailoverOutcome> {
     /// What goes to standard output; what went wrong goes to standard error, where a table is asked for.
     public func text(_ outcome: FailoverOutcome) -> String {
-        switch format {
-        case .table: table(outcome)
-        case .json: outcome.document.json() + "\n"
-        case .yaml: outcome.document.yaml()
-        case .tsv: tsv(outcome)
-        }
+        format.text(table: table(outcome), document: outcome.document, tsv: tsv(outcome))
     }
 
     private func table(_ outcome: FailoverOutcome) -> String {

@@ -7,7 +7,7 @@
 //   and every exit code comes from that one value, so that they cannot contradict each other.
 // - StatusScreen, StatusTable and ClusterDocument write it down; Screen and Terminal know about terminals.
 // - Preflight judges whether a region could take over, FailoverPlan says what a switch would do, FailoverRunner carries it
-//   out; the decisions of a switch under way are those of the layer Failover. LossReport lists what a forced one lost.
+//   out; the decisions of a switch under way are those of the layer Failover. Report<RegionLoss> lists what a forced one lost.
 // - SupportBundle is all that a support case needs in one archive; Tar, Gzip and NewFile write it.
 // - CredentialChoice says what peers are shown, and whom to trust.
 // It talks to peers over HTTP only and has no state of its own on disk.

@@ -31,25 +31,10 @@ extension ActRunner {
     }
 }
 
-/// Histories in one of the formats.
-public struct HistoryReport: Sendable {
-    public var format: OutputFormat
-    public var style: Style
-    public var width: Int
-
-    public init(format: OutputFormat, style: Style = .plain, width: Int) {
-        self.format = format
-        self.style = style
-        self.width = width
-    }
-
+extension Report<RegionHistory> {
     public func text(_ histories: [RegionHistory]) -> String {
-        switch format {
-        case .table: histories.map(table).joined(separator: "\n")
-        case .json: document(histories).json() + "\n"
-        case .yaml: document(histories).yaml()
-        case .tsv: tsv(histories)
-        }
+        format.text(
+            table: histories.map(table).joined(separator: "\n"), document: document(histories), tsv: tsv(histories))
     }
 
     private func table(_ history: RegionHistory) -> String {

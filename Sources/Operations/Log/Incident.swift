@@ -216,26 +216,12 @@ extension ActRunner {
     private static let incidentEntries: UInt64 = 3600
 }
 
-/// An incident in one of the formats.
-public struct IncidentReport: Sendable {
-    public var format: OutputFormat
-    public var style: Style
-    public var width: Int
-
-    public init(format: OutputFormat, style: Style = .plain, width: Int) {
-        self.format = format
-        self.style = style
-        self.width = width
-    }
-
+extension Report<Incident> {
     public func text(_ incident: Incident) -> String {
-        switch format {
-        case .table: table(incident)
-        case .json: incident.document.json() + "\n"
-        case .yaml: incident.document.yaml()
-        case .tsv:
-            ([["at", "term", "index", "peer", "kind", "what"]] + incident.items.map(\.fields)).map(tsvRow).joined()
-        }
+        format.text(
+            table: table(incident), document: incident.document,
+            tsv: ([["at", "term", "index", "peer", "kind", "what"]] + incident.items.map(\.fields)).map(tsvRow).joined()
+        )
     }
 
     private func table(_ incident: Incident) -> String {

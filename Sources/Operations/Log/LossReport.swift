@@ -82,25 +82,9 @@ extension LossDocument {
     }
 }
 
-/// Losses in one of the formats.
-public struct LossReport: Sendable {
-    public var format: OutputFormat
-    public var style: Style
-    public var width: Int
-
-    public init(format: OutputFormat, style: Style = .plain, width: Int) {
-        self.format = format
-        self.style = style
-        self.width = width
-    }
-
+extension Report<RegionLoss> {
     public func text(_ losses: [RegionLoss]) -> String {
-        switch format {
-        case .table: losses.map(table).joined(separator: "\n")
-        case .json: document(losses).json() + "\n"
-        case .yaml: document(losses).yaml()
-        case .tsv: tsv(losses)
-        }
+        format.text(table: losses.map(table).joined(separator: "\n"), document: document(losses), tsv: tsv(losses))
     }
 
     private func table(_ loss: RegionLoss) -> String {

@@ -3,6 +3,30 @@
 /// How a command prints its result.
 public enum OutputFormat: String, CaseIterable, Sendable {
     case table, json, yaml, tsv
+
+    public func text(
+        table: @autoclosure () -> String, document: @autoclosure () -> Tree, tsv: @autoclosure () -> String
+    ) -> String {
+        switch self {
+        case .table: table()
+        case .json: document().json() + "\n"
+        case .yaml: document().yaml()
+        case .tsv: tsv()
+        }
+    }
+}
+
+/// Prints a command's result. Each kind of result has its `text` in an extension.
+public struct Report<Subject>: Sendable {
+    public var format: OutputFormat
+    public var style: Style
+    public var width: Int
+
+    public init(format: OutputFormat, style: Style = .plain, width: Int) {
+        self.format = format
+        self.style = style
+        self.width = width
+    }
 }
 
 /// A view in one of the formats.
