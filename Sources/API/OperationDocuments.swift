@@ -279,6 +279,8 @@ public struct HistoryEvent: Word {
     /// It has caught up, and its vote counts.
     public static let memberVotes: Self = "member_votes"
     public static let memberRemoved: Self = "member_removed"
+    /// Only in the log: a removed peer may stop.
+    public static let memberReleased: Self = "member_released"
 }
 
 /// How it ended.

@@ -47,11 +47,10 @@ extension Configuration {
 }
 
 extension Node {
-    var peers: [Peer] {
-        guard let members = replica.state.members else { return settings.peers }
-        return members.members.map { member in
-            Peer(member, file: settings.peers.first { $0.id == member.id.value })
-        }
+    var peers: [Peer] { replica.state.members?.members.map(peer) ?? settings.peers }
+
+    private func peer(_ member: GroupMembers.Member) -> Peer {
+        Peer(member, file: settings.peers.first { $0.id == member.id.value })
     }
 
     /// Connects to the members as they are now.
@@ -60,14 +59,14 @@ extension Node {
         guard let members = replica.state.members else { return }
         let id = settings.raft.id
         if members.wasRemoved(id) { return removedFromGroup() }
-        if change?.step == .leave {
+        if change?.step == .release {
             // The removed peer keeps its link until it has had time to store the change.
             let node = NIOLoopBound(self, eventLoop: eventLoop)
             eventLoop.scheduleTask(in: .seconds(2)) { node.value.followMembers() }
             return
         }
         var addresses: [PeerID: PeerAddress] = [id: settings.links.peers[id] ?? PeerAddress(host: "", port: 0)]
-        for peer in peers where peer.id != id.value {
+        for peer in members.linked.map(peer) where peer.id != id.value {
             addresses[PeerID(peer.id)] = PeerAddress(host: peer.address.host, port: peer.address.port)
         }
         links?.take(addresses, quorum: quorum, highestID: members.highestID, at: replica.state.membersAt)

@@ -121,6 +121,7 @@ extension Node {
             case .join: "joins the group, and has no vote yet"
             case .vote: "has caught up, and its vote counts"
             case .leave: "is removed from the group"
+            case .release: "is no longer needed, and stops"
             }
         announce(
             .member, "peer \(peer) \(what)",

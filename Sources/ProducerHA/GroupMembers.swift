@@ -38,6 +38,8 @@ public struct GroupMembers: Hashable, Sendable {
     public private(set) var quorum: Int
     /// A new member gets a higher id than any had before, so it is never taken for a former one.
     public private(set) var highestID: PeerID
+    /// It has left and must not stop yet: peers that do not know that its removal is committed may still need its vote.
+    public private(set) var departing: Member?
 
     /// The members that a group begins with.
     public init(_ members: [Member], quorum: Int) {
@@ -48,14 +50,18 @@ public struct GroupMembers: Hashable, Sendable {
 
     public subscript(_ peer: PeerID) -> Member? { members.first { $0.id == peer } }
 
+    /// The members, and the peer that is departing.
+    public var linked: [Member] { members + (departing.map { [$0] } ?? []) }
+
     /// A peer with a higher id than all so far was not removed: it joins later in the log.
-    public func wasRemoved(_ peer: PeerID) -> Bool { peer <= highestID && self[peer] == nil }
+    public func wasRemoved(_ peer: PeerID) -> Bool { peer <= highestID && !linked.contains { $0.id == peer } }
 
     public var voters: [PeerID] { members.filter { !$0.isLearner }.map(\.id) }
 
     /// For the consensus core.
     public var raft: Members {
-        Members(voters: voters, learners: members.filter(\.isLearner).map(\.id), quorum: quorum)
+        Members(
+            voters: voters, learners: members.filter(\.isLearner).map(\.id), departing: departing?.id, quorum: quorum)
     }
 
     /// It has no nodeos. It votes and stores, and leads only until another one has all that was committed.
@@ -67,10 +73,13 @@ public struct GroupMembers: Hashable, Sendable {
         /// It has caught up, and gets its vote.
         case vote
         case leave
+        /// A quorum knows that it has left, so it stops.
+        case release
     }
 
     /// Nil: the step does not fit.
     func after(_ step: Step, of member: Member) -> GroupMembers? {
+        guard departing?.id == (step == .release ? member.id : nil) else { return nil }
         var next = self
         let at = members.firstIndex { $0.id == member.id }
         switch step {
@@ -86,7 +95,8 @@ public struct GroupMembers: Hashable, Sendable {
             next.members[at].isLearner = false
         case .leave:
             guard let at, members[at].isLearner || voters.count > Self.fewestVoters else { return nil }
-            next.members.remove(at: at)
+            next.departing = next.members.remove(at: at)
+        case .release: next.departing = nil
         }
         // Of as many voters as before, as many make a quorum.
         if next.voters.count != voters.count { next.quorum = next.voters.count / 2 + 1 }
@@ -151,13 +161,13 @@ extension Encoder {
     mutating func members(_ members: GroupMembers) {
         number(UInt64(members.quorum))
         peer(members.highestID)
-        number(UInt64(members.members.count))
-        for member in members.members {
+        number(UInt64(members.linked.count))
+        for member in members.linked.sorted(by: { $0.id < $1.id }) {
             peer(member.id)
             text(member.address)
             text(member.api)
             text(member.site ?? "")
-            byte((member.isWitness ? 1 : 0) | (member.isLearner ? 2 : 0))
+            byte((member.isWitness ? 1 : 0) | (member.isLearner ? 2 : 0) | (member == members.departing ? 4 : 0))
         }
     }
 }
@@ -168,24 +178,28 @@ extension Decoder {
             (1...UInt64(GroupMembers.most)).contains(count)
         else { return nil }
         var members: [GroupMembers.Member] = []
+        var departing: GroupMembers.Member?
         for _ in 0..<count {
             guard let id = peer(), members.last.map({ $0.id < id }) ?? true, id <= highest, let address = text(),
-                let api = text(), let site = text(), let flags = byte(), flags < 4
+                let api = text(), let site = text(), let flags = byte(), flags < (departing == nil ? 8 : 4)
             else { return nil }
             members.append(
                 .init(
                     id: id, address: address, api: api, site: site.isEmpty ? nil : site, isWitness: flags & 1 != 0,
                     isLearner: flags & 2 != 0))
+            if flags & 4 != 0 { departing = members.last }
         }
-        return GroupMembers(members, quorum: quorum, highestID: highest)
+        return GroupMembers(
+            members.filter { $0 != departing }, quorum: quorum, highestID: highest, departing: departing)
     }
 }
 
 extension GroupMembers {
     /// As they were stored.
-    fileprivate init?(_ members: [Member], quorum: Int, highestID: PeerID) {
+    fileprivate init?(_ members: [Member], quorum: Int, highestID: PeerID, departing: Member?) {
         self.init(members, quorum: quorum)
         self.highestID = highestID
+        self.departing = departing
         guard quorum > voters.count / 2, quorum <= voters.count else { return nil }
     }
 }

@@ -189,7 +189,9 @@ public struct GroupState: Hashable, Sendable {
             guard change.expects == membersAt else { return .refused(.changesNothing) }
             (members, membersAt) = (change.members, entry.index)
             if change.step == .leave { maintenance[change.peer] = nil }
-            note(.member(change.peer, change.step), entry, act: change.act, at: change.at)
+            if change.step != .release {
+                note(.member(change.peer, change.step), entry, act: change.act, at: change.at)
+            }
         default: return .refused(.unknownKind)
         }
         return .accepted

@@ -45,6 +45,7 @@ extension Replica {
         _ request: MemberRequest, _ act: OperatorAct, at now: Instant, _ reply: @escaping Reply<ChangeAnswer>
     ) -> ChangeRefusal? {
         let members = groupMembers
+        guard members.departing == nil else { return .busy }
         let (step, member): (GroupMembers.Step, GroupMembers.Member)
         switch request {
         case .add(let new):
@@ -95,10 +96,13 @@ extension Replica {
         return follower.hasAnswered(within: raft.settings.electionTimeout.upperBound, at: now)
     }
 
-    /// A new member has all that is committed: now its vote counts, unless too few of the others answer.
-    mutating func giveVote(at now: Instant) {
-        guard raft.role == .leader, !isShuttingDown, raft.transfer == nil, let members = state.members,
-            let learner = members.members.first(where: \.isLearner), answers(learner.id, at: now),
+    /// Proposes the second step of a change, which no operator asks for.
+    mutating func continueMemberChange(at now: Instant) {
+        guard raft.role == .leader, !isShuttingDown, raft.transfer == nil, let members = state.members else { return }
+        // Each peer stores with this entry that the removal is committed.
+        if let departing = members.departing { _ = propose(.release, of: departing, nil, at: now) { _ in } }
+        // A new member that has all committed entries gets its vote, unless too few of the others answer.
+        guard let learner = members.members.first(where: \.isLearner), answers(learner.id, at: now),
             raft.progress[learner.id]?.match ?? 0 >= raft.commitIndex, let next = members.after(.vote, of: learner),
             answering(of: next, at: now) >= next.quorum
         else { return }

@@ -179,7 +179,7 @@ public struct Replica: Sendable {
         default: drive(event, at: now)
         }
         handOverAsWitness(at: now)
-        giveVote(at: now)
+        continueMemberChange(at: now)
         return takeActions()
     }
 

@@ -115,6 +115,7 @@ extension RaftCore {
         var request = VoteRequest(term: term, lastIndex: lastIndex, lastTerm: lastTerm)
         if role == .preCandidate {
             request.term += 1
+            request.committed = commitHint(through: lastIndex)
             send(.preVoteRequest(request), to: peer)
         } else {
             // A crash must lose neither the log that the request describes nor this peer's own vote.
@@ -212,7 +213,9 @@ extension RaftCore {
     mutating func answer(preVote request: VoteRequest, from peer: PeerID, at now: Instant) {
         let granted =
             request.term > term && mayVote(in: request.term) && isUpToDate(request) && !hearsALeader(at: now)
-        send(.preVoteResponse(PreVoteResponse(term: granted ? request.term : term, granted: granted)), to: peer)
+        var response = PreVoteResponse(term: granted ? request.term : term, granted: granted)
+        response.committed = commitHint(through: request.lastIndex)
+        send(.preVoteResponse(response), to: peer)
         standInstead(of: request, at: now)
     }
 

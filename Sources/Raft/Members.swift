@@ -7,19 +7,24 @@ public struct Members: Hashable, Sendable {
     public private(set) var voters: [PeerID]
     /// They get the log, until they have caught up and become voters.
     public private(set) var learners: [PeerID]
+    /// It was removed, and gets the log until a quorum of the others has stored that its removal is committed.
+    public private(set) var departing: PeerID?
     /// How many voters make a quorum, for elections, commits and leases alike. More than half of them.
     public private(set) var quorum: Int
 
-    public init(voters: [PeerID], learners: [PeerID] = [], quorum: Int) {
+    public init(voters: [PeerID], learners: [PeerID] = [], departing: PeerID? = nil, quorum: Int) {
         precondition(quorum > voters.count / 2 && quorum <= voters.count, "quorum \(quorum) of \(voters.count) peers")
         self.voters = voters.sorted()
         self.learners = learners.sorted()
+        self.departing = departing
         self.quorum = quorum
     }
 
     public func contains(_ peer: PeerID) -> Bool { voters.contains(peer) || learners.contains(peer) }
 
-    public func others(than peer: PeerID) -> [PeerID] { (voters + learners).filter { $0 != peer } }
+    public func others(than peer: PeerID) -> [PeerID] {
+        (voters + learners + (departing.map { [$0] } ?? [])).filter { $0 != peer }
+    }
 
     /// Whether no quorum of one can act without a voter in each quorum of the other.
     public func overlaps(_ other: Members) -> Bool {
@@ -30,13 +35,12 @@ public struct Members: Hashable, Sendable {
 extension RaftCore {
     /// A committed change of the members takes effect: the layer above has applied it.
     mutating func take(_ new: Members, at now: Instant) {
+        membersHaveChanged = true
         guard new != members else { return }
         members = new
-        guard new.voters.contains(id) else {
-            if role == .leader { loseLeadership(.notAMember, at: now) } else { stopCampaign() }
-            return
-        }
-        guard role == .leader else { return }
+        // Votes that were counted so far are those of the old members.
+        guard role == .leader else { return stopCampaign() }
+        guard new.voters.contains(id) else { return loseLeadership(.notAMember, at: now) }
         let others = new.others(than: id)
         progress = progress.filter { others.contains($0.key) }
         for peer in others where progress[peer] == nil {
@@ -45,6 +49,19 @@ extension RaftCore {
         // What was waiting for a larger quorum, and whoever is new.
         commitWhatAQuorumHas(at: now)
         sendHeartbeats(at: now)
+    }
+
+    /// A leader may fail before all peers know that a change is committed. They then disagree about who may stand and what a quorum is,
+    /// and might never elect anybody. So pre-votes pass on what is committed.
+    func commitHint(through last: LogIndex) -> CommitHint? {
+        guard membersHaveChanged else { return nil }
+        let index = min(commitIndex, last)
+        return log.term(at: index).map { CommitHint(index: index, term: $0) }
+    }
+
+    mutating func take(_ hint: CommitHint?) {
+        guard let hint, role != .leader, hint.index > commitIndex, hint.index <= lastIndex else { return }
+        if log.term(at: hint.index) == hint.term { commit(through: hint.index) }
     }
 
     /// The leader's followers whose acknowledgements count, if they have a vote.

@@ -80,6 +80,8 @@ public struct VoteRequest: Hashable, Sendable {
     public var term: Term
     public var lastIndex: LogIndex
     public var lastTerm: Term
+    /// Only in a pre-vote, and once the members have changed.
+    public var committed: CommitHint?
 
     public init(term: Term, lastIndex: LogIndex, lastTerm: Term) {
         self.term = term
@@ -92,6 +94,8 @@ public struct PreVoteResponse: Hashable, Sendable {
     /// If granted, the term that was asked for; else the voter's own term.
     public var term: Term
     public var granted: Bool
+    /// Only in a pre-vote, and once the members have changed.
+    public var committed: CommitHint?
 
     public init(term: Term, granted: Bool) {
         self.term = term
@@ -194,5 +198,16 @@ public struct TimeoutNow: Hashable, Sendable {
     public init(term: Term, earlierLease: Duration?) {
         self.term = term
         self.earlierLease = earlierLease
+    }
+}
+
+/// An entry that the sender knows to be committed.
+public struct CommitHint: Hashable, Sendable {
+    public var index: LogIndex
+    public var term: Term
+
+    public init(index: LogIndex, term: Term) {
+        self.index = index
+        self.term = term
     }
 }

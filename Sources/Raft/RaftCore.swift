@@ -16,6 +16,7 @@ public struct RaftCore: Sendable {
     public let settings: Settings
     /// As the applied entries have them; before the first change of them, as the settings do.
     public internal(set) var members: Members
+    var membersHaveChanged: Bool
     public internal(set) var role = Role.follower
     /// The leader of the current term, as far as this peer knows.
     public internal(set) var leader: PeerID?
@@ -107,6 +108,7 @@ public struct RaftCore: Sendable {
             recovered.applied <= recovered.hardState.commit || recovered.applied == recovered.baseIndex,
             "applied through \(recovered.applied), committed through \(recovered.hardState.commit)")
         self.settings = settings
+        membersHaveChanged = recovered.members != nil
         members = recovered.members ?? Members(voters: settings.peers, quorum: settings.quorum)
         leaseLength = settings.leaseLength
         hardState = recovered.hardState
@@ -245,8 +247,12 @@ public struct RaftCore: Sendable {
     private mutating func receive(_ message: Message, from peer: PeerID, at now: Instant) {
         if let durable = message.durable { watermarks[peer] = max(watermarks[peer] ?? .none, durable) }
         switch message {
-        case .preVoteRequest(let request): answer(preVote: request, from: peer, at: now)
-        case .preVoteResponse(let response): count(response, from: peer, at: now)
+        case .preVoteRequest(let request):
+            take(request.committed)
+            answer(preVote: request, from: peer, at: now)
+        case .preVoteResponse(let response):
+            take(response.committed)
+            count(response, from: peer, at: now)
         case .voteRequest(let request):
             if request.term > term { becomeFollower(term: request.term, leader: nil, at: now) }
             answer(vote: request, from: peer, at: now)

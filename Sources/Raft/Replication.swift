@@ -210,7 +210,7 @@ extension RaftCore {
         return index != nil
     }
 
-    private mutating func commit(through index: LogIndex) {
+    mutating func commit(through index: LogIndex) {
         let entries = log.entries(from: commitIndex + 1, through: index)
         invariant(entries.count == Int(index - commitIndex), "entries above \(commitIndex) are not in memory")
         commitIndex = index

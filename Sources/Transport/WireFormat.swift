@@ -27,7 +27,7 @@ public struct WireFormat: Sendable {
     }
 
     /// Versions 1 and 2 were never released. Version 4 says how long an earlier leader's lease may still run when leadership is handed
-    /// over. Version 5 knows that members change: its greetings say since when.
+    /// over. Version 5 knows that members change: its greetings say since when, and pre-votes may end with a `CommitHint`.
     public static let current = WireFormat(
         versions: 3...5, write: { $2.write($0, version: $1) }, read: Message.init(type:body:version:))
 }
@@ -49,13 +49,20 @@ extension Message {
 }
 
 extension ByteBuffer {
+    private mutating func write(_ hint: CommitHint?, version: UInt16) {
+        guard let hint, version >= LinkSettings.firstWithMembers else { return }
+        writeMultipleIntegers(hint.index, hint.term, endianness: .little)
+    }
+
     /// Writes the body of a message's frame.
     fileprivate mutating func write(_ message: Message, version: UInt16) {
         switch message {
         case .preVoteRequest(let request), .voteRequest(let request):
             writeMultipleIntegers(request.term, request.lastIndex, request.lastTerm, endianness: .little)
+            write(request.committed, version: version)
         case .preVoteResponse(let response):
             writeMultipleIntegers(response.term, UInt8(response.granted ? 1 : 0), endianness: .little)
+            write(response.committed, version: version)
         case .voteResponse(let response):
             writeMultipleIntegers(
                 response.term, UInt8(response.granted ? 1 : 0), response.grantRemaining.inNanoseconds,
@@ -107,8 +114,9 @@ extension Message {
         case .preVoteRequest: self = .preVoteRequest(try reader.voteRequest())
         case .voteRequest: self = .voteRequest(try reader.voteRequest())
         case .preVoteResponse:
-            self = .preVoteResponse(
-                PreVoteResponse(term: try reader.counter("term"), granted: try reader.flag("answer")))
+            var response = PreVoteResponse(term: try reader.counter("term"), granted: try reader.flag("answer"))
+            response.committed = try reader.commitHint()
+            self = .preVoteResponse(response)
         case .voteResponse:
             self = .voteResponse(
                 VoteResponse(
@@ -138,6 +146,7 @@ extension Message {
 extension BodyReader {
     /// The least bytes of an entry: term, kind, and the length of its payload.
     private static let entryBytes = 13
+    private static let hintBytes = 16
 
     mutating func watermark() throws(FrameError) -> Watermark {
         Watermark(voterSince: try counter("term"), writes: try counter("number of writes"))
@@ -150,8 +159,15 @@ extension BodyReader {
     }
 
     fileprivate mutating func voteRequest() throws(FrameError) -> VoteRequest {
-        VoteRequest(
+        var request = VoteRequest(
             term: try counter("term"), lastIndex: try counter("log index"), lastTerm: try counter("term"))
+        request.committed = try commitHint()
+        return request
+    }
+
+    fileprivate mutating func commitHint() throws(FrameError) -> CommitHint? {
+        guard version >= LinkSettings.firstWithMembers, remaining >= Self.hintBytes else { return nil }
+        return CommitHint(index: try counter("log index"), term: try counter("term"))
     }
 
     fileprivate mutating func append() throws(FrameError) -> Append {

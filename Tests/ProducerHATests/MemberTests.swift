@@ -49,6 +49,34 @@ import Testing
         #expect(trio.answers[last] == nil)
     }
 
+    /// Peer 0 is lost, and the timers of the others run for a minute.
+    private func survivorLeads(_ trio: Trio) -> Bool {
+        trio.cut = [0]
+        for _ in 0..<600 {
+            trio.now = trio.now + .milliseconds(100)
+            for id in 1...3 { trio.step(id, .tick) }
+            trio.deliver()
+        }
+        return trio.replicas[1...].contains { $0.canProduce(at: trio.now) }
+    }
+
+    /// Only the removed peer knows that its removal is committed, and it has the longest log.
+    @Test func theGroupSurvivesALeaderThatFailsDuringARemoval() throws {
+        let trio = try Trio.serving()
+        _ = ask(trio, .add(.init(id: PeerID(3))))
+        try trio.join(3)
+        trio.lead(for: .milliseconds(500))
+        trio.perform(
+            trio.replicas[0].change(.member(.remove(PeerID(1), isForced: false), Self.act), at: trio.now) { _ in }, 0)
+        trio.deliver { trio.replicas[0].groupMembers.departing != nil }
+        trio.cut = [2, 3]
+        trio.lead(for: .milliseconds(100))
+        try #require(trio.replicas.map(\.raft.members.voters.count) == [3, 3, 4, 4])
+        #expect(!trio.replicas[1].groupMembers.wasRemoved(PeerID(1)))
+        #expect(survivorLeads(trio))
+        #expect(trio.replicas[1].groupMembers.wasRemoved(PeerID(1)))
+    }
+
     @Test func whatWouldStopTheGroupIsRefused() throws {
         let trio = try Trio.serving()
         #expect(ask(trio, .remove(PeerID(0), isForced: false)) == .refused(.member(.leads)))
@@ -85,7 +113,8 @@ import Testing
     @Test func aFormerMembersIDIsNotTakenAgain() throws {
         let members = GroupMembers((1...3).map { .init(id: PeerID($0)) }, quorum: 2)
         let four = try #require(members.after(.join, of: .init(id: PeerID(4))))
-        let again = try #require(four.after(.leave, of: .init(id: PeerID(4))))
+        let again = try #require(
+            four.after(.leave, of: .init(id: PeerID(4)))?.after(.release, of: .init(id: PeerID(4))))
         #expect(again.after(.join, of: .init(id: PeerID(4))) == nil && again.quorum == 2)
         #expect(again.after(.join, of: .init(id: PeerID(5))) != nil)
     }
@@ -113,6 +142,8 @@ import Testing
                 .init(id: PeerID(2), address: "b:1", api: "http://b:2", isWitness: true), .init(id: PeerID(3)),
             ], quorum: 2)
         members = try #require(members.after(.join, of: .init(id: PeerID(9), address: "[::1]:5", api: "c")))
+        members = try #require(members.after(.vote, of: .init(id: PeerID(9)))?.after(.leave, of: .init(id: PeerID(2))))
+        #expect(members.departing?.address == "b:1" && !members.wasRemoved(PeerID(2)))
         for act in [nil, Self.act] {
             let change = MemberChange(expects: 7, step: .join, peer: PeerID(9), members: members, at: -5, act: act)
             let bytes = change.encoded()

@@ -230,7 +230,7 @@ final class Trio {
 
     func obstacle(_ id: Int) -> CanProduceReason? { replicas[id].obstacle(at: now) }
 
-    private func perform(_ actions: [Action], _ id: Int) {
+    func perform(_ actions: [Action], _ id: Int) {
         for action in actions {
             switch action {
             case .write(.persist(let persist)):

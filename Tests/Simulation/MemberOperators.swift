@@ -56,7 +56,8 @@ extension World {
 
     /// Whether a peer lets another one in. One that it does not know may have joined with an entry that it lacks.
     func accepts(_ replica: Replica, _ other: Int, _ its: Replica) -> Bool {
-        replica.groupMembers[PeerID(other + 1)] != nil || its.state.membersAt > replica.state.membersAt
+        replica.groupMembers.linked.contains { $0.id == PeerID(other + 1) }
+            || its.state.membersAt > replica.state.membersAt
     }
 
     /// The members as committed, and as a leader has proposed them.

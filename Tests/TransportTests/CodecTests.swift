@@ -295,3 +295,19 @@ private func decodeAll(_ bytes: ByteBuffer, limit: Int = 24 << 20) throws(FrameE
         #expect(passed <= Complaints.maxKinds + 1)
     }
 }
+
+@Test(arguments: [4, 5] as [UInt16]) func preVotesCarryACommitHintFromVersion5On(version: UInt16) throws {
+    func messages(_ hint: CommitHint?) -> [Message] {
+        var request = VoteRequest(term: 9, lastIndex: 8, lastTerm: 7)
+        var response = PreVoteResponse(term: 9, granted: false)
+        (request.committed, response.committed) = (hint, hint)
+        return [.preVoteRequest(request), .preVoteResponse(response)]
+    }
+    let hint = CommitHint(index: 6, term: 5)
+    let received = try messages(hint).map { message in
+        var body = ByteBuffer()
+        WireFormat.current.write(message, version, &body)
+        return try WireFormat.current.read(message.frameType, body, version)
+    }
+    #expect(received == messages(version == 5 ? hint : nil))
+}

@@ -99,6 +99,7 @@ extension HistoryEvent {
             case .join: .memberAdded
             case .vote: .memberVotes
             case .leave: .memberRemoved
+            case .release: .memberReleased
             }
     }
 }

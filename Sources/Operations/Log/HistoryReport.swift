@@ -105,6 +105,7 @@ extension HistoryEntry {
         case .memberAdded: return "\(peer) joins"
         case .memberVotes: return "\(peer) has a vote"
         case .memberRemoved: return "\(peer) is removed"
+        case .memberReleased: return "\(peer) may stop"
         default: return printable(event.rawValue, limit: 40)
         }
     }
