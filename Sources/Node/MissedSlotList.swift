@@ -8,7 +8,7 @@ import Raft
 struct MissedSlotList {
     static let kept = 100
 
-    private var watch: MissedSlotWatch
+    var watch: MissedSlotWatch
     private(set) var latest: [MissedSlots] = []
     private(set) var counts: [MissedSlots.Cause: UInt64] = [:]
 

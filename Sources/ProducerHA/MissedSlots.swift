@@ -38,6 +38,12 @@ public struct MissedSlotWatch: Sendable {
     public let producers: ChainProducers
     private var last: (slot: UInt32, term: Term)?
     private var isHandedOver = false
+    /// Which turns of the chain's schedule are the group's; empty if unknown. Only with it are turns without any block counted.
+    public var ownTurns: [Bool] = [] {
+        didSet { if ownTurns != oldValue { scheduleHasChanged = true } }
+    }
+    /// Since the last block, so it is unknown which turns were the group's.
+    private var scheduleHasChanged = false
 
     /// - Parameter head: the last block before the first entry that is looked at.
     public init(_ producers: ChainProducers, after head: Head? = nil) {
@@ -59,13 +65,24 @@ public struct MissedSlotWatch: Sendable {
 
     private mutating func saw(_ block: BlockRef, _ entry: Entry) -> MissedSlots? {
         let slot = block.slot.slot
-        defer { (last, isHandedOver) = ((slot, entry.term), false) }
+        defer { (last, isHandedOver, scheduleHasChanged) = ((slot, entry.term), false, false) }
         guard let last, slot > last.slot else { return nil }
         let count: UInt32 =
             producers == .sole || slot / Self.turn == last.slot / Self.turn
-            ? slot - last.slot - 1 : Self.turn - 1 - last.slot % Self.turn + slot % Self.turn
+            ? slot - last.slot - 1
+            : Self.turn - 1 - last.slot % Self.turn + slot % Self.turn + wholeTurns(from: last.slot, to: slot)
         guard count > 0 else { return nil }
         let cause: MissedSlots.Cause = last.term == entry.term ? .production : isHandedOver ? .transfer : .failover
         return MissedSlots(count: count, cause: cause, next: block, index: entry.index, term: entry.term)
+    }
+
+    /// The slots of the group's turns between those of two slots.
+    private func wholeTurns(from first: UInt32, to last: UInt32) -> UInt32 {
+        guard !ownTurns.isEmpty, !scheduleHasChanged else { return 0 }
+        func own(before turn: UInt32) -> Int {
+            let (rounds, rest) = Int(turn).quotientAndRemainder(dividingBy: ownTurns.count)
+            return rounds * ownTurns.count { $0 } + ownTurns.prefix(rest).count { $0 }
+        }
+        return UInt32(own(before: last / Self.turn) - own(before: first / Self.turn + 1)) * Self.turn
     }
 }

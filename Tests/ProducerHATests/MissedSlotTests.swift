@@ -39,6 +39,22 @@ import Testing
         #expect(try missed(.sole, (10, 1), (500, 1), between: entry) == [])
     }
 
+    @Test func wholeTurnsCountWhileTheScheduleStays() throws {
+        var watch = MissedSlotWatch(.several)
+        func missed(before slot: UInt32) throws -> UInt32? {
+            watch.saw(Entry(index: 1, term: 1, kind: .block), try Chain.ref(Chain.block(on: nil, slot: slot)))?.count
+        }
+        // The slots 12 to 23, 48 to 59, 84 to 95, and so on.
+        watch.ownTurns = [false, true, false]
+        #expect(try missed(before: 23) == nil)
+        #expect(try missed(before: 48) == nil)
+        #expect(try missed(before: 157) == 11 + 24 + 1)
+        // The producer is voted out, and in again.
+        watch.ownTurns = [false, false, false]
+        watch.ownTurns = [false, true, false]
+        #expect(try missed(before: 3612) == 10)
+    }
+
     /// Twelve slots in a row belong to one producer; of the others' turns nothing is said.
     @Test func onlySlotsOfTheOwnTurnCount() throws {
         #expect(try missed(.several, (22, 1), (23, 1), (60, 1)) == [])

@@ -22,7 +22,11 @@ extension NodeosAttachment {
         let now = Clock.now()
         guard settings.producers != .all, turns.askedAt.map({ now - $0 > OwnTurns.validity }) ?? true else { return }
         turns.askedAt = now
-        client.schedule().assumeIsolated().whenSuccess { [weak self] in self?.turns.schedule = $0 }
+        client.schedule().assumeIsolated().whenSuccess { [weak self] schedule in
+            guard let self else { return }
+            turns.schedule = schedule
+            node.missedSlots.watch.ownTurns = schedule.producers.map(settings.producers.contains)
+        }
     }
 }
 
