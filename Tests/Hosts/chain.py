@@ -24,7 +24,7 @@ ADDRESS, SIZE, ZERO = (I32, b'\x41\x10'), (I32, b'\x10\0'), (I64, b'\x42\0')
 
 
 def is_spring(nodeos):
-    return '--finalizers-dir' in subprocess.run([nodeos, '--help'], stdout=subprocess.PIPE, text=True).stdout
+    return '--finalizers-dir' in subprocess.run([nodeos, '--help'], capture_output=True, text=True).stdout
 
 
 def contract(function, arguments, result=b''):

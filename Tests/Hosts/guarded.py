@@ -156,7 +156,7 @@ class Group:
         lines = [f'p2p-peer-address = {machine.address}:9876' for machine in self.guarded]
         lines.append(f'signature-provider = {antelope.PUBLIC}=KEY:{antelope.PRIVATE}')
         start_nodeos(self.outside, self.nodeos, '0.0.0.0:9876', lines, chain.RIVAL)
-        self.helpers += [self.help(self.outside, 'watch')] + [self.help(m, 'send') for m in self.guarded if m.process]
+        self.helpers.append(self.help(self.outside, 'watch'))
         self.until('blocks come', lambda: (len(self.read(self.outside, 'watch')) > 5, self.status()))
         if self.savanna:
             chain.begin_savanna(self)
@@ -171,6 +171,7 @@ class Group:
             if self.savanna:
                 providers.append('=KEY:'.join(chain.FINALIZERS[identity - 1]))
             start_nodeos(machine, self.nodeos, '127.0.0.1:9877', [f'signature-provider = {provider}' for provider in providers])
+            self.helpers.append(self.help(machine, 'send'))
         machine.start()
 
     def help(self, machine, what):
