@@ -27,6 +27,8 @@ final class Checkers {
     private var blocks: [UInt32: BlockID] = [:]
     /// Who belonged to the group after each change, the latest last.
     private(set) var members: [Members]
+    /// The entries of those changes.
+    private(set) var membersAt: [LogIndex] = []
     /// What the accepted entries made the head.
     private var made: [LogIndex: BlockID] = [:]
     private var head: BlockRef?
@@ -115,6 +117,7 @@ final class Checkers {
         if let changed = MemberChange(of: entry, result)?.members.raft {
             check(changed.overlaps(members[members.count - 1]), "quorums overlap", "\(changed) after \(members)")
             members.append(changed)
+            membersAt.append(entry.index)
         }
         if result == .accepted, entry.kind == .region { return restarts(entry) }
         guard result == .accepted, entry.kind == .block, let header = try? BlockHeader(parsingPrefixOf: entry.payload)
@@ -223,11 +226,12 @@ final class Checkers {
                 disk.holds(index: index, term: term) && disk.hardState.voterSince.map { $0 <= now } ?? false
             }
         }.map { PeerID($0 + 1) }
-        // A change on its way is committed by the members of before.
+        // The last change before the entry may not have taken effect when the entry was committed.
+        let deciding = members.prefix(1 + membersAt.count { $0 < index }).suffix(2)
         check(
-            members.suffix(2).contains { members in holders.count(where: members.voters.contains) >= members.quorum },
+            deciding.contains { members in holders.count(where: members.voters.contains) >= members.quorum },
             "durability",
-            "\(what), entry \(index), was reported committed on the disks of \(holders), of \(members.suffix(2))")
+            "\(what), entry \(index), was reported committed on the disks of \(holders), of \(deciding)")
     }
 
     /// The same for an operator's change.

@@ -80,7 +80,7 @@ extension World {
 
     func hand(_ change: Change, to host: Int, at now: Instant) {
         tickets += 1
-        nonisolated(unsafe) let world = self
+        nonisolated(unsafe) unowned let world = self
         let ticket = tickets
         let actions = hosts[host].replica?.change(change, at: now) { world.changed(ticket, $0, host) }
         perform(actions ?? [], host)
@@ -186,7 +186,7 @@ extension World {
         tickets += 1
         trace.add(time, host) { "is handed block \(header.number) \(header.id.hex.dropFirst(8).prefix(6))" }
         let now = hosts[host].clock.reading(at: time)
-        nonisolated(unsafe) let world = self
+        nonisolated(unsafe) unowned let world = self
         let ticket = tickets
         let handIn = Replica.HandIn(BlockRef(header), bytes: bytes) { world.answered(ticket, $0, host) }
         perform(hosts[host].replica?.commitBlocks([handIn], at: now) ?? [], host)

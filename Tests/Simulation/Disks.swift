@@ -76,17 +76,18 @@ extension World {
         if hosts[host].disk.number == disk { beginSync(host) }
     }
 
+    func hasLostData(_ host: Int) -> Bool {
+        let machine = hosts[host]
+        let hasLostVote = machine.replica.map { $0.raft.hardState.voterSince == nil } ?? false
+        return machine.disk.image.hasNoSay || machine.firstContact != nil || hasLostVote
+    }
+
     /// Takes a disk out of the group for good, as far as the group's promises go.
     private func mayLose(_ host: Int) -> Bool {
         !isFormerMember(host)
             && compositions.allSatisfy { members in
                 guard members.voters.contains(PeerID(host + 1)) else { return true }
-                let gone = members.voters.count { peer in
-                    let machine = hosts[peer.value - 1]
-                    let hasLostVote = machine.replica.map { $0.raft.hardState.voterSince == nil } ?? false
-                    return peer.value != host + 1
-                        && (machine.disk.image.hasNoSay || machine.firstContact != nil || hasLostVote)
-                }
+                let gone = members.voters.count { $0.value != host + 1 && hasLostData($0.value - 1) }
                 return gone + 1 <= members.voters.count - members.quorum
             }
     }

@@ -21,7 +21,11 @@ extension World {
                 agenda.add(.start(host: next), at: time + random.milliseconds(0...1500))
             }
         } else {
-            request = .remove(random.pick(members.members).id, isForced: random.chance(1, in: 10))
+            let peer = random.pick(members.members).id
+            // No group recovers if fewer than a quorum have their data.
+            let rest = members.voters.filter { $0 != peer }
+            guard rest.count(where: { !hasLostData($0.value - 1) }) > rest.count / 2 else { return }
+            request = .remove(peer, isForced: random.chance(1, in: 10))
         }
         trace.add(time, host) { "is asked for \(request)" }
         let act = OperatorAct(operation: "\(tickets)", who: "simulator", from: "here", reason: "", at: time)
@@ -60,9 +64,18 @@ extension World {
             || its.state.membersAt > replica.state.membersAt
     }
 
-    /// The members as committed, and as a leader has proposed them.
+    /// The members that may decide the next election: the committed ones, those of a change that may still be committed, and the
+    /// previous ones until a quorum of disks knows that the change is committed.
     var compositions: [Members] {
-        checkers.members.suffix(1) + leading.compactMap { hosts[$0].replica?.proposedMembers }
+        let isStored = checkers.members.suffix(1).allSatisfy { members in
+            members.voters.count { hosts[$0.value - 1].disk.image.hardState.commit >= checkers.membersAt.last ?? 0 }
+                >= members.quorum
+        }
+        let pending = hosts.flatMap(\.disk.image.entries).filter {
+            $0.kind == .members && $0.index > checkers.applied.count
+        }
+        return checkers.members.suffix(isStored ? 1 : 2) + leading.compactMap { hosts[$0].replica?.proposedMembers }
+            + pending.compactMap { MemberChange(encoded: $0.payload)?.members.raft }
     }
 }
 
