@@ -77,6 +77,36 @@ import Testing
         #expect(trio.replicas[1].groupMembers.wasRemoved(PeerID(1)))
     }
 
+    @Test func aRemovedPeerNeitherStandsNorVotes() throws {
+        let trio = try Trio.serving()
+        _ = ask(trio, .add(.init(id: PeerID(3))))
+        try trio.join(3)
+        trio.lead(for: .milliseconds(500))
+        _ = ask(trio, .remove(PeerID(1), isForced: false))
+        trio.now = trio.now + .seconds(10)
+        for id in [1, 2] { trio.step(id, .tick) }
+        #expect(trio.replicas[1].raft.role == .follower)
+        let term = trio.replicas[2].raft.term + 1
+        let answers: [Message] = [
+            .preVoteResponse(.init(term: term, granted: true)),
+            .voteResponse(.init(term: term, granted: true, grantRemaining: .zero)),
+        ]
+        // Each answer comes from the removed peer first, then from a member.
+        let roles = answers.flatMap { answer in
+            [1, 3].map { sender in
+                trio.step(2, .received(answer, from: PeerID(sender)))
+                return trio.replicas[2].raft.role
+            }
+        }
+        #expect(roles == [.preCandidate, .candidate, .candidate, .leader])
+    }
+
+    @Test func membersChangeOnlyUnderALease() throws {
+        let trio = try Trio.serving()
+        trio.now = trio.now + .milliseconds(1500)
+        #expect(ask(trio, .add(.init(id: PeerID(3)))) == .refused(.busy))
+    }
+
     @Test func whatWouldStopTheGroupIsRefused() throws {
         let trio = try Trio.serving()
         #expect(ask(trio, .remove(PeerID(0), isForced: false)) == .refused(.member(.leads)))
