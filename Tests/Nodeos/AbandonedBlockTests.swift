@@ -135,7 +135,7 @@ extension Guarded {
                 }
                 for machine in machines { try await machine.peer.serves() }
                 try await eventually("one of them says so", within: .seconds(60)) {
-                    machines.contains { $0.peer.log.contains("the chain goes on without it") }
+                    machines.contains { $0.peer.log.contains("cannot start while another nodeos makes blocks") }
                 }
                 for machine in machines {
                     let status = try await machine.peer.status()

@@ -15,8 +15,10 @@ extension Guarded {
                     let leader = try await chain.producer()
                     let others = chain.others(than: leader)
                     let target = others[round % others.count]
-                    let answer = try await leader.peer.post("/v1/prodha/transfer", ["to": .int(target.peer.id)])
-                    try #require(answer.status == 200, "\(answer)")
+                    // The leader learns within a second that the other nodeos is well.
+                    try await eventually("leadership is handed over") {
+                        try await leader.peer.post("/v1/prodha/transfer", ["to": .int(target.peer.id)]).status == 200
+                    }
                     try #require(try await chain.producer() === target)
                     try await chain.settles()
                 }
