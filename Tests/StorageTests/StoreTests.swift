@@ -306,12 +306,22 @@ import Testing
         GroupShape(id: PeerID(id), peers: peers.map { PeerID($0) }, quorum: quorum)
     }
 
+    /// As the daemon does. Only the log can tell whether the members have changed.
+    private func start(_ shape: GroupShape) throws {
+        let options = Replica.Options(
+            newGroupID: try #require(GroupID(bytes: Array(repeating: 1, count: 16))),
+            members: GroupMembers(shape.peers.map { .init(id: $0) }, quorum: shape.quorum))
+        _ = try Recovery(
+            from: place.open(shape), settings: Settings(id: shape.id, peers: shape.peers, quorum: shape.quorum),
+            options: options, randomSeed: 1, at: Instant(nanoseconds: 1))
+    }
+
     @Test(arguments: [shape(2, [1, 2, 3], 2), shape(1, [1, 2, 3], 3), shape(1, [1, 4, 5], 2)])
     func anotherShapeIsTakenWhileTheGroupHasNotRun(other: GroupShape) throws {
         _ = try place.open()
         try place.open(other).write([.flag(FlagRecord(lastRead: true))])
         try place.open().write([.persist(Persist(state(term: 1)))])
-        #expect(throws: StoreError.self) { try place.open(other) }
+        #expect(throws: StoreError.self) { try start(other) }
     }
 
     @Test(arguments: [
@@ -322,7 +332,7 @@ import Testing
     func theRefusalNamesBothValues(other: GroupShape, what: String, stored: String, configured: String) throws {
         try place.open().write([.persist(Persist(state(term: 1)))])
         let refusal = StoreError.otherGroup(path: place.database, what: what, stored: stored, configured: configured)
-        #expect(throws: refusal) { try place.open(other) }
+        #expect(throws: refusal) { try start(other) }
         #expect(refusal.description.contains("\(what) \(stored), the configuration says \(configured)"))
         _ = try place.open()
     }
