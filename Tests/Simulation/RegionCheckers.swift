@@ -188,12 +188,15 @@ final class RegionCheckers {
             check(
                 !isPlanned, "one region", "\(name) had to stand back, and nobody forced anything")
         }
+        let wasOvertaken = isOvertaken[region]
         if change.superseder != nil || change.settlesWhatWasLost { isOvertaken[region] = change.superseder != nil }
         if let id = change.switchID {
             check(!settled.contains(id), "settled", "a change of \(id) comes after it was said to be over: \(change)")
         }
         let base = change.base.flatMap { try? BlockHeader(parsingPrefixOf: $0) }
-        if let base { goesOn(region, from: base, byHand: change.activity == was && !change.renews) }
+        if let base {
+            goesOn(region, from: base, byHand: change.activity == was && !change.renews, wasOvertaken: wasOvertaken)
+        }
         guard change.activity == .active, change.renews || was != .active else {
             if base != nil {
                 count("rebases")
@@ -229,14 +232,15 @@ final class RegionCheckers {
             "\(name) goes on from block \(last?.number ?? 0); the last one of both regions was \(head.number)")
     }
 
-    private func goesOn(_ region: Int, from base: BlockHeader, byHand: Bool) {
+    private func goesOn(_ region: Int, from base: BlockHeader, byHand: Bool, wasOvertaken: Bool) {
         defer { heads[region] = base.id }
         previous[base.id] = base.previous
         guard !isPlanned, let head = heads[region], !isBelow(head, base.id) else { return }
         if byHand { takenBack = max(takenBack, base.number, 1 + (heads.compactMap { $0?.blockNumber }.max() ?? 0)) }
         // Nobody tells a region of its lost blocks where the regions do not know each other.
         if followFiles { doubtful[region] = max(doubtful[region], base.number) }
-        if base.number > head.blockNumber + 1 {
+        // A region that was overtaken relies on the fork that it noted then, and does not learn of a later rebase below it.
+        if base.number > head.blockNumber + 1 || wasOvertaken && !byHand {
             doubtful[region] = max(doubtful[region], min(takenBack, head.blockNumber + 1))
         }
     }
