@@ -3,8 +3,8 @@
 import Raft
 import Vocabulary
 
-// The key `is_active_raft_cluster` of the configuration files. A new group starts with its value. Later, the region's state follows it if a
-// quorum of files was edited to the same value after the last change of that state by an operator or another region.
+// The key `is_active_raft_cluster` of the configuration files. A new group starts with its value. Later, the region
+// follows it if a quorum of files was edited to the same value since an operator or another region last changed it.
 
 /// What this peer stores about its configuration file.
 public struct FlagRecord: Hashable, Sendable {
@@ -30,6 +30,7 @@ public struct FlagRecord: Hashable, Sendable {
     }
 }
 
+/// The edits of this peer's file, and those that the other peers have reported.
 public struct FileFlags: Sendable {
     /// For an edit that was read before this peer knew its region's epoch. It belongs to the present one.
     static let currentEpoch = UInt64.max
@@ -38,12 +39,9 @@ public struct FileFlags: Sendable {
     /// The value in the file if it differs from `record.lastRead` and is not recorded yet.
     private var unread: Bool?
     /// The other peers' edits; nil for a peer whose file was not edited.
-    private var told: [PeerID: FlagRecord.Edit?] = [:]
+    fileprivate var reported: [PeerID: FlagRecord.Edit?] = [:]
 
     init(_ record: FlagRecord) { self.record = record }
-
-    /// False in tests without a file.
-    var areInUse: Bool { record.lastRead != nil }
 
     /// Takes the file's present value. The first one ever is not an edit.
     /// - Returns: whether the record must be stored.
@@ -62,47 +60,18 @@ public struct FileFlags: Sendable {
         return true
     }
 
-    /// This peer's edit, as it reports it to the others. A change that is not recorded yet already counts.
-    public var own: FlagRecord.Edit? {
+    /// The latest edit of this peer's file. A change that is not recorded yet already counts.
+    fileprivate var latestEdit: FlagRecord.Edit? {
         unread.map { FlagRecord.Edit(isActive: $0, epoch: Self.currentEpoch) } ?? record.edit
     }
 
-    mutating func hear(_ edit: FlagRecord.Edit?, from peer: PeerID) { told[peer] = .some(edit) }
-
-    mutating func forget(_ peer: PeerID) { told[peer] = nil }
+    mutating func forget(_ peer: PeerID) { reported[peer] = nil }
 
     /// If only files have changed the region since this peer's edit, the edit stays valid for the new epoch.
     mutating func follow(_ state: GroupState) {
         guard let edit = record.edit, edit.epoch < state.region.epoch, state.isChangedByFilesAlone(since: edit.epoch)
         else { return }
         record.edit?.epoch = state.region.epoch
-    }
-
-    /// The peers whose files were edited to this value since the region's state changed.
-    func editors(to isActive: Bool, epoch: UInt64, me: PeerID) -> [PeerID] {
-        let others = told.filter { Self.asks($0.value, isActive: isActive, epoch: epoch) }.map(\.key)
-        return (others + (Self.asks(own, isActive: isActive, epoch: epoch) ? [me] : [])).sorted()
-    }
-
-    private static func asks(_ edit: FlagRecord.Edit?, isActive: Bool, epoch: UInt64) -> Bool {
-        edit.map { $0.isActive == isActive && $0.epoch >= epoch } ?? false
-    }
-
-    /// This peer's file was edited to false since the region's state changed.
-    func forbids(epoch: UInt64) -> Bool { Self.asks(own, isActive: false, epoch: epoch) }
-
-    func forbids(_ peer: PeerID, epoch: UInt64) -> Bool {
-        Self.asks(told[peer] ?? nil, isActive: false, epoch: epoch)
-    }
-
-    /// That peer has reported its file, and it was not edited to false.
-    func permits(_ peer: PeerID, epoch: UInt64) -> Bool { told[peer] != nil && !forbids(peer, epoch: epoch) }
-
-    /// How many known files, including this peer's, were edited to false, and how many were not.
-    func count(epoch: UInt64) -> (forbidding: Int, permitting: Int) {
-        let forbidding =
-            told.values.count { Self.asks($0, isActive: false, epoch: epoch) } + (forbids(epoch: epoch) ? 1 : 0)
-        return (forbidding, told.count + 1 - forbidding)
     }
 }
 
@@ -135,40 +104,63 @@ extension GroupState {
 }
 
 extension Replica {
-    /// Takes the value in the file. To be called when the file is read, and then regularly without a value, until the edit is recorded.
+    /// Call this with the file's value when it is read, and then regularly without one, until the edit is recorded.
     /// - Returns: what must be stored, if anything.
     public mutating func readFlag(_ isActive: Bool? = nil) -> FlagRecord? {
         if let isActive, flags.read(isActive) { return flags.record }
         return hasCaughtUp && flags.takeIn(epoch: state.region.epoch) ? flags.record : nil
     }
 
-    /// Why the configuration files forbid this leader of an active region to produce.
-    func obstacleOfFiles() -> CanProduceReason? {
-        guard flags.areInUse else { return nil }
-        let epoch = state.region.epoch
-        let (quorum, peers) = (raft.members.quorum, raft.members.voters.count)
-        let files = flags.count(epoch: epoch)
-        if flags.forbids(epoch: epoch) || files.forbidding >= quorum { return .regionStandby }
-        // The region has produced while this process was running, so files that are unknown now do not stop it.
-        if producesSince == state.region.activatedEpoch { return nil }
-        // The region may have been replaced by another one. It waits until a quorum of files can no longer forbid it to produce.
-        if files.permitting > peers - quorum { return nil }
-        return files.forbidding > 0 ? .regionStandby : .termNotApplied
+    /// This peer's edit. In a region that the files made active, `false` counts even if the peer never saw it change:
+    /// its disk may have been replaced since, and the region would otherwise return and produce beside its successor.
+    private var ownEdit: FlagRecord.Edit? {
+        let saysFalse = (flags.latestEdit?.isActive ?? flags.record.lastRead) == false
+        guard saysFalse, isActiveByFiles else { return flags.latestEdit }
+        return FlagRecord.Edit(isActive: false, epoch: max(flags.latestEdit?.epoch ?? 0, state.region.epoch))
     }
 
-    /// What this peer reports of its file. Without data, it cannot know whether the file was edited.
+    /// False after an activation by a command, which leaves the files saying `false`.
+    private var isActiveByFiles: Bool {
+        guard state.region.activity == .active else { return false }
+        // The founders of a group follow the file of its first leader, whatever their own files said at the time.
+        if state.region.activatedEpoch == 1 { return raft.hardState.voterSince != 0 }
+        return state.history.items.last { $0.index == state.region.activatedAt }?.act?.isOfFiles ?? false
+    }
+
+    /// The peers, including this one, whose files were edited to this value since the region's state changed.
+    private func editors(to isActive: Bool) -> [PeerID] {
+        var edits = flags.reported.compactMapValues { $0 }
+        edits[raft.id] = ownEdit
+        return edits.filter { $0.value.isActive == isActive && $0.value.epoch >= state.region.epoch }.keys.sorted()
+    }
+
+    /// Why the configuration files forbid this leader of an active region to produce.
+    func obstacleOfFiles() -> CanProduceReason? {
+        // Some tests run without a file.
+        guard flags.record.lastRead != nil else { return nil }
+        let (quorum, peers) = (raft.members.quorum, raft.members.voters.count)
+        let forbidding = editors(to: false)
+        if forbidding.contains(raft.id) || forbidding.count >= quorum { return .regionStandby }
+        // The region has produced while this process was running, so files that are unknown now do not stop it.
+        if producesSince == state.region.activatedEpoch { return nil }
+        // Another region may have replaced this one. It waits until a quorum of files can no longer forbid production.
+        let permitting = flags.reported.count + 1 - forbidding.count
+        if permitting > peers - quorum { return nil }
+        return forbidding.isEmpty ? .termNotApplied : .regionStandby
+    }
+
+    /// The edit that this peer reports to the others. Without data, it must assume that `false` is an edit.
     public var flagReport: FlagRecord.Edit? {
-        if let edit = flags.own { return edit }
-        guard flags.record.lastRead == false, !raft.isVoter else { return nil }
+        guard flags.latestEdit == nil, flags.record.lastRead == false, !raft.isVoter else { return ownEdit }
         return FlagRecord.Edit(isActive: false, epoch: FileFlags.currentEpoch)
     }
 
-    /// The file of a member without a vote does not count.
+    /// Records another peer's report. The file of a member without a vote does not count.
     public mutating func hear(_ edit: FlagRecord.Edit?, from peer: PeerID) {
-        if raft.members.voters.contains(peer) { flags.hear(edit, from: peer) }
+        if raft.members.voters.contains(peer) { flags.reported[peer] = .some(edit) }
     }
 
-    /// The change of the region that a quorum of edited files demands; nil if there is none, or if this peer does not lead.
+    /// The change that a quorum of edited files demands; nil if there is none, or if this peer does not lead.
     public func changeByFiles(at now: Instant) -> RegionChange? {
         let region = state.region
         // Without the lease, an earlier leader may still produce.
@@ -176,7 +168,7 @@ extension Replica {
             return nil
         }
         for activity in [RegionActivity.active, .standby] where region.activity != activity {
-            let editors = flags.editors(to: activity == .active, epoch: region.epoch, me: raft.id)
+            let editors = editors(to: activity == .active)
             guard editors.count >= raft.members.quorum else { continue }
             let epoch = activity == .active ? regions.epochOfActivation(region) : region.epoch + 1
             return RegionChange(
@@ -189,19 +181,15 @@ extension Replica {
     /// That peer's file was edited to false since the region became active.
     /// - Parameter peer: nil for this one.
     public func isForbidden(_ peer: PeerID? = nil) -> Bool {
-        guard state.region.activity == .active else { return false }
-        let epoch = state.region.epoch
-        guard let peer, peer != raft.id else { return flags.forbids(epoch: epoch) }
-        return flags.forbids(peer, epoch: epoch)
+        state.region.activity == .active && editors(to: false).contains(peer ?? raft.id)
     }
 
     /// If only this leader's own file forbids it to produce, another peer can take over.
     public func successorByFiles(at now: Instant) -> PeerID? {
-        let epoch = state.region.epoch
-        guard raft.role == .leader, raft.transfer == nil, !isShuttingDown, state.region.activity == .active,
-            flags.forbids(epoch: epoch), flags.count(epoch: epoch).forbidding < raft.members.quorum
+        let forbidding = editors(to: false)
+        guard raft.role == .leader, raft.transfer == nil, !isShuttingDown, isForbidden(),
+            forbidding.count < raft.members.quorum
         else { return nil }
-        let able = raft.members.others(than: raft.id).filter { flags.permits($0, epoch: epoch) }
-        return bestSuccessor(among: Set(able), at: now)
+        return bestSuccessor(among: Set(flags.reported.keys).subtracting(forbidding), at: now)
     }
 }

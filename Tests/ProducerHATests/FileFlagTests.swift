@@ -120,6 +120,39 @@ import Vocabulary
         #expect(trio.replicas[0].changeByFiles(at: trio.now)?.activity == .standby)
     }
 
+    /// A peer whose disk was replaced reads `false` as its first value.
+    @Test(arguments: [true, false]) func falseWithoutAnEditCountsWhereFilesMadeTheRegionActive(byFiles: Bool) throws {
+        let trio = try Trio.serving()
+        for id in 0..<2 { _ = trio.replicas[id].readFlag(true) }
+        for id in 0..<2 { edit(trio, id, to: false) }
+        #expect(try follow(trio) == .standby)
+        for id in 0..<2 { edit(trio, id, to: true) }
+        var activation = try #require(trio.replicas[0].changeByFiles(at: trio.now))
+        if !byFiles { activation.act = OperatorAct(operation: "a", who: "somebody", from: "here", reason: "", at: 1) }
+        _ = trio.answer(to: .region(activation), at: 0)
+        trio.lead(for: .milliseconds(100))
+        try #require(trio.replicas[2].state.region.activity == .active)
+
+        #expect(trio.replicas[2].readFlag(false) == FlagRecord(lastRead: false))
+        tell(trio, from: 2)
+        #expect(trio.replicas[2].isForbidden() == byFiles)
+        #expect(trio.obstacle(0) == nil)
+        // The leader's own file is forgotten.
+        edit(trio, 1, to: false)
+        #expect(trio.obstacle(0) == (byFiles ? .regionStandby : nil))
+        #expect(try follow(trio) == (byFiles ? .standby : nil))
+    }
+
+    @Test func theFoundersOfAGroupFollowItsFirstLeadersFile() throws {
+        let trio = try Trio.serving()
+        for id in 0..<3 {
+            _ = trio.replicas[id].readFlag(id == 0)
+            tell(trio, from: id)
+        }
+        #expect(trio.obstacle(0) == nil)
+        #expect(try follow(trio) == nil)
+    }
+
     /// It has not caught up yet, so it cannot note the edit; but the old one counts no more.
     @Test func whatTheFileSaysNowIsTold() throws {
         let settings = Settings(id: PeerID(0), peers: (0..<3).map { PeerID($0) }, quorum: 2)
