@@ -135,7 +135,7 @@ final class Session: Sendable {
     /// Keeps inspectors, since their connections stay open for the next command.
     func inspector(
         _ source: PeerSource, _ timeout: Duration, _ choice: CredentialChoice, _ environment: [String: String]
-    ) throws(CredentialsError) -> Inspector {
+    ) throws(CommandError) -> Inspector {
         let choice = choice == CredentialChoice() ? options.credentials : choice
         let key = InspectorKey(source: source, timeout: timeout, choice: choice)
         if let known = state.withLockedValue({ state in state.inspectors.first { $0.key == key }?.inspector }) {
@@ -153,7 +153,7 @@ final class Session: Sendable {
 
     /// For a command of the session.
     func inspector(_ source: PeerSource? = nil, timeout: Duration? = nil) throws(CommandFailure) -> Inspector {
-        do throws(CredentialsError) {
+        do throws(CommandError) {
             return try inspector(
                 source ?? self.source, timeout ?? options.timeout, options.credentials, options.environment)
         } catch {
@@ -445,7 +445,7 @@ final class Session: Sendable {
             environment: environment, terminal: terminal(1), errorTerminal: terminal(2),
             jsonLayout: format == .json ? .oneLine : .lines, usualFormat: format, usualTimeout: options.timeout,
             usualSource: source, outlet: output, ask: nil, isStopped: { output.isStopped },
-            inspector: { (source, timeout, choice, environment) throws(CredentialsError) in
+            inspector: { (source, timeout, choice, environment) throws(CommandError) in
                 try self.inspector(source, timeout, choice, environment)
             })
     }

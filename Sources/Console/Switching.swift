@@ -70,9 +70,9 @@ extension Session {
         let path = "\(folder)/\(stamp)-\(String(UInt32.random(in: 0 ... .max), radix: 36)).jsonl"
         // The plan was shown for these peers, so the switch uses them and no others.
         let peers = path + ".peers"
-        do throws(NewFile.Failure) {
+        do throws(CommandError) {
             let text = state.withLockedValue { $0.known }.document.json(.oneLine)
-            try NewFile.write(peers) { write throws(NewFile.Failure) in try write(ArraySlice(text.utf8)) }
+            try NewFile.write(peers) { write throws(CommandError) in try write(ArraySlice(text.utf8)) }
         } catch {
             throw CommandFailure("nothing was done: \(error)", name: "cannot_write", exitCode: 74)
         }

@@ -65,10 +65,8 @@ struct BundleCommand: ParsableCommand {
                 width: terminal.width)
             try target.print(report.text(bundle, path: path))
             throw ExitCode(bundle.exitCode)
-        } catch let failure as BundleCollector.Failure {
+        } catch let failure as CommandError {
             throw target.failure(failure.name, "\(failure)", failure.exitCode)
-        } catch let failure as NewFile.Failure {
-            throw target.failure("cannot_write", "\(failure)", ExitCode.cannotWrite.rawValue)
         }
     }
 }

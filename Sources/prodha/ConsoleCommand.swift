@@ -60,7 +60,7 @@ struct ConsoleCommand: ParsableCommand {
         let source = try found.source(environment: environment)
         let choice = target.credentials.choice
         let credentials: Credentials
-        do throws(CredentialsError) {
+        do throws(CommandError) {
             credentials = try choice.credentials(for: source, environment: environment)
         } catch {
             throw target.failure("credentials", "\(error)", ExitCode.badConfiguration.rawValue)

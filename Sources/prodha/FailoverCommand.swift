@@ -130,7 +130,7 @@ struct FailoverCommand: ParsableCommand {
         }
         // It was for this alone.
         unlink(known)
-        do throws(CredentialsError) {
+        do throws(CommandError) {
             return try Invocation.current.inspector(
                 .known(peers), timeout: target.timeout.duration, target.credentials.choice)
         } catch {

@@ -107,7 +107,7 @@ struct LogCommand: ParsableCommand {
                 range, region: region, peer: peer.map { PeerName($0) }, follows: follow,
                 note: { target.note($0) },
                 body: { try target.print(report.text($0)) })
-        } catch let failure as LogFeed.Failure {
+        } catch let failure as CommandError {
             throw target.failure(failure.name, "\(failure)", failure.exitCode)
         }
     }

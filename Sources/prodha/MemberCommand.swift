@@ -93,7 +93,7 @@ struct NewMemberOptions: ParsableArguments {
     var request: MemberAddRequest {
         get throws {
             guard (0...Int(Int32.max)).contains(id) else { throw ValidationError("the id is not 0 to 2147483647") }
-            do throws(SetupProblem) {
+            do throws(CommandError) {
                 return MemberAddRequest(
                     id: id, address: try GroupPlan.address(address).description, api: api, site: site,
                     witness: witness ? true : nil)

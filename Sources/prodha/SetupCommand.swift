@@ -64,7 +64,7 @@ struct SetupCommand: ParsableCommand {
             (regions, nodeosConfig) = Self.answers(ask, nodeosConfig)
         }
         let plan: GroupPlan
-        do throws(SetupProblem) { plan = try GroupPlan(regions, witnesses: witness) } catch {
+        do throws(CommandError) { plan = try GroupPlan(regions, witnesses: witness) } catch {
             throw ValidationError("\(error)")
         }
         guard nodeosConfig.count <= 1 || nodeosConfig.count == plan.guarded.count else {
@@ -85,7 +85,7 @@ struct SetupCommand: ParsableCommand {
                 throw ExitCode.failure
             }
         }
-        do throws(SetupProblem) {
+        do throws(CommandError) {
             try SetupFolder(directory).create(setup)
         } catch {
             invocation.fail("cannot_write", "\(error)", exitCode: ExitCode.cannotWrite.rawValue, isJSON: false)
@@ -144,7 +144,7 @@ struct CertificateCommand: ParsableCommand {
 
     func run() throws {
         let invocation = Invocation.current
-        do throws(SetupProblem) {
+        do throws(CommandError) {
             let archive = try SetupFolder(directory).renew(peer, days: days)
             try? invocation.outlet.write(SetupFolder.renewalSteps(peer, archive))
         } catch {

@@ -37,14 +37,14 @@ struct TargetOptions: ParsableArguments {
 
     /// Whom to ask. Says on standard error what is wrong, in JSON where that is asked for, and ends the command.
     func source(environment: [String: String]) throws -> PeerSource {
-        do throws(TargetError) {
+        do throws(CommandError) {
             if config == nil, peer == nil, let usual = Invocation.current.usualSource { return usual }
             return try TargetChoice(config: config, peer: peer).source(environment: environment)
         } catch {
             if output == .json {
                 Invocation.current.outlet.tell(error.document.json() + "\n")
             } else {
-                for finding in error.findings { Invocation.current.outlet.tell("\(finding)\n") }
+                for finding in error.findings ?? [] { Invocation.current.outlet.tell("\(finding)\n") }
                 Invocation.current.outlet.tell("prodha: \(error)\n")
             }
             throw ExitCode(error.exitCode)
@@ -53,7 +53,7 @@ struct TargetOptions: ParsableArguments {
 
     func inspector(environment: [String: String]) throws -> Inspector {
         let source = try source(environment: environment)
-        do throws(CredentialsError) {
+        do throws(CommandError) {
             return try Invocation.current.inspector(source, timeout: timeout.duration, credentials.choice)
         } catch {
             throw failure("credentials", "\(error)", ExitCode.badConfiguration.rawValue)
@@ -68,8 +68,8 @@ struct TargetOptions: ParsableArguments {
 
     /// Looks something up in a region that the operator names, or ends the command because there is none of that name.
     func naming<Value>(_ body: () throws -> Value) throws -> Value {
-        do { return try body() } catch let error as UnknownRegion {
-            throw failure(UnknownRegion.name, "\(error)", ExitCode.usage.rawValue)
+        do { return try body() } catch let error as CommandError {
+            throw failure(error.name, "\(error)", error.exitCode)
         }
     }
 

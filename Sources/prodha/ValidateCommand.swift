@@ -126,7 +126,7 @@ struct ValidateCommand: ParsableCommand {
             }
             let source = PeerSource.directory(directory)
             let inspector: Inspector
-            do throws(CredentialsError) {
+            do throws(CommandError) {
                 inspector = try Invocation.current.inspector(source, timeout: timeout.duration, credentials.choice)
             } catch {
                 Invocation.current.outlet.tell("prodha: \(error)\n")

@@ -330,7 +330,7 @@ private enum Secret {
             do {
                 _ = try await collect(.directory(try directory("east", ports)))
                 Issue.record("there is a bundle")
-            } catch let failure as BundleCollector.Failure {
+            } catch let failure as CommandError {
                 #expect(failure.exitCode == code && "\(failure)".hasPrefix("no bundle was made: "), "\(failure)")
             }
         }
@@ -493,16 +493,16 @@ private enum Secret {
         defer { try? FileManager.default.removeItem(at: folder) }
         let path = folder.appending(path: "x.tar.gz").path
         struct Enough: Error {}
-        #expect(throws: NewFile.Failure.self) {
-            try NewFile.write(path) { write throws(NewFile.Failure) in
+        #expect(throws: CommandError.self) {
+            try NewFile.write(path) { write throws(CommandError) in
                 try write(Array("half".utf8)[...])
                 let names = (try? FileManager.default.contentsOfDirectory(atPath: folder.path)) ?? []
                 #expect(names.count == 1 && names.first?.hasSuffix(".part") == true, "\(names)")
-                throw NewFile.Failure(path, number: ENOSPC)
+                throw .cannotWrite(path, number: ENOSPC)
             }
         }
         #expect(try names(folder).isEmpty)
-        try NewFile.write(path) { write throws(NewFile.Failure) in
+        try NewFile.write(path) { write throws(CommandError) in
             try write(Array("one".utf8)[...])
             try write([])
             try write(Array(" two".utf8)[...])
@@ -518,23 +518,23 @@ private enum Secret {
         let folder = try temporaryFolder()
         defer { try? FileManager.default.removeItem(at: folder) }
         let path = folder.appending(path: "x").path
-        do throws(NewFile.Failure) {
-            try NewFile.write(path) { _ throws(NewFile.Failure) in
+        do throws(CommandError) {
+            try NewFile.write(path) { _ throws(CommandError) in
                 #expect(FileManager.default.createFile(atPath: path, contents: Data("other".utf8)))
             }
             Issue.record("it was written over")
         } catch {
             #expect("\(error)".contains("is there already"), "\(error)")
         }
-        #expect(throws: NewFile.Failure.self) { try NewFile.check(path) }
+        #expect(throws: CommandError.self) { try NewFile.check(path) }
         #expect(try names(folder) == ["x"] && String(contentsOfFile: path, encoding: .utf8) == "other")
         let dangling = folder.appending(path: "y").path
         try FileManager.default.createSymbolicLink(atPath: dangling, withDestinationPath: "/nowhere/z")
-        #expect(throws: NewFile.Failure.self) { try NewFile.check(dangling) }
-        #expect(throws: NewFile.Failure.self) { try NewFile.write(dangling) { _ throws(NewFile.Failure) in } }
+        #expect(throws: CommandError.self) { try NewFile.check(dangling) }
+        #expect(throws: CommandError.self) { try NewFile.write(dangling) { _ throws(CommandError) in } }
         #expect(try names(folder) == ["x", "y"])
-        do throws(NewFile.Failure) {
-            try NewFile.write("/nowhere/x") { _ throws(NewFile.Failure) in }
+        do throws(CommandError) {
+            try NewFile.write("/nowhere/x") { _ throws(CommandError) in }
         } catch {
             #expect("\(error)" == "cannot write /nowhere/x: No such file or directory")
         }
@@ -563,7 +563,7 @@ private enum Secret {
         }
         pieces.append(Tar.end)
         let path = folder.appending(path: "x.gz").path
-        try NewFile.create(path) { descriptor throws(NewFile.Failure) in
+        try NewFile.create(path) { descriptor throws(CommandError) in
             try Gzip.write(pieces, to: descriptor, of: path)
         }
         #expect(try await run("gzip", "--test", "x.gz", in: folder).code == 0)

@@ -357,13 +357,13 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
         try FileManager.default.copyItem(atPath: file, toPath: folder.appending(path: "group.json").path)
         #expect(try TargetChoice().source(environment: [:], on: machine).targets.count == 4)
         try FileManager.default.copyItem(atPath: file, toPath: folder.appending(path: "group.yaml").path)
-        let both = #expect(throws: TargetError.self) { try TargetChoice().source(environment: [:], on: machine) }
+        let both = #expect(throws: CommandError.self) { try TargetChoice().source(environment: [:], on: machine) }
         #expect(both?.exitCode == 64 && "\(both as Any)".contains("are both there"))
     }
 
     @Test func mistakesSayWhatToGive() throws {
-        func error(_ choice: TargetChoice, _ environment: [String: String] = [:]) -> TargetError? {
-            do throws(TargetError) {
+        func error(_ choice: TargetChoice, _ environment: [String: String] = [:]) -> CommandError? {
+            do throws(CommandError) {
                 _ = try choice.source(environment: environment, on: .init(folder: "/nonexistent", port: 1))
                 return nil
             } catch {
@@ -371,14 +371,14 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
             }
         }
         let neither = try #require(error(TargetChoice()))
-        #expect(neither == .neither && neither.exitCode == 64)
+        #expect("\(neither)".hasPrefix("it is not known which peers") && neither.exitCode == 64)
         for word in ["--config", "--peer", "PRODHA_CONFIG", "PRODHA_PEER"] { #expect("\(neither)".contains(word)) }
-        #expect(error(TargetChoice(config: file, peer: "a:1")) == .both)
+        #expect(error(TargetChoice(config: file, peer: "a:1"))?.description.contains("are both given") == true)
         let noPort = try #require(error(TargetChoice(peer: "localhost")))
         #expect(noPort.exitCode == 64 && "\(noPort)".contains("has no port"))
         #expect("\(try #require(error(TargetChoice(), ["PRODHA_PEER": "x"])))".hasPrefix("PRODHA_PEER: "))
         let absent = try #require(error(TargetChoice(config: "/nonexistent.json")))
-        #expect(absent.exitCode == 78 && absent.findings.count == 1)
+        #expect(absent.exitCode == 78 && absent.findings?.count == 1)
         #expect(absent.document.json(.oneLine).contains("\"exit_code\": 78"))
     }
 }

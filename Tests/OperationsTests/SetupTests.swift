@@ -61,7 +61,7 @@ import Testing
         ("east=a,b,A", "there twice"), ("east=a:0,b,c", "port"), ("east=http://a,b,c", "URL"),
     ])
     func whatIsNoRegionIsRefused(_ text: String, _ why: String) throws {
-        let error = #expect(throws: SetupProblem.self) { try GroupPlan([text]) }
+        let error = #expect(throws: CommandError.self) { try GroupPlan([text]) }
         #expect(error?.description.contains(why) == true, "\(String(describing: error))")
     }
 
@@ -85,7 +85,7 @@ import Testing
                 #expect(file.nodeos.p2p?.peers.count ?? 2 == 2, "\(text)")
             }
         }
-        let error = #expect(throws: SetupProblem.self) { try GroupPlan(["bp=a,b,c"], witnesses: ["d"]) }
+        let error = #expect(throws: CommandError.self) { try GroupPlan(["bp=a,b,c"], witnesses: ["d"]) }
         #expect(error?.description.contains("--witness d") == true)
     }
 
@@ -121,7 +121,7 @@ import Testing
     }
 
     @Test func aNodeosWithoutAKeyIsRefused() throws {
-        #expect(throws: SetupProblem.self) {
+        #expect(throws: CommandError.self) {
             try GuardedNodeos(config: "producer-name = bp\n", signerPort: 10988, keepsFinalizers: true)
         }
     }
@@ -132,10 +132,10 @@ import Testing
             let path = folder.appending(path: "group").path
             let setup = Setup(try GroupPlan(["east=bp1.example.net,10.0.0.2,2001:db8::3"]), nodeosFiles: [])
             try SetupFolder(path).create(setup)
-            #expect(throws: SetupProblem.self) { try SetupFolder(path).create(setup) }
+            #expect(throws: CommandError.self) { try SetupFolder(path).create(setup) }
             let renewed = try SetupFolder(path).renew("east-2", days: 30)
-            #expect(throws: SetupProblem.self) { try SetupFolder(path).renew("east-2", days: 30) }
-            #expect(throws: SetupProblem.self) { try SetupFolder(path).renew("east-4", days: 30) }
+            #expect(throws: CommandError.self) { try SetupFolder(path).renew("east-2", days: 30) }
+            #expect(throws: CommandError.self) { try SetupFolder(path).renew("east-4", days: 30) }
             var keys: Set<Data> = []
             for archive in ["\(path)/east-2.tar", renewed] {
                 let unpacked = folder.appending(path: UUID().uuidString)

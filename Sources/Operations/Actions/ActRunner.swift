@@ -135,7 +135,8 @@ public final class ActRunner: Sendable {
 
     private func look(at view: ClusterView, _ regionName: String?, _ run: inout Run) -> Step {
         guard let region = view.region(named: regionName) else {
-            return run.end(.usage, reason: UnknownRegion.name, "\(view.unknown(regionName ?? ""))")
+            let error = view.unknown(regionName ?? "")
+            return run.end(.usage, reason: error.name, "\(error)")
         }
         run.region = region
         if run.before == nil {

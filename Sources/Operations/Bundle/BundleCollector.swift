@@ -7,33 +7,6 @@ import NIOCore
 /// Asks all peers for their status, and then those that answered for everything else at the same time. A silent peer delays
 /// this by one timeout.
 public struct BundleCollector: Sendable {
-    public enum Failure: Error, Hashable, Sendable, CustomStringConvertible {
-        /// No peer answered.
-        case unreachable(String)
-        /// The peers refuse the token.
-        case denied(String)
-
-        public var description: String {
-            switch self {
-            case .unreachable(let why), .denied(let why): "no bundle was made: \(why)"
-            }
-        }
-
-        public var name: String {
-            switch self {
-            case .unreachable: "unreachable"
-            case .denied: "unauthorized"
-            }
-        }
-
-        public var exitCode: Int32 {
-            switch self {
-            case .unreachable: 69
-            case .denied: 77
-            }
-        }
-    }
-
     /// The possible numbers of log entries from each peer.
     public static let logEntries = 1...20_000
     /// Half an hour of blocks.
@@ -60,17 +33,18 @@ public struct BundleCollector: Sendable {
     }
 
     /// Blocks the calling thread, which must not be the event loop's.
-    public func collect() throws(Failure) -> SupportBundle {
+    public func collect() throws(CommandError) -> SupportBundle {
         progress("asking all peers how they are")
         let inspection = inspector.inspectAndWait().scrubbed(scrubber)
         let view = ClusterView(inspection)
         guard view.verdict != .unreachable else {
-            throw view.isDenied ? .denied(view.headline) : .unreachable(view.headline)
+            let message = "no bundle was made: \(view.headline)"
+            throw view.isDenied ? .denied(message) : .unreachable(message)
         }
         let answered = inspection.reports.filter { $0.answer != nil }
         progress("asking \(counted(answered.count, "peer")) for logs, metrics and configuration")
         let answers = answers(of: answered.map(\.target))
-        guard !Invocation.current.isStopped else { throw .unreachable("stopped waiting") }
+        guard !Invocation.current.isStopped else { throw .unreachable("no bundle was made: stopped waiting") }
         let made = UTCInstant(unixMilliseconds: Int64(Date().timeIntervalSince1970 * 1000))
         let region = inspection.ownRegion ?? view.regions.first?.name
         var bundle = SupportBundle(

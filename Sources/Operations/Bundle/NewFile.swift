@@ -11,55 +11,43 @@
 ///
 /// The file is written under a temporary name in the same folder, which is removed after a failure or ^C.
 public enum NewFile {
-    public struct Failure: Error, Hashable, Sendable, CustomStringConvertible {
-        public var path: String
-        public var why: String
-        public var description: String { "cannot write \(path): \(why)" }
-
-        init(_ path: String, _ why: String) { (self.path, self.why) = (path, why) }
-        init(_ path: String, number: Int32) { self.init(path, String(cString: strerror(number))) }
-
-        static func exists(_ path: String) -> Failure {
-            Failure(path, "it is there already, and stays as it is; choose another name with --file")
-        }
-    }
-
     /// Fails if the file exists now. `write` fails if it exists later.
-    public static func check(_ path: String) throws(Failure) {
+    public static func check(_ path: String) throws(CommandError) {
         var status = stat()
         if lstat(path, &status) == 0 { throw .exists(path) }
-        guard errno == ENOENT else { throw Failure(path, number: errno) }
+        guard errno == ENOENT else { throw .cannotWrite(path, number: errno) }
     }
 
     /// - Parameter body: is given a function that writes.
     public static func write(
-        _ path: String, _ body: ((ArraySlice<UInt8>) throws(Failure) -> Void) throws(Failure) -> Void
-    ) throws(Failure) {
-        try create(path) { descriptor throws(Failure) in
-            try body { bytes throws(Failure) in try writeAll(bytes, to: descriptor, of: path) }
+        _ path: String, _ body: ((ArraySlice<UInt8>) throws(CommandError) -> Void) throws(CommandError) -> Void
+    ) throws(CommandError) {
+        try create(path) { descriptor throws(CommandError) in
+            try body { bytes throws(CommandError) in try writeAll(bytes, to: descriptor, of: path) }
         }
     }
 
     /// - Parameter body: writes to the descriptor.
-    static func create(_ path: String, _ body: (Int32) throws(Failure) -> Void) throws(Failure) {
+    static func create(_ path: String, _ body: (Int32) throws(CommandError) -> Void) throws(CommandError) {
         let slash = path.lastIndex(of: "/").map { path.index(after: $0) } ?? path.startIndex
         var random = SystemRandomNumberGenerator()
         let temporary = path[..<slash] + ".prodha-\(String(random.next(), radix: 36)).part"
         Unfinished.begin(String(temporary))
         defer { Unfinished.end() }
         let descriptor = open(String(temporary), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
-        guard descriptor >= 0 else { throw Failure(path, number: errno) }
+        guard descriptor >= 0 else { throw .cannotWrite(path, number: errno) }
         var isOpen = true
         defer { if isOpen { close(descriptor) } }
         try body(descriptor)
-        guard fsync(descriptor) == 0 else { throw Failure(path, number: errno) }
+        guard fsync(descriptor) == 0 else { throw .cannotWrite(path, number: errno) }
         isOpen = false
         // Some file systems report a full disk only here.
-        guard close(descriptor) == 0 else { throw Failure(path, number: errno) }
+        guard close(descriptor) == 0 else { throw .cannotWrite(path, number: errno) }
         try give(String(temporary), its: path)
     }
 
-    private static func writeAll(_ bytes: ArraySlice<UInt8>, to descriptor: Int32, of path: String) throws(Failure) {
+    private static func writeAll(_ bytes: ArraySlice<UInt8>, to descriptor: Int32, of path: String) throws(CommandError)
+    {
         var rest = bytes
         while !rest.isEmpty {
             let (count, number) = rest.withUnsafeBytes { bytes in
@@ -69,25 +57,35 @@ public enum NewFile {
             if count >= 0 {
                 rest = rest.dropFirst(count)
             } else if number != EINTR {
-                throw Failure(path, number: number)
+                throw .cannotWrite(path, number: number)
             }
         }
     }
 
     /// A hard link does not replace a file, as `rename` would.
-    private static func give(_ temporary: String, its path: String) throws(Failure) {
+    private static func give(_ temporary: String, its path: String) throws(CommandError) {
         if link(temporary, path) == 0 { return }
         let number = errno
         if number == EEXIST { throw .exists(path) }
         // The file system has no hard links.
-        guard [EPERM, EOPNOTSUPP, ENOSYS, EMLINK].contains(number) else { throw Failure(path, number: number) }
+        guard [EPERM, EOPNOTSUPP, ENOSYS, EMLINK].contains(number) else { throw .cannotWrite(path, number: number) }
         try check(path)
-        guard rename(temporary, path) == 0 else { throw Failure(path, number: errno) }
+        guard rename(temporary, path) == 0 else { throw .cannotWrite(path, number: errno) }
     }
 }
 
 private func systemWrite(_ descriptor: Int32, _ bytes: UnsafeRawPointer?, _ count: Int) -> Int {
     write(descriptor, bytes, count)
+}
+
+extension CommandError {
+    static func cannotWrite(_ path: String, number: Int32) -> Self {
+        .cannotWrite("cannot write \(path): \(String(cString: strerror(number)))")
+    }
+
+    fileprivate static func exists(_ path: String) -> Self {
+        .cannotWrite("cannot write \(path): it is there already, and stays as it is; choose another name with --file")
+    }
 }
 
 /// Removes the temporary file when a signal ends the process.

@@ -188,13 +188,13 @@ public struct SupportBundle: Sendable {
     // MARK: - The archive
 
     /// The manifest is the first file in the archive.
-    public func write(to path: String) throws(NewFile.Failure) {
+    public func write(to path: String) throws(CommandError) {
         let list = Item(Self.manifestName, "", bytes: Array(manifest.utf8))
         let modified = made.unixMilliseconds / 1000
         let pieces = ([list] + files).lazy.flatMap {
             Tar.file(name: "\(folder)/\($0.name)", bytes: $0.bytes ?? [], modified: modified)
         }
-        try NewFile.create(path) { descriptor throws(NewFile.Failure) in
+        try NewFile.create(path) { descriptor throws(CommandError) in
             try Gzip.write(Array(pieces) + [Tar.end], to: descriptor, of: path)
         }
     }

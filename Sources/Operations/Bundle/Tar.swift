@@ -96,14 +96,14 @@ enum Gzip {
     /// - Parameter path: for messages.
     static func write(
         _ pieces: some Sequence<[UInt8]>, to descriptor: Int32, of path: String
-    ) throws(NewFile.Failure) {
+    ) throws(CommandError) {
         // zlib closes the descriptor that it is given.
-        guard let file = gzdopen(dup(descriptor), "wb") else { throw NewFile.Failure(path, number: ENOMEM) }
+        guard let file = gzdopen(dup(descriptor), "wb") else { throw .cannotWrite(path, number: ENOMEM) }
         var failure: Int32 = 0
         for piece in pieces where failure == 0 && !piece.isEmpty {
             if gzwrite(file, piece, UInt32(piece.count)) != piece.count { failure = errno }
         }
         if gzclose(file) != Z_OK, failure == 0 { failure = errno }
-        if failure != 0 { throw NewFile.Failure(path, number: failure) }
+        if failure != 0 { throw .cannotWrite(path, number: failure) }
     }
 }

@@ -71,8 +71,8 @@ public struct Preflight: Hashable, Sendable {
         self.kind = kind
         guard let new = regions.first(where: { $0.name == target }) else {
             isUnknown = true
-            let error = UnknownRegion(region: target, known: regions.compactMap(\.name))
-            refuse(UnknownRegion.name, nil, "\(error)", "name one that is there")
+            let error = CommandError.unknownRegion(target, known: regions.compactMap(\.name))
+            refuse(error.name, nil, "\(error)", "name one that is there")
             return
         }
         to = Side(new)

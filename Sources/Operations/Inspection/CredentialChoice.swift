@@ -31,7 +31,7 @@ public struct CredentialChoice: Hashable, Sendable {
     /// A flag beats the environment, and both beat the configuration file. `PRODHA_TOKEN` beats `PRODHA_TOKEN_FILE`.
     public func credentials(
         for source: PeerSource, environment: [String: String]
-    ) throws(CredentialsError) -> Credentials {
+    ) throws(CommandError) -> Credentials {
         func variable(_ name: String) -> String? { environment[name].flatMap { $0.isEmpty ? nil : $0 } }
         var token = variable("PRODHA_TOKEN")
         if token == nil, let file = variable("PRODHA_TOKEN_FILE") { token = try Self.token(in: file) }
@@ -40,7 +40,9 @@ public struct CredentialChoice: Hashable, Sendable {
         let authority = authorityFile ?? variable("PRODHA_CACERT") ?? source.authorityFile
         let certificate = certificateFile ?? variable("PRODHA_CERT")
         let key = keyFile ?? variable("PRODHA_KEY")
-        guard (certificate == nil) == (key == nil) else { throw .halfAPair }
+        guard (certificate == nil) == (key == nil) else {
+            throw .credentials("a certificate and its key belong together; give --cert and --key, or neither")
+        }
         #if canImport(NIOSSL)
             let tls = ClientTLS(authority: authority, pair: certificate.flatMap { file in key.map { (file, $0) } })
             // The operator named these files, so they are looked at before anything is done; the system's list of authorities is
@@ -53,33 +55,18 @@ public struct CredentialChoice: Hashable, Sendable {
     }
 
     /// The last word of the first line that says something: such a file may be one of those that a peer reads.
-    private static func token(in file: String) throws(CredentialsError) -> String {
+    private static func token(in file: String) throws(CommandError) -> String {
         let text: String
         do {
             text = try String(contentsOfFile: file, encoding: .utf8)
         } catch {
-            throw .unreadable(file: file)
+            throw .credentials("\(file), of PRODHA_TOKEN_FILE, cannot be read")
         }
         let line = text.split(separator: "\n").first { !$0.hasPrefix("#") && !$0.allSatisfy(\.isWhitespace) }
-        guard let token = line?.split(whereSeparator: \.isWhitespace).last else { throw .noToken(file: file) }
-        return String(token)
-    }
-}
-
-/// Why the tool does not know what to show.
-public enum CredentialsError: Error, Hashable, Sendable, CustomStringConvertible {
-    case halfAPair
-    case unreadable(file: String)
-    case noToken(file: String)
-    case badFiles(String)
-
-    public var description: String {
-        switch self {
-        case .halfAPair: "a certificate and its key belong together; give --cert and --key, or neither"
-        case .unreadable(let file): "\(file), of PRODHA_TOKEN_FILE, cannot be read"
-        case .noToken(let file): "\(file), of PRODHA_TOKEN_FILE, holds no token"
-        case .badFiles(let text): text
+        guard let token = line?.split(whereSeparator: \.isWhitespace).last else {
+            throw .credentials("\(file), of PRODHA_TOKEN_FILE, holds no token")
         }
+        return String(token)
     }
 }
 
@@ -106,7 +93,7 @@ public enum CredentialsError: Error, Hashable, Sendable, CustomStringConvertible
         }
 
         @discardableResult
-        func readFiles() throws(CredentialsError) -> NIOSSLContext {
+        func readFiles() throws(CommandError) -> NIOSSLContext {
             if let known = context.withLockedValue({ $0 }) { return known }
             var tls = TLSConfiguration.makeClientConfiguration()
             tls.minimumTLSVersion = .tlsv12
@@ -116,7 +103,7 @@ public enum CredentialsError: Error, Hashable, Sendable, CustomStringConvertible
                     files = [authority]
                     let authorities = try NIOSSLCertificate.fromPEMFile(authority)
                     guard !authorities.isEmpty else {
-                        throw CredentialsError.badFiles("\(authority) holds no certificate")
+                        throw CommandError.credentials("\(authority) holds no certificate")
                     }
                     tls.trustRoots = .certificates(authorities)
                 }
@@ -128,10 +115,10 @@ public enum CredentialsError: Error, Hashable, Sendable, CustomStringConvertible
                 let made = try NIOSSLContext(configuration: tls)
                 context.withLockedValue { $0 = made }
                 return made
-            } catch let error as CredentialsError {
+            } catch let error as CommandError {
                 throw error
             } catch {
-                throw .badFiles(
+                throw .credentials(
                     "\(files.joined(separator: " or ")) cannot be used for TLS: see that it is there, is PEM, and fits")
             }
         }

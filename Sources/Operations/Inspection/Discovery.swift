@@ -190,10 +190,12 @@ public struct TargetChoice: Hashable, Sendable {
     /// any of them it is this machine's file, else its API.
     public func source(
         environment: [String: String], on machine: Machine = Machine()
-    ) throws(TargetError) -> PeerSource {
+    ) throws(CommandError) -> PeerSource {
         func variable(_ name: String) -> String? { environment[name].flatMap { $0.isEmpty ? nil : $0 } }
         switch (config, peer) {
-        case (.some, .some): throw .both
+        case (.some, .some):
+            throw Self.usage(
+                "--config and --peer are both given; give --config to ask every peer, or --peer to begin with one")
         case (let file?, nil): return try Self.read(file, environment)
         case (nil, let peer?): return try Self.parse(peer, from: "--peer")
         case (nil, nil):
@@ -203,10 +205,15 @@ public struct TargetChoice: Hashable, Sendable {
             do throws(UsualFile.Ambiguous) {
                 file = try UsualFile.find(in: machine.folder)
             } catch {
-                throw .twoFiles(error)
+                throw Self.usage("\(error)")
             }
             if let file { return try Self.read(file, environment) }
-            guard machine.hasAPI() else { throw .neither }
+            guard machine.hasAPI() else {
+                throw Self.usage(
+                    "it is not known which peers to ask: there is no \(UsualFile.places), and no peer's API on this "
+                        + "machine; give --config FILE (all peers) or --peer HOST:PORT (one peer's API), or set "
+                        + "PRODHA_CONFIG or PRODHA_PEER")
+            }
             return .api(machine.api)
         }
     }
@@ -238,97 +245,34 @@ public struct TargetChoice: Hashable, Sendable {
         }
     }
 
-    private static func read(_ file: String, _ environment: [String: String]) throws(TargetError) -> PeerSource {
+    private static func usage(_ message: String) -> CommandError {
+        CommandError(name: "usage", exitCode: 64, description: message, findings: [])
+    }
+
+    private static func read(_ file: String, _ environment: [String: String]) throws(CommandError) -> PeerSource {
         let result = ConfigurationLoader.load(file: file, environment: environment, purpose: .tool)
-        guard let directory = result.directory else { throw .badConfiguration(file: file, result.diagnostics) }
+        guard let directory = result.directory else {
+            let errors = counted(result.diagnostics.count { $0.severity == .error }, "error")
+            throw .badConfiguration(
+                "\(file) cannot be used: \(errors); see prodha validate", findings: result.diagnostics)
+        }
         return .directory(directory)
     }
 
-    private static func parse(_ text: String, from origin: String) throws(TargetError) -> PeerSource {
+    private static func parse(_ text: String, from origin: String) throws(CommandError) -> PeerSource {
         let scheme = "unix:"
         if text.hasPrefix(scheme) {
             let path = String(text.dropFirst(scheme.count))
             guard UnixSocket.isPath(path) else {
-                throw .badPeer("\(origin): \(printable(text)) is no socket; write unix:/run/prodha/1.sock")
+                throw Self.usage("\(origin): \(printable(text)) is no socket; write unix:/run/prodha/1.sock")
             }
             return .api(ServiceURL(unixSocket: path))
         }
         do {
             return .api(try ServiceURL(parsing: text))
         } catch {
-            throw .badPeer("\(origin): \(error.message); \(error.suggestion)")
+            throw Self.usage("\(origin): \(error.message); \(error.suggestion)")
         }
-    }
-}
-
-/// Why it is not known whom to ask.
-public enum TargetError: Error, Hashable, Sendable, CustomStringConvertible {
-    case neither
-    case both
-    case twoFiles(UsualFile.Ambiguous)
-    case badPeer(String)
-    case badConfiguration(file: String, [Diagnostic])
-
-    public var name: String {
-        switch self {
-        case .neither, .both, .twoFiles, .badPeer: "usage"
-        case .badConfiguration: "bad_configuration"
-        }
-    }
-
-    public var description: String {
-        switch self {
-        case .neither:
-            "it is not known which peers to ask: there is no \(UsualFile.places), and no peer's API on this machine; give "
-                + "--config FILE (all peers) or --peer HOST:PORT (one peer's API), or set PRODHA_CONFIG or PRODHA_PEER"
-        case .both: "--config and --peer are both given; give --config to ask every peer, or --peer to begin with one"
-        case .twoFiles(let error): "\(error)"
-        case .badPeer(let text): text
-        case .badConfiguration(let file, let findings):
-            "\(file) cannot be used: \(counted(findings.count { $0.severity == .error }, "error")); see prodha validate"
-        }
-    }
-}
-
-extension TargetError {
-    /// 64 usage, 78 configuration.
-    public var exitCode: Int32 {
-        switch self {
-        case .neither, .both, .twoFiles, .badPeer: 64
-        case .badConfiguration: 78
-        }
-    }
-
-    /// Warnings and errors of a file, else nothing.
-    public var findings: [Diagnostic] {
-        switch self {
-        case .neither, .both, .twoFiles, .badPeer: []
-        case .badConfiguration(_, let findings): findings
-        }
-    }
-
-    /// For standard error where JSON is asked for.
-    public var document: Tree {
-        let list = findings.map { finding -> Tree in
-            .map([
-                .init("severity", .string(finding.severity.rawValue)), .init("file", .string(finding.file)),
-                .init("line", Tree(finding.line)), .init("column", Tree(finding.column)),
-                .init("key", Tree(finding.key)), .init("message", .string(finding.message)),
-                .init("suggestion", Tree(finding.suggestion)),
-            ])
-        }
-        return Tree.error(name: name, message: description, exitCode: exitCode, more: [.init("findings", .list(list))])
-    }
-}
-
-extension Tree {
-    /// An error of a tool, as JSON has it.
-    public static func error(name: String, message: String, exitCode: Int32, more: [Field] = []) -> Tree {
-        let error: [Field] = [
-            .init("name", .string(name)), .init("message", .string(message)),
-            .init("exit_code", .integer(Int64(exitCode))),
-        ]
-        return .map([.init("schema_version", .integer(1)), .init("error", .map(error + more))])
     }
 }
 

@@ -2,20 +2,6 @@
 
 import API
 
-/// An operator named a region that nobody knows.
-public struct UnknownRegion: Error, Hashable, Sendable, CustomStringConvertible {
-    /// In JSON.
-    public static let name = "unknown_region"
-
-    var region: String
-    var known: [String]
-
-    public var description: String {
-        "there is no region \(printable(region))"
-            + (known.isEmpty ? "" : "; there is \(enumeration(known.map { printable($0) }))")
-    }
-}
-
 extension ClusterView {
     /// The region that is called so, in whatever case; the first, which is that of the file or of the given peer, when there is no
     /// name.
@@ -25,11 +11,11 @@ extension ClusterView {
     }
 
     /// That region alone, or all when there is no name.
-    public func regions(named name: String?) throws(UnknownRegion) -> [RegionView] {
+    public func regions(named name: String?) throws(CommandError) -> [RegionView] {
         guard let name else { return regions }
         guard let region = region(named: name) else { throw unknown(name) }
         return [region]
     }
 
-    func unknown(_ name: String) -> UnknownRegion { UnknownRegion(region: name, known: regions.compactMap(\.name)) }
+    func unknown(_ name: String) -> CommandError { .unknownRegion(name, known: regions.compactMap(\.name)) }
 }

@@ -15,7 +15,7 @@ public struct RegionHistory: Hashable, Sendable {
 
 extension ActRunner {
     /// - Parameter regionName: nil for all.
-    public func histories(region regionName: String?) throws(UnknownRegion) -> [RegionHistory] {
+    public func histories(region regionName: String?) throws(CommandError) -> [RegionHistory] {
         let view = ClusterView(inspector.inspectAndWait())
         return try view.regions(named: regionName).map { region in
             for teller in region.tellers {

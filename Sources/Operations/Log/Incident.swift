@@ -169,7 +169,7 @@ public struct Incident: Hashable, Sendable {
 
 extension ActRunner {
     /// Collects what a region's peers tell. Nil: there is no such region.
-    public func incident(region name: String?, lastSeconds: Int64?) throws(UnknownRegion) -> Incident {
+    public func incident(region name: String?, lastSeconds: Int64?) throws(CommandError) -> Incident {
         let since = lastSeconds.map {
             UTCInstant(unixMilliseconds: Int64((Date().timeIntervalSince1970 - Double($0)) * 1000))
         }

@@ -23,40 +23,6 @@ public struct LogRange: Hashable, Sendable {
 /// The committed entries of a region's log, page by page, from whichever peer answers: what is committed is the same on
 /// all of them.
 public final class LogFeed: Sendable {
-    public enum Failure: Error, Hashable, Sendable, CustomStringConvertible {
-        case unknownRegion(UnknownRegion)
-        case unknownPeer(String)
-        /// No peer tells its log.
-        case unreachable(String)
-        /// Those that were reached want another token.
-        case denied(String)
-
-        public var description: String {
-            switch self {
-            case .unknownRegion(let error): "\(error)"
-            case .unknownPeer(let name): "there is no peer \(printable(name)) in the region"
-            case .unreachable(let why), .denied(let why): "no peer tells its log: \(why)"
-            }
-        }
-
-        public var name: String {
-            switch self {
-            case .unknownRegion: UnknownRegion.name
-            case .unknownPeer: "unknown_peer"
-            case .unreachable: "unreachable"
-            case .denied: "unauthorized"
-            }
-        }
-
-        public var exitCode: Int32 {
-            switch self {
-            case .unknownRegion, .unknownPeer: 64
-            case .unreachable: 69
-            case .denied: 77
-            }
-        }
-    }
-
     public static let pageEntries: UInt64 = 1000
     private static let pauseMS = 200
 
@@ -93,7 +59,7 @@ public final class LogFeed: Sendable {
                 do {
                     page = try ask(teller, query(from: next, to: range.to, limit: left))
                 } catch {
-                    guard follows else { throw Failure.unreachable("\(teller.name): \(error)") }
+                    guard follows else { throw unavailable("\(teller.name): \(error)") }
                     note("\(teller.name) does not answer any more (\(error)); looks for another one")
                     teller = try lookForAnother(region, peer)
                     note("goes on with \(teller.name)")
@@ -130,13 +96,15 @@ public final class LogFeed: Sendable {
     /// The leader if it answers, then whoever has most of the log; with the first page as proof.
     private func choose(_ region: String?, _ peer: PeerName?, _ range: LogRange) throws -> (PeerTarget, LogDocument) {
         let view = ClusterView(inspector.inspectAndWait())
-        guard let region = view.region(named: region) else { throw Failure.unknownRegion(view.unknown(region ?? "")) }
+        guard let region = view.region(named: region) else { throw view.unknown(region ?? "") }
         var tellers = region.tellers
         if let peer {
             guard let id = region.peer(named: peer), let found = region.peers.first(where: { $0.id == id }) else {
-                throw Failure.unknownPeer(peer.text)
+                throw CommandError(
+                    name: "unknown_peer", exitCode: 64,
+                    description: "there is no peer \(printable(peer.text)) in the region")
             }
-            guard found.status != nil else { throw Failure.unreachable("\(found.name): \(found.failureText)") }
+            guard found.status != nil else { throw unavailable("\(found.name): \(found.failureText)") }
             tellers = [found]
         }
         var why = region.headline
@@ -148,18 +116,23 @@ public final class LogFeed: Sendable {
                 why = "\(peer.name): \(error)"
             }
         }
-        throw view.isDenied ? Failure.denied(why) : .unreachable(why)
+        throw unavailable(why, isDenied: view.isDenied)
     }
 
     private func lookForAnother(_ region: String?, _ peer: PeerName?) throws -> PeerTarget {
         while true {
-            if Invocation.current.isStopped { throw Failure.unreachable("stopped waiting") }
+            if Invocation.current.isStopped { throw unavailable("stopped waiting") }
             do {
                 return try choose(region, peer, LogRange(limit: 1)).0
-            } catch Failure.unreachable {
+            } catch let error as CommandError where error.name == "unreachable" {
                 Pause.until(clock.now + .milliseconds(Self.pauseMS), clock)
             }
         }
+    }
+
+    private func unavailable(_ reason: String, isDenied: Bool = false) -> CommandError {
+        let message = "no peer tells its log: \(reason)"
+        return isDenied ? .denied(message) : .unreachable(message)
     }
 
     private func ask(_ target: PeerTarget, _ path: String) throws -> LogDocument {

@@ -26,7 +26,7 @@ public struct RegionLoss: Hashable, Sendable {
 
 extension ActRunner {
     /// - Parameter regionName: nil for all.
-    public func losses(region regionName: String?) throws(UnknownRegion) -> [RegionLoss] {
+    public func losses(region regionName: String?) throws(CommandError) -> [RegionLoss] {
         let view = ClusterView(inspector.inspectAndWait())
         return try view.regions(named: regionName).map { region in
             var best: (teller: Int?, document: LossDocument)?

@@ -24,7 +24,7 @@ public protocol Outlet: Sendable {
 /// process, so what a command needs from outside it takes from `current`, and from nowhere else.
 public final class Invocation: Sendable {
     public typealias MakeInspector =
-        @Sendable (PeerSource, Duration, CredentialChoice, [String: String]) throws(CredentialsError) -> Inspector
+        @Sendable (PeerSource, Duration, CredentialChoice, [String: String]) throws(CommandError) -> Inspector
 
     /// Of the command that this thread carries out.
     @TaskLocal public static var current = Invocation()
@@ -86,7 +86,7 @@ public final class Invocation: Sendable {
         outlet = StandardOutlet()
         ask = isatty(STDIN_FILENO) == 1 && errorTerminal.kind != .none ? Self.askOnTerminal : nil
         stop = { Interruptions.isStop }
-        makeInspector = { (source, timeout, choice, environment) throws(CredentialsError) in
+        makeInspector = { (source, timeout, choice, environment) throws(CommandError) in
             Inspector(
                 source: source, timeout: timeout,
                 credentials: try choice.credentials(for: source, environment: environment))
@@ -107,7 +107,7 @@ public final class Invocation: Sendable {
     /// - Parameter choice: what the command line says about what peers are shown.
     public func inspector(
         _ source: PeerSource, timeout: Duration, _ choice: CredentialChoice
-    ) throws(CredentialsError) -> Inspector {
+    ) throws(CommandError) -> Inspector {
         try makeInspector(source, timeout, choice, environment)
     }
 
@@ -129,7 +129,7 @@ public final class Invocation: Sendable {
 
     /// Says what went wrong.
     public func fail(_ name: String, _ message: String, exitCode: Int32, isJSON: Bool) {
-        let document = Tree.error(name: name, message: message, exitCode: exitCode)
+        let document = CommandError(name: name, exitCode: exitCode, description: message).document
         outlet.tell(isJSON ? document.json(jsonLayout) + "\n" : "prodha: \(message)\n")
     }
 

@@ -20,16 +20,16 @@ public struct CertificateAuthority: Sendable {
 
     func file(_ name: String) -> String { "\(folder)/\(name)" }
 
-    func read(_ name: String) throws(SetupProblem) -> [UInt8] {
+    func read(_ name: String) throws(CommandError) -> [UInt8] {
         do {
             return Array(try Data(contentsOf: URL(filePath: file(name))))
         } catch {
-            throw SetupProblem("cannot read \(file(name))")
+            throw .cannotWrite("cannot read \(file(name))")
         }
     }
 
     /// Creates the authority itself.
-    func create() throws(SetupProblem) {
+    func create() throws(CommandError) {
         let settings = """
             [req]
             distinguished_name = subject
@@ -52,7 +52,7 @@ public struct CertificateAuthority: Sendable {
     }
 
     /// Writes the openssl configuration of a peer.
-    func enroll(_ machine: GroupPlan.Machine) throws(SetupProblem) {
+    func enroll(_ machine: GroupPlan.Machine) throws(CommandError) {
         let host = machine.address.host
         let isAddress = host.contains(":") || host.allSatisfy { $0.isNumber || $0 == "." }
         let settings = """
@@ -73,9 +73,9 @@ public struct CertificateAuthority: Sendable {
     }
 
     /// A new key and a certificate for it.
-    func issue(_ name: String, days: Int) throws(SetupProblem) -> Pair {
+    func issue(_ name: String, days: Int) throws(CommandError) -> Pair {
         guard access(file("\(name).cnf"), R_OK) == 0 else {
-            throw SetupProblem("\(folder) knows no peer \(name), but \(try known().joined(separator: ", "))")
+            throw .cannotWrite("\(folder) knows no peer \(name), but \(try known().joined(separator: ", "))")
         }
         let parts = ["key", "csr", "pem"].map { file(".new.\($0)") }
         defer { for part in parts { unlink(part) } }
@@ -90,26 +90,26 @@ public struct CertificateAuthority: Sendable {
         return Pair(certificate: try read(".new.pem"), key: try read(".new.key"))
     }
 
-    private func known() throws(SetupProblem) -> [String] {
+    private func known() throws(CommandError) -> [String] {
         let names = (try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []
         let peers = names.filter { $0.hasSuffix(".cnf") && $0 != "ca.cnf" }.map { String($0.dropLast(4)) }.sorted()
         guard !peers.isEmpty else {
-            throw SetupProblem("\(folder) was not created by `prodha setup`: name its folder with --directory")
+            throw .cannotWrite("\(folder) was not created by `prodha setup`: name its folder with --directory")
         }
         return peers
     }
 
     private static let newKey = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes"]
 
-    private func write(_ text: String, _ name: String) throws(SetupProblem) {
-        do throws(NewFile.Failure) {
-            try NewFile.write(file(name)) { write throws(NewFile.Failure) in try write(Array(text.utf8)[...]) }
+    private func write(_ text: String, _ name: String) throws(CommandError) {
+        do throws(CommandError) {
+            try NewFile.write(file(name)) { write throws(CommandError) in try write(Array(text.utf8)[...]) }
         } catch {
-            throw SetupProblem("\(error)")
+            throw .cannotWrite("\(error)")
         }
     }
 
-    private func openssl(_ arguments: [String]) throws(SetupProblem) {
+    private func openssl(_ arguments: [String]) throws(CommandError) {
         let output = file(".openssl.log")
         defer { unlink(output) }
         var actions = posix_spawn_file_actions_t()
@@ -123,7 +123,7 @@ public struct CertificateAuthority: Sendable {
         var pid: pid_t = 0
         let number = posix_spawnp(&pid, "openssl", &actions, nil, &words, environ)
         guard number == 0 else {
-            throw SetupProblem(
+            throw .cannotWrite(
                 "prodha needs openssl for certificates, and it cannot be run (\(String(cString: strerror(number)))); install it"
             )
         }
@@ -131,7 +131,7 @@ public struct CertificateAuthority: Sendable {
         while waitpid(pid, &status, 0) < 0, errno == EINTR {}
         guard status == 0 else {
             let said = (try? read(".openssl.log")).map { String(decoding: $0.prefix(2000), as: UTF8.self) } ?? ""
-            throw SetupProblem("openssl \(arguments[0]) failed: \(said)")
+            throw .cannotWrite("openssl \(arguments[0]) failed: \(said)")
         }
     }
 }

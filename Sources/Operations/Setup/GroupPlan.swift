@@ -2,13 +2,6 @@
 
 import Configuration
 
-/// Why `prodha setup` or `prodha certificate` failed.
-public struct SetupProblem: Error, Hashable, Sendable, CustomStringConvertible {
-    public let description: String
-
-    init(_ description: String) { self.description = description }
-}
-
 /// The regions of a new group, and the machines of their peers.
 public struct GroupPlan: Hashable, Sendable {
     static let usualPort = 8988
@@ -42,27 +35,27 @@ public struct GroupPlan: Hashable, Sendable {
     /// - Parameters:
     ///   - regions: each as `east=bp1.example.net,bp2.example.net:8988,[2001:db8::3]:8988`. `SITE/HOST` says where a host stands.
     ///   - witnesses: hosts of peers without a nodeos.
-    public init(_ regions: [String], witnesses: [String] = []) throws(SetupProblem) {
+    public init(_ regions: [String], witnesses: [String] = []) throws(CommandError) {
         var plan: [Region] = []
         var hosts: Set<String> = []
         for text in regions {
             let parts = text.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
             guard parts.count == 2, !parts[0].isEmpty, !parts[1].isEmpty else {
-                throw SetupProblem(
+                throw .usage(
                     "\(text): write a region as NAME=HOST,HOST,HOST, like east=bp1.example.net,bp2.example.net")
             }
             let name = String(parts[0])
             guard !plan.contains(where: { $0.name == name }) else {
-                throw SetupProblem("the region \(name) is there twice")
+                throw .usage("the region \(name) is there twice")
             }
             var machines: [Machine] = []
             for (index, host) in parts[1].split(separator: ",", omittingEmptySubsequences: false).enumerated() {
                 let parts =
                     host.contains("://") ? [String(host)] : host.split(separator: "/", maxSplits: 1).map(String.init)
-                guard !parts.isEmpty else { throw SetupProblem("\(text): a host is missing") }
+                guard !parts.isEmpty else { throw .usage("\(text): a host is missing") }
                 let address = try Self.address(parts[parts.count - 1])
                 guard hosts.insert(address.host.lowercased()).inserted else {
-                    throw SetupProblem("\(address.host) is there twice: each peer needs a machine of its own")
+                    throw .usage("\(address.host) is there twice: each peer needs a machine of its own")
                 }
                 machines.append(
                     Machine(
@@ -72,13 +65,13 @@ public struct GroupPlan: Hashable, Sendable {
             plan.append(Region(name: name, machines: machines))
         }
         if let host = witnesses.first(where: { !hosts.contains($0.lowercased()) }) {
-            throw SetupProblem("--witness \(host): no region has this host")
+            throw .usage("--witness \(host): no region has this host")
         }
         self.regions = plan
     }
 
     /// The port may be left out.
-    public static func address(_ text: String) throws(SetupProblem) -> HostPort {
+    public static func address(_ text: String) throws(CommandError) -> HostPort {
         let colons = text.count { $0 == ":" }
         let full: String
         switch (text.hasPrefix("["), colons) {
@@ -91,7 +84,7 @@ public struct GroupPlan: Hashable, Sendable {
         do throws(Malformed) {
             return try HostPort(parsing: full)
         } catch {
-            throw SetupProblem("\(error.message); \(error.suggestion)")
+            throw .usage("\(error.message); \(error.suggestion)")
         }
     }
 

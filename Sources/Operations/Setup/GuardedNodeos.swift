@@ -43,7 +43,7 @@ public struct GuardedNodeos: Hashable, Sendable {
     ///   - config: a `config.ini`.
     ///   - signerPort: the port of prodha's signature gate.
     ///   - keepsFinalizers: whether this machine keeps the finalizer keys. Each nodeos must vote with a key of its own.
-    public init(config: String, signerPort: Int, keepsFinalizers: Bool) throws(SetupProblem) {
+    public init(config: String, signerPort: Int, keepsFinalizers: Bool) throws(CommandError) {
         var kept: [String] = []
         // By bytes: Swift takes CR and LF for one character.
         for raw in config.utf8.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false) {
@@ -56,7 +56,7 @@ public struct GuardedNodeos: Hashable, Sendable {
             if name == "signature-provider" {
                 let key = value.prefix { $0 != "=" }
                 guard let provider = NodeosSignatureProvider(value), ["KEY", "KEOSD"].contains(provider.type) else {
-                    throw SetupProblem("signature-provider = \(key)=...: this is neither KEY nor KEOSD")
+                    throw .badConfiguration("signature-provider = \(key)=...: this is neither KEY nor KEOSD")
                 }
                 if provider.isFinalizer {
                     if keepsFinalizers { kept.append(line) } else { changes.append("- \(name) = \(key)=...") }
@@ -72,14 +72,14 @@ public struct GuardedNodeos: Hashable, Sendable {
             }
         }
         guard !keys.isEmpty else {
-            throw SetupProblem(
+            throw .badConfiguration(
                 "nodeos's configuration has no signature-provider with the key that signs blocks: add it as it was on the "
                     + "machine that produces")
         }
         outside = try Self.address(values["p2p-listen-endpoint"]?.first ?? "0.0.0.0:9876", of: "p2p-listen-endpoint")
         http = try Self.address(values["http-server-address"]?.last ?? "127.0.0.1:8888", of: "http-server-address")
         if http.isWildcard { http.host = "127.0.0.1" }
-        seeds = try (values["p2p-peer-address"] ?? []).map { value throws(SetupProblem) in
+        seeds = try (values["p2p-peer-address"] ?? []).map { value throws(CommandError) in
             "\(try Self.address(value, of: "p2p-peer-address"))"
         }
 
@@ -148,9 +148,9 @@ public struct GuardedNodeos: Hashable, Sendable {
         return (trimmed(text[..<equals]), trimmed(text[text.index(after: equals)...]))
     }
 
-    private static func address(_ text: String, of option: String) throws(SetupProblem) -> HostPort {
+    private static func address(_ text: String, of option: String) throws(CommandError) -> HostPort {
         guard let address = NodeosP2PAddress(text) else {
-            throw SetupProblem("\(option) = \(text): this is no host:port")
+            throw .badConfiguration("\(option) = \(text): this is no host:port")
         }
         return address.endpoint
     }

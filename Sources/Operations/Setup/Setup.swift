@@ -17,9 +17,9 @@ public struct Setup: Sendable {
         self.plan = plan
         for (index, machine) in plan.guarded.enumerated() where !nodeosFiles.isEmpty {
             let file = nodeosFiles.count == 1 ? nodeosFiles[0] : nodeosFiles[index]
-            do throws(SetupProblem) {
+            do throws(CommandError) {
                 guard let data = try? Data(contentsOf: URL(filePath: file)) else {
-                    throw SetupProblem("cannot read this file")
+                    throw .badConfiguration("cannot read this file")
                 }
                 nodeos[machine] = try GuardedNodeos(
                     config: String(decoding: data, as: UTF8.self), signerPort: machine.address.port + 2000,

@@ -22,13 +22,13 @@ public struct SetupFolder: Sendable {
     public init(_ path: String) { authority = CertificateAuthority(folder: path) }
 
     /// Creates the folder, which must not exist.
-    public func create(_ setup: Setup) throws(SetupProblem) {
+    public func create(_ setup: Setup) throws(CommandError) {
         let (plan, nodeos) = (setup.plan, setup.nodeos)
         guard mkdir(path, 0o700) == 0 else {
             let why =
                 errno == EEXIST
                 ? "it is there already; choose another one with --directory" : String(cString: strerror(errno))
-            throw SetupProblem("cannot make the folder \(path): \(why)")
+            throw .cannotWrite("cannot make the folder \(path): \(why)")
         }
         try authority.create()
         var random = SystemRandomNumberGenerator()
@@ -56,7 +56,7 @@ public struct SetupFolder: Sendable {
     }
 
     /// Creates a new key and certificate for a peer, and returns the path of the archive with them.
-    public func renew(_ name: String, days: Int) throws(SetupProblem) -> String {
+    public func renew(_ name: String, days: Int) throws(CommandError) -> String {
         let pair = try authority.issue(name, days: days)
         let end = Date(timeIntervalSinceNow: Double(days) * 86_400).formatted(.iso8601.year().month().day())
         let archive = "\(name)-until-\(end).tar"
@@ -83,10 +83,10 @@ public struct SetupFolder: Sendable {
         ]
     }
 
-    private func pack(_ items: [Item], _ name: String) throws(SetupProblem) {
+    private func pack(_ items: [Item], _ name: String) throws(CommandError) {
         let now = Int64(Date().timeIntervalSince1970)
-        do throws(NewFile.Failure) {
-            try NewFile.write("\(path)/\(name)") { write throws(NewFile.Failure) in
+        do throws(CommandError) {
+            try NewFile.write("\(path)/\(name)") { write throws(CommandError) in
                 for item in items {
                     let pieces = Tar.file(name: item.name, bytes: item.bytes, modified: now, access: item.access)
                     for piece in pieces { try write(piece[...]) }
@@ -94,7 +94,7 @@ public struct SetupFolder: Sendable {
                 try write(Tar.end[...])
             }
         } catch {
-            throw SetupProblem("\(error)")
+            throw .cannotWrite("\(error)")
         }
     }
 }

@@ -1,0 +1,48 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+import API
+import Configuration
+
+/// An error that ends a command.
+public struct CommandError: Error, Hashable, Sendable, CustomStringConvertible {
+    /// The error's name in JSON output.
+    public var name: String
+    public var exitCode: Int32
+    public var description: String
+    /// The warnings and errors of the configuration file. Only errors of peer discovery have this list.
+    public var findings: [Diagnostic]?
+
+    static func usage(_ message: String) -> Self { Self(name: "usage", exitCode: 64, description: message) }
+    static func unreachable(_ message: String) -> Self { Self(name: "unreachable", exitCode: 69, description: message) }
+    static func denied(_ message: String) -> Self { Self(name: "unauthorized", exitCode: 77, description: message) }
+    static func credentials(_ message: String) -> Self { Self(name: "credentials", exitCode: 78, description: message) }
+
+    static func cannotWrite(_ message: String) -> Self {
+        Self(name: "cannot_write", exitCode: 74, description: message)
+    }
+
+    static func badConfiguration(_ message: String, findings: [Diagnostic]? = nil) -> Self {
+        Self(name: "bad_configuration", exitCode: 78, description: message, findings: findings)
+    }
+
+    static func unknownRegion(_ name: String, known: [String]) -> Self {
+        let hint = known.isEmpty ? "" : "; there is \(enumeration(known.map { printable($0) }))"
+        return Self(name: "unknown_region", exitCode: 64, description: "there is no region \(printable(name))\(hint)")
+    }
+
+    public var document: Tree {
+        let error: Tree =
+            findings == nil
+            ? ["name": name, "message": description, "exit_code": exitCode]
+            : ["name": name, "message": description, "exit_code": exitCode, "findings": findings]
+        return ["schema_version": 1, "error": error]
+    }
+}
+
+extension Diagnostic: TreeValue {
+    public var document: Tree {
+        [
+            "severity": severity.rawValue, "file": file, "line": line, "column": column, "key": key,
+            "message": message, "suggestion": suggestion,
+        ]
+    }
+}
