@@ -33,7 +33,7 @@ let layers: [Target] = [
     .target(
         name: "Transport",
         dependencies: [
-            "Raft", product("DequeModule", "swift-collections"), product("Logging", "swift-log"),
+            "Configuration", "Raft", product("DequeModule", "swift-collections"), product("Logging", "swift-log"),
             product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"), product("NIOSSL", "swift-nio-ssl"),
             product("NIOTLS", "swift-nio"),
         ]),
@@ -50,10 +50,12 @@ let layers: [Target] = [
             product("Logging", "swift-log"), product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"),
             product("NIOHTTP1", "swift-nio"), product("NIOTLS", "swift-nio"),
         ]),
+    .target(name: "API", dependencies: ["Vocabulary"]),
     .target(
         name: "Gate",
         dependencies: [
-            "Antelope", "HTTP", "Keys", "ProducerHA", "Raft", product("DequeModule", "swift-collections"),
+            "API", "Antelope", "Configuration", "HTTP", "Keys", "ProducerHA", "Raft",
+            product("DequeModule", "swift-collections"),
             product("Logging", "swift-log"), product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"),
             product("NIOHTTP1", "swift-nio"),
         ]),
@@ -69,7 +71,6 @@ let layers: [Target] = [
         dependencies: [
             "Antelope", "Keys", "Raft", "Transactions", product("DequeModule", "swift-collections"),
         ]),
-    .target(name: "API", dependencies: ["Vocabulary"]),
     .target(
         name: "Node",
         dependencies: [
@@ -120,7 +121,7 @@ let tests: [Target] = [
     .testTarget(
         name: "TransportTests",
         dependencies: [
-            "Transport", "Raft", product("Logging", "swift-log"), product("NIOCore", "swift-nio"),
+            "Configuration", "Transport", "Raft", product("Logging", "swift-log"), product("NIOCore", "swift-nio"),
             product("NIOPosix", "swift-nio"), product("NIOSSL", "swift-nio-ssl"),
         ]),
     .testTarget(
@@ -144,7 +145,8 @@ let tests: [Target] = [
     .testTarget(
         name: "GateTests",
         dependencies: [
-            "Antelope", "Gate", "HTTP", "Harness", "Keys", "ProducerHA", "Raft", product("Logging", "swift-log"),
+            "API", "Antelope", "Configuration", "Gate", "HTTP", "Harness", "Keys", "ProducerHA", "Raft",
+            product("Logging", "swift-log"),
             product("NIOConcurrencyHelpers", "swift-nio"), product("NIOCore", "swift-nio"),
             product("NIOHTTP1", "swift-nio"), product("NIOPosix", "swift-nio"),
         ]),

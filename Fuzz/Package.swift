@@ -35,13 +35,13 @@ let package = Package(
         layer("ProducerHA", ["Antelope", "Raft", "Vocabulary"]),
         // What reads bytes, without the links themselves: those would bring TLS, and double the time to build.
         layer(
-            "Transport", ["Raft"],
+            "Transport", ["Configuration", "Raft"],
             without: [
                 "Calls.swift", "Complaints.swift", "Connection.swift", "LinkStatus.swift", "PeerCertificate.swift",
                 "PeerLinks.swift",
             ]),
         layer("HTTP", []),
-        layer("Gate", ["Antelope", "HTTP", "Keys", "ProducerHA", "Raft"]),
+        layer("Gate", ["API", "Antelope", "Configuration", "HTTP", "Keys", "ProducerHA", "Raft"]),
         .systemLibrary(name: "CZlib", path: "Layers/CZlib", providers: [.apt(["zlib1g-dev"])]),
         layer("Transactions", ["Antelope", "CZlib", "Raft"]),
         layer("Queue", ["Antelope", "Keys", "Raft", "Transactions"]),

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Configuration
 import NIOCore
 import Raft
 
@@ -146,7 +147,7 @@ private func checkBounds(_ message: Message) {
 
 private let settings = LinkSettings(
     id: PeerID(2), region: "east",
-    peers: Dictionary(uniqueKeysWithValues: (1...3).map { (PeerID($0), PeerAddress(host: "::1", port: $0)) }), quorum: 2
+    peers: Dictionary(uniqueKeysWithValues: (1...3).map { (PeerID($0), HostPort(host: "::1", port: $0)) }), quorum: 2
 )
 
 private func checkGreeting(_ body: ByteBuffer) throws(FrameError) {

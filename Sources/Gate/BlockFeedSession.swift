@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
+import Configuration
 import HTTP
 import NIOCore
 import NIOPosix
@@ -25,7 +26,7 @@ public final class BlockFeedSession {
     }
 
     private let eventLoop: any EventLoop
-    private let node: P2PAddress
+    private let node: HostPort
     private let wallClock: () -> Int64
     private var state = State.closed
     private var isStopped = false
@@ -33,7 +34,7 @@ public final class BlockFeedSession {
     /// - Parameters:
     ///   - node: where the local nodeos listens for p2p.
     ///   - wallClock: milliseconds since 1970.
-    public init(eventLoop: any EventLoop, node: P2PAddress, wallClock: @escaping () -> Int64) {
+    public init(eventLoop: any EventLoop, node: HostPort, wallClock: @escaping () -> Int64) {
         self.eventLoop = eventLoop
         self.node = node
         self.wallClock = wallClock

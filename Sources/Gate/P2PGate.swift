@@ -1,5 +1,6 @@
-// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import Antelope
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+import Configuration
 import Logging
 import NIOCore
 import NIOPosix
@@ -77,7 +78,7 @@ public final class P2PGate {
         }.nonisolated()
     }
 
-    private func listen(_ address: P2PAddress, _ side: P2PLinkEnd.Side) -> EventLoopFuture<Void> {
+    private func listen(_ address: HostPort, _ side: P2PLinkEnd.Side) -> EventLoopFuture<Void> {
         let gate = NIOLoopBound(self, eventLoop: eventLoop)
         return ServerBootstrap(group: eventLoop)
             .serverChannelOption(.backlog, value: 256)
@@ -167,7 +168,7 @@ public final class P2PGate {
     }
 
     @discardableResult
-    func add(_ direction: P2PDirection, _ peer: P2PAddress?, _ end: P2PLinkEnd) -> P2PLink {
+    func add(_ direction: P2PDirection, _ peer: HostPort?, _ end: P2PLinkEnd) -> P2PLink {
         lastNumber += 1
         let link = P2PLink(number: lastNumber, direction: direction, peer: peer, first: end, gate: self)
         links.append(link)

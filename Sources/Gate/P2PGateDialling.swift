@@ -1,4 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+import Configuration
 import HTTP
 import NIOCore
 import NIOPosix
@@ -15,13 +16,13 @@ final class P2PGatePeer {
         case linked(P2PLink)
     }
 
-    let address: P2PAddress
+    let address: HostPort
     var state = State.idle
     var pause: Duration
     var failures = 0
     var lastFailure: String?
 
-    init(_ address: P2PAddress, pause: Duration) {
+    init(_ address: HostPort, pause: Duration) {
         self.address = address
         self.pause = pause
     }
@@ -217,7 +218,7 @@ extension P2PGate {
     }
 
     /// Tries to connect until nodeos accepts a connection. Then all waiting links continue.
-    private func probe(_ node: P2PAddress) {
+    private func probe(_ node: HostPort) {
         nodeos.probe = eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(nodeos.probePause)) {
             self.nodeos.probePause = min(self.nodeos.probePause * 2, self.settings.limits.probePause.upperBound)
             self.connect(to: node, side: .local) { result in
@@ -251,7 +252,7 @@ extension P2PGate {
 
     /// `done` is called later, on the loop, unless the gate has stopped.
     private func connect(
-        to address: P2PAddress, side: P2PLinkEnd.Side, _ done: @escaping (Result<P2PLinkEnd, any Error>) -> Void
+        to address: HostPort, side: P2PLinkEnd.Side, _ done: @escaping (Result<P2PLinkEnd, any Error>) -> Void
     ) {
         let gate = NIOLoopBound(self, eventLoop: eventLoop)
         let bootstrap = ClientBootstrap(group: eventLoop)

@@ -1,21 +1,7 @@
-// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import Antelope
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+import Configuration
 import NIOCore
-
-public struct P2PAddress: Hashable, Sendable, CustomStringConvertible {
-    /// A name, or an IPv4 or IPv6 address without brackets.
-    public var host: String
-    /// 1 to 65535; 0 only for a listener that takes any free port.
-    public var port: Int
-
-    public init(host: String, port: Int) {
-        precondition((0...65535).contains(port), "port \(port)")
-        self.host = host
-        self.port = port
-    }
-
-    public var description: String { host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)" }
-}
 
 /// Where the gate listens, and which nodes it connects to (`nodeos.p2p`). Each part may be missing.
 ///
@@ -29,17 +15,17 @@ public struct P2PAddress: Hashable, Sendable, CustomStringConvertible {
 ///   `node` is given, this only fills gaps.
 public struct P2PGateSettings: Sendable {
     /// The local nodeos (`nodeos.p2p.node`).
-    public var node: P2PAddress?
+    public var node: HostPort?
     /// Where other nodes connect to us (`nodeos.p2p.listen`).
-    public var listen: P2PAddress?
+    public var listen: HostPort?
     /// Where the local nodeos may connect to us (`nodeos.p2p.local_listen`).
-    public var localListen: P2PAddress?
+    public var localListen: HostPort?
     /// The nodes that we connect to (`nodeos.p2p.peers`).
-    public var peers: [P2PAddress]
+    public var peers: [HostPort]
     public var limits: P2PLimits
 
     public init(
-        node: P2PAddress?, listen: P2PAddress? = nil, localListen: P2PAddress? = nil, peers: [P2PAddress] = [],
+        node: HostPort?, listen: HostPort? = nil, localListen: HostPort? = nil, peers: [HostPort] = [],
         limits: P2PLimits = P2PLimits()
     ) {
         self.node = node

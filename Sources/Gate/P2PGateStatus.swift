@@ -1,5 +1,6 @@
-// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import Antelope
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+import Configuration
 import Keys
 import NIOCore
 
@@ -36,7 +37,7 @@ public struct P2PLinkStatus: Sendable {
 
 /// One of `nodeos.p2p.peers`.
 public struct P2PPeerStatus: Sendable {
-    public var address: P2PAddress
+    public var address: HostPort
     public var isLinked: Bool
     /// Failed attempts since the last link lasted for `P2PLimits.settledAfter`.
     public var failures: Int

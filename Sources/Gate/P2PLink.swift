@@ -1,5 +1,6 @@
-// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import Antelope
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+import Configuration
 import DequeModule
 import NIOCore
 
@@ -20,7 +21,7 @@ final class P2PLink {
     let number: UInt64
     let direction: P2PDirection
     /// The configured peer at the other end, if any.
-    let peer: P2PAddress?
+    let peer: HostPort?
     let since = NIODeadline.now()
     private(set) var phase: Phase
     private(set) var outside: P2PLinkEnd?
@@ -56,7 +57,7 @@ final class P2PLink {
     private(set) var held: UInt64 = 0
     private(set) var released: UInt64 = 0
 
-    init(number: UInt64, direction: P2PDirection, peer: P2PAddress?, first end: P2PLinkEnd, gate: P2PGate) {
+    init(number: UInt64, direction: P2PDirection, peer: HostPort?, first end: P2PLinkEnd, gate: P2PGate) {
         self.number = number
         self.direction = direction
         self.peer = peer

@@ -1,4 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+import Configuration
 import HTTP
 import NIOCore
 
@@ -79,7 +80,7 @@ final class P2PLinkEnd: ChannelInboundHandler {
         guard let remote = context.remoteAddress else { return }
         host = remote.ipAddress ?? ""
         if host.hasPrefix("::ffff:"), host.contains(".") { host.removeFirst(7) }
-        address = remote.port.map { P2PAddress(host: host, port: $0).description } ?? remote.description
+        address = remote.port.map { HostPort(host: host, port: $0).description } ?? remote.description
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {

@@ -65,9 +65,9 @@ extension Node {
             eventLoop.scheduleTask(in: .seconds(2)) { node.value.followMembers() }
             return
         }
-        var addresses: [PeerID: PeerAddress] = [id: settings.links.peers[id] ?? PeerAddress(host: "", port: 0)]
+        var addresses: [PeerID: HostPort] = [id: settings.links.peers[id] ?? HostPort(host: "", port: 0)]
         for peer in members.linked.map(peer) where peer.id != id.value {
-            addresses[PeerID(peer.id)] = PeerAddress(host: peer.address.host, port: peer.address.port)
+            addresses[PeerID(peer.id)] = peer.address
         }
         links?.take(addresses, quorum: quorum, highestID: members.highestID, at: replica.state.membersAt)
     }

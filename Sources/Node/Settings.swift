@@ -48,11 +48,11 @@ struct NodeSettings: Sendable {
         peers = configuration.peers
         session = random.next()
         atStart = configuration
-        var addresses: [PeerID: PeerAddress] = [:]
+        var addresses: [PeerID: HostPort] = [:]
         for peer in configuration.peers {
             // Others dial the address; this peer listens on its own port, which may differ behind a translation.
             let port = peer.id == configuration.selfID ? peer.listeningPort : peer.address.port
-            addresses[PeerID(peer.id)] = PeerAddress(host: peer.address.host, port: port)
+            addresses[PeerID(peer.id)] = HostPort(host: peer.address.host, port: port)
         }
         links = LinkSettings(
             id: raft.id, region: region, peers: addresses, quorum: raft.quorum,

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Configuration
 import NIOCore
 import NIOSSL
 import NIOTLS
@@ -402,6 +403,6 @@ extension SocketAddress {
     var hostAndPort: String {
         guard var host = ipAddress, let port else { return description }
         if host.hasPrefix("::ffff:"), host.contains(".") { host.removeFirst(7) }
-        return PeerAddress(host: host, port: port).description
+        return HostPort(host: host, port: port).description
     }
 }

@@ -5,23 +5,9 @@
 // event loop that also owns the consensus core.
 //
 // Read in this order: LinkSettings, Greeting, Frame, WireFormat, CallParts, Calls, PeerLinks, Connection, PeerCertificate.
+import Configuration
 import NIOCore
 import Raft
-
-public struct PeerAddress: Hashable, Sendable, CustomStringConvertible {
-    /// A name, or an IPv4 or IPv6 address without brackets.
-    public var host: String
-    /// 1 to 65535. 0 in a peer's own entry means any free port.
-    public var port: Int
-
-    public init(host: String, port: Int) {
-        precondition((0...65535).contains(port), "port \(port)")
-        self.host = host
-        self.port = port
-    }
-
-    public var description: String { host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)" }
-}
 
 /// Region, members and quorum are the same on all peers of a group.
 public struct LinkSettings: Sendable {
@@ -29,7 +15,7 @@ public struct LinkSettings: Sendable {
     /// The group's name, 1 to 255 bytes.
     public var region: String
     /// All members, including this peer. Of each pair, the peer with the higher id connects.
-    public var peers: [PeerID: PeerAddress]
+    public var peers: [PeerID: HostPort]
     public var quorum: Int
     /// The entry of the log that `peers` come from; 0: the configuration files, which must then agree.
     public var membersAt: LogIndex = 0
@@ -45,7 +31,7 @@ public struct LinkSettings: Sendable {
     public var tls: TLSFiles?
 
     public init(
-        id: PeerID, region: String, peers: [PeerID: PeerAddress], quorum: Int, listenHost: String? = nil,
+        id: PeerID, region: String, peers: [PeerID: HostPort], quorum: Int, listenHost: String? = nil,
         limits: LinkLimits = LinkLimits(), tls: TLSFiles? = nil
     ) {
         precondition(peers[id] != nil, "peer \(id) is not a member of its own group")

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Configuration
 import Glibc
 import NIOCore
 
@@ -8,7 +9,7 @@ struct NameLookupError: Error, CustomStringConvertible {
     var description: String
 }
 
-extension PeerAddress {
+extension HostPort {
     /// All addresses that the name has, in the order in which the system wants them tried. Waits for the name service.
     func lookUp() throws -> [SocketAddress] {
         var hints = addrinfo()

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Configuration
 import Glibc
 import Logging
 import NIOCore
@@ -72,7 +73,7 @@ public final class PeerLinks {
         for (id, address) in settings.peers where id != settings.id { add(id, address) }
     }
 
-    private func add(_ id: PeerID, _ address: PeerAddress) {
+    private func add(_ id: PeerID, _ address: HostPort) {
         remotes[id] = RemotePeer(id: id, address: address, isDialed: id < settings.id, limits: settings.limits)
     }
 
@@ -80,7 +81,7 @@ public final class PeerLinks {
     /// - Parameters:
     ///   - highestID: peers above it keep their links. They join later in the log, and one of them may be sending it.
     ///   - index: as `LinkSettings.membersAt`.
-    public func take(_ peers: [PeerID: PeerAddress], quorum: Int, highestID: PeerID, at index: LogIndex) {
+    public func take(_ peers: [PeerID: HostPort], quorum: Int, highestID: PeerID, at index: LogIndex) {
         eventLoop.preconditionInEventLoop()
         settings.peers = settings.peers.filter { $0.key > highestID }.merging(peers) { $1 }
         (settings.quorum, settings.highestID, settings.membersAt) = (quorum, highestID, index)
@@ -191,7 +192,7 @@ public final class PeerLinks {
 
     private func listen() -> EventLoopFuture<any Channel> {
         let port = settings.peers[settings.id]?.port ?? 0
-        let address = PeerAddress(host: settings.listenHost ?? "*", port: port).description
+        let address = HostPort(host: settings.listenHost ?? "*", port: port).description
         let server: EventLoopFuture<any Channel>
         if let host = settings.listenHost {
             server = listen(host: host, port: port)
@@ -422,7 +423,7 @@ public final class PeerLinks {
     func linked(_ connection: Connection, to peer: PeerID, greeting: Greeting) {
         strangers.removeAll { $0 === connection }
         // A leader that joined with an entry that this peer is yet to get.
-        if remotes[peer] == nil { add(peer, PeerAddress(host: connection.remoteAddress, port: 0)) }
+        if remotes[peer] == nil { add(peer, HostPort(host: connection.remoteAddress, port: 0)) }
         guard let remote = remotes[peer] else { return }
         if let older = remote.connection {
             complain(

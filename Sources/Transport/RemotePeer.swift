@@ -1,12 +1,13 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Configuration
 import NIOCore
 import Raft
 
 /// What `PeerLinks` keeps of another peer: its addresses, the attempts to connect, and the link.
 final class RemotePeer {
     let id: PeerID
-    let address: PeerAddress
+    let address: HostPort
     let isDialed: Bool
     let isNamed: Bool
     /// The configured address, or all addresses from the last look-up of the name.
@@ -25,7 +26,7 @@ final class RemotePeer {
     var connection: Connection?
     var status = LinkStatus()
 
-    init(id: PeerID, address: PeerAddress, isDialed: Bool, limits: LinkLimits) {
+    init(id: PeerID, address: HostPort, isDialed: Bool, limits: LinkLimits) {
         self.id = id
         self.address = address
         self.isDialed = isDialed

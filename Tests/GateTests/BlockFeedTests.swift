@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
+import Configuration
 import NIOCore
 import NIOPosix
 import Testing
@@ -15,7 +16,7 @@ import Testing
         let loop = MultiThreadedEventLoopGroup.singleton.next()
         let feed = try await loop.submit {
             NIOLoopBound(
-                BlockFeedSession(eventLoop: loop, node: P2PAddress(host: "127.0.0.1", port: port), wallClock: { 0 }),
+                BlockFeedSession(eventLoop: loop, node: HostPort(host: "127.0.0.1", port: port), wallClock: { 0 }),
                 eventLoop: loop)
         }.get()
         try await body { @Sendable block in try await loop.flatSubmit { feed.value.give(block, chainID: .zero) }.get() }

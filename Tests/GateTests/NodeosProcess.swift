@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
+import Configuration
 import Foundation
 import HTTP
 import Harness
@@ -33,7 +34,7 @@ final class NodeosProcess: @unchecked Sendable {
         process = try Nodeos(.signer(port: signerPort), genesisTime: genesisTime)
         http = HTTPClient(eventLoop: loop)
         feed = BlockFeedSession(
-            eventLoop: loop, node: P2PAddress(host: "127.0.0.1", port: process.p2p),
+            eventLoop: loop, node: HostPort(host: "127.0.0.1", port: process.p2p),
             wallClock: { Int64(Date().timeIntervalSince1970 * 1000) })
         client = NodeosClient(url: HTTPURL(host: "127.0.0.1", port: process.http), client: http, feed: feed)
     }

@@ -1,5 +1,6 @@
-// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import Antelope
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+import Configuration
 import Foundation
 import Logging
 import NIOConcurrencyHelpers
@@ -254,10 +255,10 @@ struct TestGate {
             $0.withheld = withheld
         }
         if hold { owner.state.withLockedValue { $0.hold = { _ in true } } }
-        let any = P2PAddress(host: "127.0.0.1", port: 0)
+        let any = HostPort(host: "127.0.0.1", port: 0)
         let settings = P2PGateSettings(
-            node: node.map { P2PAddress(host: "127.0.0.1", port: $0) }, listen: any, localListen: any,
-            peers: peers.map { P2PAddress(host: "127.0.0.1", port: $0) }, limits: limits)
+            node: node.map { HostPort(host: "127.0.0.1", port: $0) }, listen: any, localListen: any,
+            peers: peers.map { HostPort(host: "127.0.0.1", port: $0) }, limits: limits)
         let gate = try await loop.submit {
             NIOLoopBound(
                 P2PGate(

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Configuration
 import NIOCore
 import Raft
 import Testing
@@ -132,7 +133,7 @@ private func decodeAll(_ bytes: ByteBuffer, limit: Int = 24 << 20) throws(FrameE
     }
 
     @Test func aGreetingOfTheLargestGroupFitsBeforeTheLinkStands() {
-        let peers = (0..<LinkLimits.maxPeers).map { (PeerID(.max - $0), PeerAddress(host: "::1", port: 1)) }
+        let peers = (0..<LinkLimits.maxPeers).map { (PeerID(.max - $0), HostPort(host: "::1", port: 1)) }
         let settings = LinkSettings(
             id: peers[0].0, region: String(repeating: "r", count: 255), peers: Dictionary(uniqueKeysWithValues: peers),
             quorum: LinkLimits.maxPeers)

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Configuration
 import NIOCore
 import NIOPosix
 import Raft
@@ -146,7 +147,7 @@ private final class NextVersion: Sendable {
             first.listenHost = listening
             let one = try await PeerHandle.make(first)
             guard let port = try? await one.start(),
-                try PeerAddress(host: "localhost", port: 1).lookUp().contains(where: { $0.ipAddress == listening })
+                try HostPort(host: "localhost", port: 1).lookUp().contains(where: { $0.ipAddress == listening })
             else { continue }
             let two = try await PeerHandle.make(settings(2, ports: [1: port], host: "localhost"))
             _ = try await two.start()

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Configuration
 import NIOCore
 import Raft
 import Testing
@@ -20,7 +21,7 @@ import Testing
 
     private func take(_ peer: PeerHandle, _ ports: [Int: Int], highest: Int = 3, at index: LogIndex) async throws {
         try await peer.with { links in
-            let peers = ports.map { (PeerID($0.key), PeerAddress(host: "127.0.0.1", port: $0.value)) }
+            let peers = ports.map { (PeerID($0.key), HostPort(host: "127.0.0.1", port: $0.value)) }
             links.take(
                 Dictionary(uniqueKeysWithValues: peers), quorum: ports.count / 2 + 1, highestID: PeerID(highest),
                 at: index)

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Configuration
 import NIOCore
 import Raft
 
@@ -90,7 +91,7 @@ struct SeededGenerator: RandomNumberGenerator {
         let peers = Set((0..<4).map { _ in PeerID(Int(next() >> 1)) }).sorted()
         let settings = LinkSettings(
             id: peers[0], region: "région \(next() % 10)",
-            peers: Dictionary(uniqueKeysWithValues: peers.map { ($0, PeerAddress(host: "::1", port: 1)) }), quorum: 3)
+            peers: Dictionary(uniqueKeysWithValues: peers.map { ($0, HostPort(host: "::1", port: 1)) }), quorum: 3)
         return Greeting(
             to: peers[1], settings: settings, softwareVersion: "1.\(next() % 100)",
             group: Bool.random(using: &self)

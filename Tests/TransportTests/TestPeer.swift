@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Configuration
 import Foundation
 import Logging
 import NIOCore
@@ -177,7 +178,7 @@ func settings(
     limits.silenceTimeout = .seconds(60)
     limits.connectTimeout = .seconds(10)
     change(&limits)
-    let peers = (1...count).map { (PeerID($0), PeerAddress(host: host, port: ports[$0] ?? ($0 == id ? 0 : 9))) }
+    let peers = (1...count).map { (PeerID($0), HostPort(host: host, port: ports[$0] ?? ($0 == id ? 0 : 9))) }
     return LinkSettings(
         id: PeerID(id), region: region, peers: Dictionary(uniqueKeysWithValues: peers),
         quorum: quorum ?? count / 2 + 1, listenHost: nil, limits: limits, tls: tls)

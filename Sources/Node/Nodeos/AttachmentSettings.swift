@@ -46,8 +46,8 @@ struct AttachmentSettings {
             limits.maxLinks = p2p.maxLinks
             limits.maxLinksPerAddress = p2p.maxLinksPerAddress
             return P2PGateSettings(
-                node: p2p.node.map(P2PAddress.init), listen: p2p.listen.map(P2PAddress.init),
-                localListen: p2p.localListen.map(P2PAddress.init), peers: p2p.peers.map(P2PAddress.init),
+                node: p2p.node, listen: p2p.listen,
+                localListen: p2p.localListen, peers: p2p.peers,
                 limits: limits)
         }
         signer = try nodeos.signer.map { signer throws(AttachmentError) in
@@ -179,8 +179,4 @@ extension HTTPURL {
             scheme: url.scheme == .https ? .https : .http, host: url.host, port: url.port,
             unixSocket: url.unixSocket, target: url.path.isEmpty ? "/" : url.path)
     }
-}
-
-extension P2PAddress {
-    init(_ address: HostPort) { self.init(host: address.host, port: address.port) }
 }

@@ -2,6 +2,7 @@
 
 import API
 import Antelope
+import Configuration
 import Gate
 import HTTP
 import Keys
@@ -375,7 +376,7 @@ extension AttachmentSettings {
     private static let defaultP2PPort = 9876
 
     /// The p2p address at which nodeos receives the group's blocks.
-    var p2pAddress: P2PAddress { p2p?.node ?? P2PAddress(host: http.host, port: Self.defaultP2PPort) }
+    var p2pAddress: HostPort { p2p?.node ?? HostPort(host: http.host, port: Self.defaultP2PPort) }
 }
 
 extension NodeosStatus {
