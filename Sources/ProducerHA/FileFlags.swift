@@ -32,38 +32,14 @@ public struct FlagRecord: Hashable, Sendable {
 
 /// The edits of this peer's file, and those that the other peers have reported.
 public struct FileFlags: Sendable {
-    /// For an edit that was read before this peer knew its region's epoch. It belongs to the present one.
+    /// Stands for the present epoch in an edit that was read before this peer had caught up.
     static let currentEpoch = UInt64.max
 
-    public private(set) var record: FlagRecord
-    /// The value in the file if it differs from `record.lastRead` and is not recorded yet.
-    private var unread: Bool?
-    /// The other peers' edits; nil for a peer whose file was not edited.
+    public fileprivate(set) var record: FlagRecord
+    /// The other peers' `flagReport`.
     fileprivate var reported: [PeerID: FlagRecord.Edit?] = [:]
 
     init(_ record: FlagRecord) { self.record = record }
-
-    /// Takes the file's present value. The first one ever is not an edit.
-    /// - Returns: whether the record must be stored.
-    mutating func read(_ isActive: Bool) -> Bool {
-        unread = record.lastRead == isActive ? nil : isActive
-        return record.lastRead == nil && takeIn(epoch: 0)
-    }
-
-    /// Records an edit.
-    /// - Returns: whether the record must be stored.
-    mutating func takeIn(epoch: UInt64) -> Bool {
-        guard let isActive = unread else { return false }
-        if record.lastRead != nil { record.edit = FlagRecord.Edit(isActive: isActive, epoch: epoch) }
-        record.lastRead = isActive
-        unread = nil
-        return true
-    }
-
-    /// The latest edit of this peer's file. A change that is not recorded yet already counts.
-    fileprivate var latestEdit: FlagRecord.Edit? {
-        unread.map { FlagRecord.Edit(isActive: $0, epoch: Self.currentEpoch) } ?? record.edit
-    }
 
     mutating func forget(_ peer: PeerID) { reported[peer] = nil }
 
@@ -90,6 +66,11 @@ extension OperatorAct {
 }
 
 extension GroupState {
+    /// False after an activation by a command, which leaves the files saying `false`.
+    fileprivate var isActiveByEditedFiles: Bool {
+        region.activity == .active && history.items.last { $0.index == region.activatedAt }?.act?.isOfFiles == true
+    }
+
     /// Since that epoch, neither an operator nor another region has changed the region's state.
     func isChangedByFilesAlone(since epoch: UInt64) -> Bool {
         let items = history.items.filter { !$0.isOfLeaders }
@@ -104,34 +85,44 @@ extension GroupState {
 }
 
 extension Replica {
-    /// Call this with the file's value when it is read, and then regularly without one, until the edit is recorded.
+    /// Call this with the file's value when it is read, and regularly without one, so that an edit gets its epoch.
+    /// The first value ever is not an edit.
     /// - Returns: what must be stored, if anything.
     public mutating func readFlag(_ isActive: Bool? = nil) -> FlagRecord? {
-        if let isActive, flags.read(isActive) { return flags.record }
-        return hasCaughtUp && flags.takeIn(epoch: state.region.epoch) ? flags.record : nil
+        let before = flags.record
+        if let isActive, isActive != before.lastRead {
+            // The leader may act on the edit at once, so it must survive a restart even without its epoch.
+            if before.lastRead != nil { flags.record.edit = .init(isActive: isActive, epoch: FileFlags.currentEpoch) }
+            flags.record.lastRead = isActive
+        }
+        if hasCaughtUp, flags.record.edit?.epoch == FileFlags.currentEpoch {
+            flags.record.edit?.epoch = state.region.epoch
+        }
+        return flags.record == before ? nil : flags.record
     }
 
-    /// This peer's edit. In a region that the files made active, `false` counts even if the peer never saw it change:
-    /// its disk may have been replaced since, and the region would otherwise return and produce beside its successor.
-    private var ownEdit: FlagRecord.Edit? {
-        let saysFalse = (flags.latestEdit?.isActive ?? flags.record.lastRead) == false
-        guard saysFalse, isActiveByFiles else { return flags.latestEdit }
-        return FlagRecord.Edit(isActive: false, epoch: max(flags.latestEdit?.epoch ?? 0, state.region.epoch))
-    }
-
-    /// False after an activation by a command, which leaves the files saying `false`.
-    private var isActiveByFiles: Bool {
-        guard state.region.activity == .active else { return false }
-        // The founders of a group follow the file of its first leader, whatever their own files said at the time.
-        if state.region.activatedEpoch == 1 { return raft.hardState.voterSince != 0 }
-        return state.history.items.last { $0.index == state.region.activatedAt }?.act?.isOfFiles ?? false
+    /// The edit that this peer reports to the others. A `false` that it never saw change is an edit of epoch 0.
+    public var flagReport: FlagRecord.Edit? {
+        guard flags.record.edit == nil, flags.record.lastRead == false else { return flags.record.edit }
+        // A peer without data cannot know whether its file was edited.
+        guard raft.isVoter else { return .init(isActive: false, epoch: FileFlags.currentEpoch) }
+        // A region that has been active since its first start had `true` in its files. Only a founder with all its
+        // data knows that its own file differed from the beginning.
+        let region = state.region
+        let mustBeEdited = region.activity == .active && region.activatedEpoch == 1 && raft.hardState.voterSince != 0
+        return .init(isActive: false, epoch: mustBeEdited ? region.epoch : 0)
     }
 
     /// The peers, including this one, whose files were edited to this value since the region's state changed.
+    ///
+    /// If edited files made the region active, every `false` counts. Its peer may have lost its disk, or may have been
+    /// down while the file said `true`; the region would then return and produce beside its successor.
     private func editors(to isActive: Bool) -> [PeerID] {
         var edits = flags.reported.compactMapValues { $0 }
-        edits[raft.id] = ownEdit
-        return edits.filter { $0.value.isActive == isActive && $0.value.epoch >= state.region.epoch }.keys.sorted()
+        edits[raft.id] = raft.isVoter ? flagReport : flags.record.edit
+        return edits.filter { _, edit in
+            edit.isActive == isActive && (edit.epoch >= state.region.epoch || !isActive && state.isActiveByEditedFiles)
+        }.keys.sorted()
     }
 
     /// Why the configuration files forbid this leader of an active region to produce.
@@ -147,12 +138,6 @@ extension Replica {
         let permitting = flags.reported.count + 1 - forbidding.count
         if permitting > peers - quorum { return nil }
         return forbidding.isEmpty ? .termNotApplied : .regionStandby
-    }
-
-    /// The edit that this peer reports to the others. Without data, it must assume that `false` is an edit.
-    public var flagReport: FlagRecord.Edit? {
-        guard flags.latestEdit == nil, flags.record.lastRead == false, !raft.isVoter else { return ownEdit }
-        return FlagRecord.Edit(isActive: false, epoch: FileFlags.currentEpoch)
     }
 
     /// Records another peer's report. The file of a member without a vote does not count.

@@ -153,8 +153,8 @@ import Vocabulary
         #expect(try follow(trio) == nil)
     }
 
-    /// It has not caught up yet, so it cannot note the edit; but the old one counts no more.
-    @Test func whatTheFileSaysNowIsTold() throws {
+    /// The peer has not caught up, so it does not know the edit's epoch yet.
+    @Test func anEditIsStoredAsSoonAsItIsReported() throws {
         let settings = Settings(id: PeerID(0), peers: (0..<3).map { PeerID($0) }, quorum: 2)
         let now = Instant(nanoseconds: 1)
         let group = try #require(GroupID(bytes: Array(repeating: 1, count: 16)))
@@ -163,10 +163,25 @@ import Vocabulary
             blocks: BlockIndex(), lastSnapshot: 0, options: .init(newGroupID: group, members: .init([], quorum: 0)),
             flag: FlagRecord(lastRead: false, edit: .init(isActive: false, epoch: 1)))
         #expect(replica.flagReport == .init(isActive: false, epoch: 1))
-        #expect(replica.readFlag(true) == nil)
-        #expect(replica.flagReport?.isActive == true)
-        // The value of before.
-        #expect(replica.readFlag(false) == nil)
-        #expect(replica.flagReport == .init(isActive: false, epoch: 1))
+        for isActive in [true, false] {
+            let edit = FlagRecord.Edit(isActive: isActive, epoch: .max)
+            #expect(replica.readFlag(isActive) == FlagRecord(lastRead: isActive, edit: edit))
+            #expect(replica.flagReport == edit)
+            #expect(replica.readFlag(isActive) == nil)
+        }
+    }
+
+    @Test(arguments: [0, 1] as [Term]) func falseOnANewDiskCountsInARegionThatBeganActive(voterSince: Term) throws {
+        let old = try Trio.serving().replicas[2]
+        var hardState = old.raft.hardState
+        hardState.voterSince = voterSince
+        let end = old.state.index
+        let log = RecoveredLog(hardState: hardState, baseIndex: end, baseTerm: 1, lastIndex: end, applied: end)
+        var replica = Replica(
+            raft: RaftCore(settings: old.raft.settings, recovered: log, randomSeed: 1, at: Instant(nanoseconds: 1)),
+            state: old.state, blocks: BlockIndex(), lastSnapshot: end, options: old.options)
+        _ = replica.readFlag(false)
+        try #require(replica.raft.isVoter)
+        #expect(replica.isForbidden() == (voterSince > 0))
     }
 }
