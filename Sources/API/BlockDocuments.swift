@@ -24,18 +24,6 @@ public struct CanProduceDocument: Document {
     }
 }
 
-/// A block by height and id.
-public struct BlockReference: Codable, Hashable, Sendable {
-    public var blockNum: UInt32
-    /// 64 hex digits.
-    public var blockID: String
-
-    public init(blockNum: UInt32, blockID: String) {
-        self.blockNum = blockNum
-        self.blockID = blockID
-    }
-}
-
 /// The body of `commit_block`, unless it is the bytes alone.
 public struct CommitBlockRequest: Document {
     /// A packed signed_block.

@@ -10,6 +10,7 @@
 // Vocabulary.
 
 import FoundationEssentials
+@_exported import Vocabulary
 
 /// Something that goes over the HTTP API as one JSON object. A property `uptimeMS` is the member `uptime_ms`.
 public protocol Document: Codable, Hashable, Sendable {}
@@ -139,30 +140,8 @@ public struct SchemaVersion: Codable, Hashable, Sendable, ExpressibleByIntegerLi
     }
 }
 
-/// A field that is written as null when it has no value. Missing reads as null.
-@propertyWrapper
-public struct Nullable<Value: Codable & Hashable & Sendable>: Codable, Hashable, Sendable {
-    public var wrappedValue: Value?
-
-    public init(wrappedValue: Value?) { self.wrappedValue = wrappedValue }
-
-    public init(from decoder: any Decoder) throws {
-        let container = try decoder.singleValueContainer()
-        wrappedValue = container.decodeNil() ? nil : try container.decode(Value.self)
-    }
-
-    public func encode(to encoder: any Encoder) throws {
-        var container = encoder.singleValueContainer()
-        if let wrappedValue { try container.encode(wrappedValue) } else { try container.encodeNil() }
-    }
-}
-
-// Synthesized decoding picks these up for fields of the two types.
+// Synthesized decoding uses this overload, so a missing version reads as 1.
 extension KeyedDecodingContainer {
-    public func decode<Value>(_ type: Nullable<Value>.Type, forKey key: Key) throws -> Nullable<Value> {
-        Nullable(wrappedValue: try decodeIfPresent(Value.self, forKey: key))
-    }
-
     public func decode(_ type: SchemaVersion.Type, forKey key: Key) throws -> SchemaVersion {
         try decodeIfPresent(Int.self, forKey: key).map { SchemaVersion($0) } ?? 1
     }

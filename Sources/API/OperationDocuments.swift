@@ -2,27 +2,6 @@
 
 import Vocabulary
 
-/// Who asked for a change, and why.
-public struct ActDocument: Codable, Hashable, Sendable {
-    /// Names the request; one that comes again under the same name is not carried out again.
-    public var operation: String
-    public var who: String
-    /// The address that the request came from.
-    public var from: String
-    /// Empty when none was given.
-    public var reason: String
-    /// By the clock of the peer that took it in.
-    public var at: UTCInstant
-
-    public init(operation: String, who: String, from: String, reason: String, at: UTCInstant) {
-        self.operation = operation
-        self.who = who
-        self.from = from
-        self.reason = reason
-        self.at = at
-    }
-}
-
 /// Who asks for a change, and why.
 public struct RequestMetadata: Codable, Hashable, Sendable {
     /// Names the request. Null: the peer makes a name up.

@@ -10,7 +10,7 @@ extension RegionSwitch {
         case .active: return .running
         case .standby where region.epoch == Self.after(record.fromExpects): return .stopped
         case .activating where region.epoch == Self.after(Self.after(record.fromExpects)): return .handedOver
-        case .standby, .activating: return .foreign
+        case .standby, .activating, .unknown: return .foreign
         }
     }
 
@@ -119,7 +119,7 @@ extension RegionSwitch {
                 return send(
                     .standDown, .from,
                     .deactivate(.standby, expects: from.epoch, epoch: Self.after(from.epoch), switchID: record.id))
-            case .activating: return overtaken()
+            case .activating, .unknown: return overtaken()
             // As it stood before it handed over; or it never did, and must not now.
             case .standby where place(of: from) == .stopped && isOpen(from):
                 return send(.standDown, .from, .seal(expects: from.epoch, switchID: record.id))

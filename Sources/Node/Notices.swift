@@ -146,7 +146,7 @@ extension Node {
             announce(.region, "an operator confirms that no other region is active", act.details)
         case .switchBegins(let note):
             announce(
-                .region, "a switch begins: \(note.words)",
+                .region, "a switch begins: \(note.summary)",
                 note.act.details.merging(["switch": .string(note.id)]) { $1 })
         case .switchEnds(let end):
             announce(

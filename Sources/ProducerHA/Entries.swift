@@ -5,7 +5,7 @@
 
 import Antelope
 import Raft
-import Vocabulary
+@_exported import Vocabulary
 
 extension EntryKind {
     /// A whole packed signed_block.
@@ -49,7 +49,7 @@ public enum ChainProducers: UInt8, Sendable {
 }
 
 /// The first thing a new group commits.
-public struct GroupSettings: Hashable, Sendable {
+public struct GroupSettings: BinaryCodable, Hashable, Sendable {
     public var groupID: GroupID
     public var producers: ChainProducers
     /// The chain that the group's nodeos are on; nil when the group was founded without any.
@@ -61,32 +61,24 @@ public struct GroupSettings: Hashable, Sendable {
         self.chainID = chainID
     }
 
-    public func encoded() -> [UInt8] {
-        var out = Encoder()
+    public func encode(to out: inout BinaryEncoder) {
         out.byte(chainID == nil ? 1 : 2)
         out.bytes(groupID.bytes)
         out.byte(producers.rawValue)
         if let chainID { out.bytes(chainID.bytes) }
-        return out.data
     }
 
-    public init?(encoded: [UInt8]) {
-        var input = Decoder(encoded)
-        guard let version = input.byte(), (1...2).contains(version), let bytes = input.bytes(),
-            let id = GroupID(bytes: bytes), let raw = input.byte(), let producers = ChainProducers(rawValue: raw)
-        else { return nil }
-        var chainID: Checksum256?
-        if version == 2 {
-            guard let bytes = input.bytes(), let chain = Checksum256(bytes) else { return nil }
-            chainID = chain
-        }
-        guard input.isAtEnd else { return nil }
-        self.init(groupID: id, producers: producers, chainID: chainID)
+    public init(from input: inout BinaryDecoder) throws {
+        let version = try input.byte()
+        try require((1...2).contains(version))
+        groupID = try require(GroupID(bytes: input.bytes()))
+        producers = try require(ChainProducers(rawValue: input.byte()))
+        if version == 2 { chainID = try require(Checksum256(input.bytes())) as Checksum256 }
     }
 }
 
 /// A compare-and-set of the region's state: refused unless `expects` is the epoch that stands.
-public struct RegionChange: Hashable, Sendable {
+public struct RegionChange: BinaryCodable, Hashable, Sendable {
     public var expects: UInt64
     /// The epoch that it sets; greater than `expects`.
     public var epoch: UInt64
@@ -136,67 +128,48 @@ public struct RegionChange: Hashable, Sendable {
         ChainTurn(lostFrom: superseder == nil ? nil : lostFrom, settlesWhatWasLost: settlesWhatWasLost, base: base)
     }
 
-    public func encoded() -> [UInt8] {
-        var out = Encoder()
-        // Version 1 said nothing of operators, version 2 nothing of other regions.
-        let isOfRegions = switchID != nil || renews || superseder != nil || isForced || givenUp != nil
-        let version: UInt8 = isOfRegions ? 3 : act != nil ? 2 : 1
+    /// The oldest format that can hold this change. Version 2 added the operator, and version 3 other regions.
+    private var version: UInt8 {
+        if switchID != nil || renews || superseder != nil || isForced || givenUp != nil { return 3 }
+        return act == nil ? 1 : 2
+    }
+
+    public func encode(to out: inout BinaryEncoder) {
         out.byte(version)
         out.number(expects)
         out.number(epoch)
-        out.byte(activity.rawValue)
-        out.byte(isPaused ? 1 : 0)
-        out.byte(base == nil ? 0 : 1)
+        out.value(activity)
+        out.flags(isPaused)
+        out.flags(base != nil)
         if let base { out.bytes(base) }
-        if version > 2 {
-            out.byte(
-                (act == nil ? 0 : 1) | (switchID == nil ? 0 : 2) | (renews ? 4 : 0) | (superseder == nil ? 0 : 8)
-                    | (isForced ? 16 : 0) | (givenUp == nil ? 0 : 32))
-        }
-        if let act { out.act(act) }
+        if version == 3 { out.flags(act != nil, switchID != nil, renews, superseder != nil, isForced, givenUp != nil) }
+        out.value(act)
         if let switchID { out.text(switchID) }
         if let superseder {
-            out.report(superseder)
+            out.value(superseder)
             out.number(UInt64(lostFrom))
         }
-        if let givenUp { out.givenUp(givenUp) }
-        return out.data
+        out.value(givenUp)
     }
 
-    public init?(encoded: [UInt8]) {
-        var input = Decoder(encoded)
-        guard let version = input.byte(), (1...3).contains(version), let expects = input.number(),
-            let epoch = input.number(), let raw = input.byte(),
-            let activity = RegionActivity(rawValue: raw), let paused = input.byte(), paused <= 1,
-            let hasBase = input.byte(), hasBase <= 1
-        else { return nil }
-        self.init(expects: expects, epoch: epoch, activity: activity, isPaused: paused == 1)
-        if hasBase == 1 {
-            guard let bytes = input.bytes() else { return nil }
-            base = bytes
-        }
-        guard let has = version > 2 ? input.byte() : version - 1, has < 64, version < 3 || has > 1 else { return nil }
-        if has & 1 != 0 {
-            guard let found = input.act() else { return nil }
-            act = found
-        }
-        if has & 2 != 0 {
-            guard let id = input.text() else { return nil }
-            switchID = id
-        }
-        renews = has & 4 != 0
-        isForced = has & 16 != 0
-        if has & 8 != 0 {
-            guard let report = input.report(), let first = input.number().flatMap({ UInt32(exactly: $0) }) else {
-                return nil
+    public init(from input: inout BinaryDecoder) throws {
+        let version = try input.byte()
+        try self.init(expects: input.number(), epoch: input.number(), activity: input.value(), isPaused: input.flag())
+        if try input.flag() { base = try input.bytes() }
+        if version == 2 { act = try input.value() }
+        if version == 3 {
+            let has = try input.flags(count: 6)
+            if has[0] { act = try input.value() }
+            if has[1] { switchID = try input.text() }
+            renews = has[2]
+            if has[3] {
+                superseder = try input.value()
+                lostFrom = try input.height()
             }
-            (superseder, lostFrom) = (report, first)
+            isForced = has[4]
+            if has[5] { givenUp = try input.value() }
         }
-        if has & 32 != 0 {
-            guard let region = input.givenUp() else { return nil }
-            givenUp = region
-        }
-        guard input.isAtEnd else { return nil }
+        try require(version == self.version)
     }
 }
 
@@ -213,46 +186,6 @@ public struct ChainTurn: Hashable, Sendable {
 extension EntryKind {
     /// Of entries that may have a `turn`; they are few.
     public var mayTurn: Bool { self == .region || self == .operation }
-}
-
-/// Little-endian numbers and byte strings with a length before them.
-struct Encoder {
-    private(set) var data: [UInt8] = []
-
-    mutating func byte(_ value: UInt8) { data.append(value) }
-
-    mutating func number(_ value: UInt64) {
-        for shift in stride(from: 0, to: 64, by: 8) { data.append(UInt8(truncatingIfNeeded: value >> UInt64(shift))) }
-    }
-
-    mutating func bytes(_ value: [UInt8]) {
-        number(UInt64(value.count))
-        data.append(contentsOf: value)
-    }
-}
-
-/// Reads what `Encoder` wrote; nil where the bytes end too early.
-struct Decoder {
-    private var rest: ArraySlice<UInt8>
-
-    init(_ bytes: [UInt8]) { rest = bytes[...] }
-
-    var isAtEnd: Bool { rest.isEmpty }
-
-    mutating func byte() -> UInt8? { rest.popFirst() }
-
-    mutating func number() -> UInt64? {
-        guard rest.count >= 8 else { return nil }
-        let value = rest.prefix(8).reversed().reduce(UInt64(0)) { $0 << 8 | UInt64($1) }
-        rest = rest.dropFirst(8)
-        return value
-    }
-
-    mutating func bytes() -> [UInt8]? {
-        guard let count = number(), count <= UInt64(rest.count) else { return nil }
-        defer { rest = rest.dropFirst(Int(count)) }
-        return Array(rest.prefix(Int(count)))
-    }
 }
 
 extension Entry {

@@ -126,80 +126,58 @@ public struct MemberChange: Hashable, Sendable {
     public var act: OperatorAct?
 }
 
-extension MemberChange {
+extension MemberChange: BinaryCodable {
     private static let version: UInt8 = 1
 
-    public func encoded() -> [UInt8] {
-        var out = Encoder()
+    public func encode(to out: inout BinaryEncoder) {
         out.byte(Self.version)
         out.number(expects)
         out.byte(step.rawValue)
-        out.peer(peer)
-        out.members(members)
-        out.time(at)
-        out.byte(act == nil ? 0 : 1)
-        if let act { out.act(act) }
-        return out.data
+        out.value(peer)
+        out.value(members)
+        out.value(at)
+        out.optional(act)
     }
 
-    public init?(encoded: [UInt8]) {
-        var input = Decoder(encoded)
-        guard input.byte() == Self.version, let expects = input.number(),
-            let step = input.byte().flatMap(GroupMembers.Step.init(rawValue:)), let peer = input.peer(),
-            let members = input.members(), let at = input.time(), let hasAct = input.byte(), hasAct <= 1
-        else { return nil }
-        self.init(expects: expects, step: step, peer: peer, members: members, at: at)
-        if hasAct == 1 {
-            guard let act = input.act() else { return nil }
-            self.act = act
-        }
-        guard input.isAtEnd else { return nil }
+    public init(from input: inout BinaryDecoder) throws {
+        try require(input.byte() == Self.version)
+        try self.init(
+            expects: input.number(), step: require(GroupMembers.Step(rawValue: input.byte())), peer: input.value(),
+            members: input.value(), at: input.value(), act: input.optional())
     }
 }
 
-extension Encoder {
-    mutating func members(_ members: GroupMembers) {
-        number(UInt64(members.quorum))
-        peer(members.highestID)
-        number(UInt64(members.linked.count))
-        for member in members.linked.sorted(by: { $0.id < $1.id }) {
-            peer(member.id)
-            text(member.address)
-            text(member.api)
-            text(member.site ?? "")
-            byte((member.isWitness ? 1 : 0) | (member.isLearner ? 2 : 0) | (member == members.departing ? 4 : 0))
+extension GroupMembers: BinaryCodable {
+    public func encode(to out: inout BinaryEncoder) {
+        out.number(UInt64(quorum))
+        out.value(highestID)
+        out.number(UInt64(linked.count))
+        for member in linked.sorted(by: { $0.id < $1.id }) {
+            out.value(member.id)
+            out.text(member.address)
+            out.text(member.api)
+            out.text(member.site ?? "")
+            out.flags(member.isWitness, member.isLearner, member == departing)
         }
     }
-}
 
-extension Decoder {
-    mutating func members() -> GroupMembers? {
-        guard let quorum = number().flatMap({ Int(exactly: $0) }), let highest = peer(), let count = number(),
-            (1...UInt64(GroupMembers.most)).contains(count)
-        else { return nil }
-        var members: [GroupMembers.Member] = []
-        var departing: GroupMembers.Member?
-        for _ in 0..<count {
-            guard let id = peer(), members.last.map({ $0.id < id }) ?? true, id <= highest, let address = text(),
-                let api = text(), let site = text(), let flags = byte(), flags < (departing == nil ? 8 : 4)
-            else { return nil }
-            members.append(
-                .init(
-                    id: id, address: address, api: api, site: site.isEmpty ? nil : site, isWitness: flags & 1 != 0,
-                    isLearner: flags & 2 != 0))
-            if flags & 4 != 0 { departing = members.last }
+    public init(from input: inout BinaryDecoder) throws {
+        try self.init([], quorum: input.count(atMost: Self.most))
+        highestID = try input.value()
+        for _ in try 0..<input.count(atMost: Self.most) {
+            var member = try Member(id: input.value(), address: input.text(), api: input.text(), site: input.text())
+            try require(member.id <= highestID && linked.allSatisfy { $0.id < member.id })
+            if member.site == "" { member.site = nil }
+            let flags = try input.flags(count: 3)
+            member.isWitness = flags[0]
+            member.isLearner = flags[1]
+            if flags[2] {
+                try require(departing == nil)
+                departing = member
+            } else {
+                members.append(member)
+            }
         }
-        return GroupMembers(
-            members.filter { $0 != departing }, quorum: quorum, highestID: highest, departing: departing)
-    }
-}
-
-extension GroupMembers {
-    /// As they were stored.
-    fileprivate init?(_ members: [Member], quorum: Int, highestID: PeerID, departing: Member?) {
-        self.init(members, quorum: quorum)
-        self.highestID = highestID
-        self.departing = departing
-        guard quorum > voters.count / 2, quorum <= voters.count else { return nil }
+        try require(quorum > voters.count / 2 && quorum <= voters.count)
     }
 }

@@ -53,11 +53,6 @@ public struct History: Hashable, Sendable {
 
     public init() {}
 
-    init?(_ items: [Item]) {
-        guard items.count <= 2 * Self.kept else { return nil }
-        self.items = items
-    }
-
     /// The change that was asked for under this name.
     public func item(of operation: String) -> Item? { items.last { $0.act?.operation == operation } }
 
@@ -87,7 +82,7 @@ public struct History: Hashable, Sendable {
             let at = items.lastIndex(where: { item in
                 switch item.event {
                 case .transfer, .switches: item.act?.operation == operation && item.ending == nil
-                case .leads, .maintenance, .region, .confirm, .leftBehind, .member: false
+                default: false
                 }
             })
         else { return false }
@@ -102,119 +97,93 @@ extension History.Item {
 
 // MARK: - In snapshots
 
-extension Encoder {
-    mutating func history(_ history: History) {
-        number(UInt64(history.items.count))
-        for item in history.items { self.item(item) }
+extension History: BinaryCodable {
+    public func encode(to out: inout BinaryEncoder) {
+        out.number(UInt64(items.count))
+        for item in items {
+            out.number(item.index)
+            out.number(item.term)
+            out.number(item.epoch)
+            out.value(item.event)
+            out.flags(item.act != nil, item.at != nil, item.ending != nil, item.givenUp != nil)
+            out.value(item.act)
+            out.value(item.at)
+            if let ending = item.ending {
+                out.flags(ending.isDone)
+                out.text(ending.words)
+                out.value(ending.at)
+                out.number(ending.term)
+            }
+            out.value(item.givenUp)
+        }
     }
 
-    private mutating func item(_ item: History.Item) {
-        number(item.index)
-        number(item.term)
-        number(item.epoch)
-        switch item.event {
-        case .leads(let leader):
-            byte(1)
-            peer(leader)
-        case .transfer(let target):
-            byte(2)
-            peer(target)
-        case .maintenance(let peer, let isOn):
-            byte(isOn ? 3 : 4)
-            self.peer(peer)
-        case .region(let activity, let isPaused, let base):
-            byte(5)
-            byte(activity.rawValue)
-            byte(isPaused ? 1 : 0)
-            number(base.map { UInt64($0) + 1 } ?? 0)
-        case .confirm: byte(6)
-        case .switches(let note):
-            byte(7)
-            openSwitch(note)
-        case .leftBehind(let name, let epoch, let fork):
-            byte(8)
-            text(name)
-            number(epoch)
-            number(UInt64(fork))
-        case .member(let peer, let step):
-            byte(9)
-            self.peer(peer)
-            byte(step.rawValue)
+    public init(from input: inout BinaryDecoder) throws {
+        for _ in try 0..<input.count(atMost: 2 * Self.kept) {
+            var item = try Item(
+                index: input.number(), term: input.number(), epoch: input.number(), event: input.value())
+            let has = try input.flags(count: 4)
+            if has[0] { item.act = try input.value() }
+            if has[1] { item.at = try input.value() }
+            if has[2] {
+                item.ending = try Ending(
+                    isDone: input.flag(), words: input.text(), at: input.value(), term: input.number())
+            }
+            if has[3] { item.givenUp = try input.value() }
+            items.append(item)
         }
-        byte(
-            (item.act == nil ? 0 : 1) | (item.at == nil ? 0 : 2) | (item.ending == nil ? 0 : 4)
-                | (item.givenUp == nil ? 0 : 8))
-        if let act = item.act { self.act(act) }
-        if let at = item.at { time(at) }
-        if let ending = item.ending {
-            byte(ending.isDone ? 1 : 0)
-            text(ending.words)
-            time(ending.at)
-            number(ending.term)
-        }
-        if let region = item.givenUp { givenUp(region) }
     }
 }
 
-extension Decoder {
-    mutating func history() -> History? {
-        guard let count = number(), count <= UInt64(2 * History.kept) else { return nil }
-        var items: [History.Item] = []
-        for _ in 0..<count {
-            guard let item = item() else { return nil }
-            items.append(item)
+extension History.Event: BinaryCodable {
+    public func encode(to out: inout BinaryEncoder) {
+        switch self {
+        case .leads(let leader):
+            out.byte(1)
+            out.value(leader)
+        case .transfer(let target):
+            out.byte(2)
+            out.value(target)
+        case .maintenance(let peer, let isOn):
+            out.byte(isOn ? 3 : 4)
+            out.value(peer)
+        case .region(let activity, let isPaused, let base):
+            out.byte(5)
+            out.value(activity)
+            out.flags(isPaused)
+            out.number(base.map { UInt64($0) + 1 } ?? 0)
+        case .confirm: out.byte(6)
+        case .switches(let note):
+            out.byte(7)
+            out.value(note)
+        case .leftBehind(let name, let epoch, let fork):
+            out.byte(8)
+            out.text(name)
+            out.number(epoch)
+            out.number(UInt64(fork))
+        case .member(let peer, let step):
+            out.byte(9)
+            out.value(peer)
+            out.byte(step.rawValue)
         }
-        return History(items)
     }
 
-    private mutating func item() -> History.Item? {
-        guard let index = number(), let term = number(), let epoch = number(), let event = event(), let has = byte(),
-            has < 16
-        else { return nil }
-        var item = History.Item(index: index, term: term, epoch: epoch, event: event)
-        if has & 1 != 0 {
-            guard let act = act() else { return nil }
-            item.act = act
-        }
-        if has & 2 != 0 {
-            guard let at = time() else { return nil }
-            item.at = at
-        }
-        if has & 4 != 0 {
-            guard let isDone = byte(), isDone <= 1, let words = text(), let at = time(), let term = number() else {
-                return nil
-            }
-            item.ending = History.Ending(isDone: isDone == 1, words: words, at: at, term: term)
-        }
-        if has & 8 != 0 {
-            guard let region = givenUp() else { return nil }
-            item.givenUp = region
-        }
-        return item
-    }
-
-    private mutating func event() -> History.Event? {
-        switch byte() {
-        case 1: return peer().map { .leads($0) }
-        case 2: return peer().map { .transfer(to: $0) }
-        case 3: return peer().map { .maintenance($0, isOn: true) }
-        case 4: return peer().map { .maintenance($0, isOn: false) }
+    public init(from input: inout BinaryDecoder) throws {
+        switch try input.byte() {
+        case 1: self = try .leads(input.value())
+        case 2: self = try .transfer(to: input.value())
+        case 3: self = try .maintenance(input.value(), isOn: true)
+        case 4: self = try .maintenance(input.value(), isOn: false)
         case 5:
-            guard let activity = byte().flatMap(RegionActivity.init(rawValue:)), let paused = byte(), paused <= 1,
-                let base = number(), base <= UInt64(UInt32.max) + 1
-            else { return nil }
-            return .region(activity, isPaused: paused == 1, base: base > 0 ? UInt32(base - 1) : nil)
-        case 6: return .confirm
-        case 7: return openSwitch().map { .switches($0) }
-        case 8:
-            guard let name = text(), let epoch = number(), let fork = number().flatMap({ UInt32(exactly: $0) }) else {
-                return nil
-            }
-            return .leftBehind(by: name, epoch: epoch, fork: fork)
-        case 9:
-            guard let peer = peer(), let step = byte().flatMap(GroupMembers.Step.init(rawValue:)) else { return nil }
-            return .member(peer, step)
-        default: return nil
+            let activity: RegionActivity = try input.value()
+            let isPaused = try input.flag()
+            let base = try input.count(atMost: Int(UInt32.max) + 1)
+            self = .region(activity, isPaused: isPaused, base: base > 0 ? UInt32(base - 1) : nil)
+        case 6: self = .confirm
+        case 7: self = try .switches(input.value())
+        case 8: self = try .leftBehind(by: input.text(), epoch: input.number(), fork: input.height())
+        case 9: self = try .member(input.value(), require(GroupMembers.Step(rawValue: input.byte())))
+        default: throw MalformedBytes()
         }
     }
 }

@@ -52,7 +52,7 @@ extension Replica {
         guard let next = proposed else { return .refused(.init(.termNotApplied)) }
         // A change of the region that is on its way already counts: no block comes after it.
         switch next.region.activity {
-        case .standby, .activating: return .refused(.init(.regionStandby))
+        case .standby, .activating, .unknown: return .refused(.init(.regionStandby))
         case .active: if next.region.isPaused { return .refused(.init(.regionPaused)) }
         }
         if let coming = blockOnItsWay(number: block.number) {
@@ -129,12 +129,7 @@ extension Replica {
             isUnderWay = next.region != state.region
         case .record(let record):
             proposal = Proposal(kind: .operation, payload: record.encoded())
-            isUnderWay =
-                switch record {
-                case .maintenance: next.maintenance != state.maintenance
-                case .confirm, .switchBegins, .switchEnds, .leftBehind: next.region != state.region
-                case .leads, .transfer, .transferFailed: false
-                }
+            isUnderWay = record.isAffected(byPending: next, over: state)
         }
         // Whether this change fits is certain only once the other one is committed.
         if isUnderWay { return .busy }

@@ -3,46 +3,6 @@
 import Raft
 import Vocabulary
 
-/// Who asked for a change, and why. Stands in the log with the change itself.
-public struct OperatorAct: Hashable, Sendable {
-    /// Of `operation`, `who` and `from`, in bytes.
-    public static let longestName = 128
-    /// Of `reason`, in bytes.
-    public static let longestReason = 512
-
-    /// Who asked, where nobody did.
-    public static let prodha = "prodha"
-
-    /// Names the request: one that comes again under the same name is not carried out again.
-    public var operation: String
-    public var who: String
-    /// Where the request came from.
-    public var from: String
-    /// Empty when none was given.
-    public var reason: String
-    /// By the clock of the peer that took it in, in milliseconds since 1970.
-    public var at: Int64
-
-    /// Texts that are too long are cut.
-    public init(operation: String, who: String, from: String, reason: String, at: Int64) {
-        self.operation = operation.cut(toBytes: Self.longestName)
-        self.who = who.cut(toBytes: Self.longestName)
-        self.from = from.cut(toBytes: Self.longestName)
-        self.reason = reason.cut(toBytes: Self.longestReason)
-        self.at = at
-    }
-}
-
-extension String {
-    /// The longest beginning of whole characters that fits.
-    fileprivate func cut(toBytes limit: Int) -> String {
-        guard utf8.count > limit else { return self }
-        var end = startIndex
-        while end < endIndex, case let next = index(after: end), self[..<next].utf8.count <= limit { end = next }
-        return String(self[..<end])
-    }
-}
-
 /// What an entry of the kind `operation` says. A leader writes them.
 public enum Record: Hashable, Sendable {
     /// This peer leads the term of the entry. `at`: by its own clock, in milliseconds since 1970.
@@ -61,9 +21,83 @@ public enum Record: Hashable, Sendable {
     /// Another region has gone on without the last blocks of this one, which is not active. `lostFrom`: the lowest height of
     /// which this region's block may not be the chain's. `at`: by the clock of the peer that wrote it, in milliseconds since 1970.
     case leftBehind(by: RegionReport, lostFrom: UInt32, at: Int64)
+
+    /// Whether uncommitted entries have changed the part of the state that decides if this record is accepted.
+    func isAffected(byPending pending: GroupState, over committed: GroupState) -> Bool {
+        switch self {
+        case .maintenance: pending.maintenance != committed.maintenance
+        case .confirm, .switchBegins, .switchEnds, .leftBehind: pending.region != committed.region
+        case .leads, .transfer, .transferFailed: false
+        }
+    }
 }
 
-extension Record {
+public struct SwitchEnd: Hashable, Sendable {
+    public var id: String
+    /// The new region produces; else the old one goes on.
+    public var isDone: Bool
+    /// In a few words.
+    public var words: String
+    /// From the old region's last block to the first of the new one, by their times, in milliseconds.
+    public var gapMS: Int64?
+    /// By the clock of the peer that wrote it, in milliseconds since 1970.
+    public var at: Int64
+
+    public init(id: String, isDone: Bool, words: String, gapMS: Int64? = nil, at: Int64) {
+        self.id = id
+        self.isDone = isDone
+        self.words = words
+        self.gapMS = gapMS
+        self.at = at
+    }
+}
+
+// MARK: - Effect on the replicated state
+
+extension GroupState {
+    mutating func apply(_ record: Record, _ entry: Entry) -> Applied {
+        switch record {
+        case .leads(let peer, let at): note(.leads(peer), entry, at: at)
+        case .transfer(let peer, let act): note(.transfer(to: peer), entry, act: act)
+        case .transferFailed(let operation, let why, let at):
+            let ending = History.Ending(isDone: false, words: why, at: at, term: entry.term)
+            guard history.end(operation, with: ending) else { return .refused(.changesNothing) }
+        case .maintenance(let peer, let isOn, let act):
+            guard (maintenance[peer] != nil) != isOn else { return .refused(.changesNothing) }
+            guard !isOn || maintenance.count < Self.mostInMaintenance else { return .refused(.tooMany) }
+            maintenance[peer] = isOn ? act : nil
+            note(.maintenance(peer, isOn: isOn), entry, act: act)
+        case .confirm(let expects, let act):
+            guard expects == region.epoch else { return .refused(.epochChanged(region.epoch)) }
+            region.confirmedAt = entry.index
+            note(.confirm, entry, act: act)
+        case .switchBegins(let note):
+            if let open = region.openSwitch {
+                return .refused(open.id == note.id ? .changesNothing : .switchRunning)
+            }
+            region.openSwitch = note
+            self.note(.switches(note), entry, act: note.act)
+        case .switchEnds(let end):
+            guard let open = region.openSwitch, open.id == end.id else { return .refused(.noSuchSwitch) }
+            region.openSwitch = nil
+            if open.kind == .drill, end.isDone { region.lastDrill = .init(at: end.at, gapMS: end.gapMS) }
+            let ending = History.Ending(isDone: end.isDone, words: end.words, at: end.at, term: entry.term)
+            // Nothing to be ended when it has left the history since.
+            _ = history.end(open.act.operation, with: ending)
+        case .leftBehind(let report, let first, let at):
+            guard isLeftBehind(by: report), let fork = report.inherited else { return .refused(.changesNothing) }
+            region.superseded = .init(by: report, lostFrom: first, head: head?.block.id, at: at)
+            let event = History.Event.leftBehind(
+                by: report.name, epoch: report.activatedEpoch, fork: fork.blockNumber)
+            note(event, entry, at: at)
+        }
+        return .accepted
+    }
+}
+
+// MARK: - Binary form
+
+extension Record: BinaryCodable {
     private enum Tag: UInt8 {
         case leads = 1
         case transfer, transferFailed, maintenance, confirm, switchBegins, switchEnds, leftBehind
@@ -71,110 +105,86 @@ extension Record {
 
     private static let version: UInt8 = 1
 
-    public func encoded() -> [UInt8] {
-        var out = Encoder()
+    public func encode(to out: inout BinaryEncoder) {
         out.byte(Self.version)
         switch self {
         case .leads(let peer, let at):
             out.byte(Tag.leads.rawValue)
-            out.peer(peer)
-            out.time(at)
+            out.value(peer)
+            out.value(at)
         case .transfer(let peer, let act):
             out.byte(Tag.transfer.rawValue)
-            out.peer(peer)
-            out.act(act)
+            out.value(peer)
+            out.value(act)
         case .transferFailed(let operation, let why, let at):
             out.byte(Tag.transferFailed.rawValue)
             out.text(operation)
             out.text(why)
-            out.time(at)
+            out.value(at)
         case .maintenance(let peer, let isOn, let act):
             out.byte(Tag.maintenance.rawValue)
-            out.peer(peer)
-            out.byte(isOn ? 1 : 0)
-            out.act(act)
+            out.value(peer)
+            out.flags(isOn)
+            out.value(act)
         case .confirm(let expects, let act):
             out.byte(Tag.confirm.rawValue)
             out.number(expects)
-            out.act(act)
+            out.value(act)
         case .switchBegins(let note):
             out.byte(Tag.switchBegins.rawValue)
-            out.openSwitch(note)
+            out.value(note)
         case .switchEnds(let end):
             out.byte(Tag.switchEnds.rawValue)
             out.text(end.id)
-            out.byte(end.isDone ? 1 : 0)
+            out.flags(end.isDone)
             out.text(end.words)
             out.optional(end.gapMS)
-            out.time(end.at)
+            out.value(end.at)
         case .leftBehind(let report, let first, let at):
             out.byte(Tag.leftBehind.rawValue)
-            out.report(report)
+            out.value(report)
             out.number(UInt64(first))
-            out.time(at)
+            out.value(at)
         }
-        return out.data
     }
 
-    public init?(encoded: [UInt8]) {
-        var input = Decoder(encoded)
-        guard input.byte() == Self.version, let tag = input.byte().flatMap(Tag.init(rawValue:)) else { return nil }
-        switch tag {
-        case .leads:
-            guard let peer = input.peer(), let at = input.time() else { return nil }
-            self = .leads(peer, at: at)
-        case .transfer:
-            guard let peer = input.peer(), let act = input.act() else { return nil }
-            self = .transfer(to: peer, act)
-        case .transferFailed:
-            guard let operation = input.text(), let why = input.text(), let at = input.time() else { return nil }
-            self = .transferFailed(operation: operation, why: why, at: at)
-        case .maintenance:
-            guard let peer = input.peer(), let isOn = input.byte(), isOn <= 1, let act = input.act() else { return nil }
-            self = .maintenance(peer, isOn: isOn == 1, act)
-        case .confirm:
-            guard let expects = input.number(), let act = input.act() else { return nil }
-            self = .confirm(expects: expects, act)
-        case .switchBegins:
-            guard let note = input.openSwitch() else { return nil }
-            self = .switchBegins(note)
+    public init(from input: inout BinaryDecoder) throws {
+        try require(input.byte() == Self.version)
+        switch try require(Tag(rawValue: input.byte())) {
+        case .leads: self = try .leads(input.value(), at: input.value())
+        case .transfer: self = try .transfer(to: input.value(), input.value())
+        case .transferFailed: self = try .transferFailed(operation: input.text(), why: input.text(), at: input.value())
+        case .maintenance: self = try .maintenance(input.value(), isOn: input.flag(), input.value())
+        case .confirm: self = try .confirm(expects: input.number(), input.value())
+        case .switchBegins: self = try .switchBegins(input.value())
         case .switchEnds:
-            guard let id = input.text(), let isDone = input.byte(), isDone <= 1, let words = input.text(),
-                let gap = input.optional(), let at = input.time()
-            else { return nil }
-            self = .switchEnds(SwitchEnd(id: id, isDone: isDone == 1, words: words, gapMS: gap.value, at: at))
-        case .leftBehind:
-            guard let report = input.report(), let first = input.number().flatMap({ UInt32(exactly: $0) }),
-                let at = input.time()
-            else { return nil }
-            self = .leftBehind(by: report, lostFrom: first, at: at)
+            let end = try SwitchEnd(
+                id: input.text(), isDone: input.flag(), words: input.text(), gapMS: input.optional(), at: input.value())
+            self = .switchEnds(end)
+        case .leftBehind: self = try .leftBehind(by: input.value(), lostFrom: input.height(), at: input.value())
         }
-        guard input.isAtEnd else { return nil }
     }
 }
 
-extension Encoder {
-    mutating func text(_ text: String) { bytes(Array(text.utf8)) }
-    mutating func time(_ time: Int64) { number(UInt64(bitPattern: time)) }
-    mutating func peer(_ peer: PeerID) { number(UInt64(peer.value)) }
+/// Snapshots store the open switch in this form, too.
+extension OpenSwitch: BinaryCodable {
+    /// Position 0 is unused.
+    private static let kinds: [SwitchKind?] = [nil] + SwitchKind.known
 
-    mutating func act(_ act: OperatorAct) {
-        for field in [act.operation, act.who, act.from, act.reason] { text(field) }
-        time(act.at)
+    public func encode(to out: inout BinaryEncoder) {
+        out.text(record.id)
+        out.position(of: record.kind, in: Self.kinds)
+        out.text(record.from)
+        out.text(record.to)
+        out.number(record.fromExpects)
+        out.number(record.toExpects)
+        out.value(act)
     }
-}
 
-extension Decoder {
-    mutating func text() -> String? { bytes().flatMap { String(validating: $0, as: UTF8.self) } }
-    mutating func time() -> Int64? { number().map { Int64(bitPattern: $0) } }
-    mutating func peer() -> PeerID? { number().flatMap { Int(exactly: $0) }.map { PeerID($0) } }
-
-    mutating func act() -> OperatorAct? {
-        guard let operation = text(), let who = text(), let from = text(), let reason = text(), let at = time() else {
-            return nil
-        }
-        let act = OperatorAct(operation: operation, who: who, from: from, reason: reason, at: at)
-        // Longer ones are never written.
-        return (act.operation, act.who, act.from, act.reason) == (operation, who, from, reason) ? act : nil
+    public init(from input: inout BinaryDecoder) throws {
+        let record = try SwitchRecord(
+            id: input.text(), kind: require(input.element(of: Self.kinds)), from: input.text(), to: input.text(),
+            fromExpects: input.number(), toExpects: input.number())
+        try self.init(record, act: input.value())
     }
 }

@@ -6,41 +6,6 @@ import Vocabulary
 
 // Several regions, each with a group of its own: what they tell each other, and the switch from one to another.
 
-/// A switch between regions that has begun, and who began it.
-@dynamicMemberLookup
-public struct OpenSwitch: Hashable, Sendable {
-    /// Its texts are at most `OperatorAct.longestName` bytes long.
-    public var record: SwitchRecord
-    public var act: OperatorAct
-
-    public init(_ record: SwitchRecord, act: OperatorAct) {
-        self.record = record
-        self.act = act
-    }
-
-    public subscript<Value>(dynamicMember member: KeyPath<SwitchRecord, Value>) -> Value { record[keyPath: member] }
-}
-
-public struct SwitchEnd: Hashable, Sendable {
-    public var id: String
-    /// The new region produces; else the old one goes on.
-    public var isDone: Bool
-    /// In a few words.
-    public var words: String
-    /// From the old region's last block to the first of the new one, by their times, in milliseconds.
-    public var gapMS: Int64?
-    /// By the clock of the peer that wrote it, in milliseconds since 1970.
-    public var at: Int64
-
-    public init(id: String, isDone: Bool, words: String, gapMS: Int64? = nil, at: Int64) {
-        self.id = id
-        self.isDone = isDone
-        self.words = words
-        self.gapMS = gapMS
-        self.at = at
-    }
-}
-
 /// What a peer says of its region to those of others.
 public struct RegionReport: Hashable, Sendable {
     public var name: String
@@ -71,18 +36,6 @@ public struct RegionReport: Hashable, Sendable {
         var report = self
         report.isCurrent = false
         return report
-    }
-
-    public func encoded() -> [UInt8] {
-        var out = Encoder()
-        out.report(self)
-        return out.data
-    }
-
-    public init?(encoded: [UInt8]) {
-        var input = Decoder(encoded)
-        guard let report = input.report(), input.isAtEnd else { return nil }
-        self = report
     }
 }
 
@@ -168,13 +121,15 @@ public struct RegionWatch: Sendable {
     /// What is known of the region that was active last, of those that were heard. Where a name is given: of that one.
     public func givenUp(_ name: String?, at now: Instant) -> GivenUpRegion {
         let name = name ?? activatedLast { $0.activatedEpoch > 0 }?.name ?? ""
-        guard let heard = heard[name] else { return GivenUpRegion(name: name) }
+        guard let heard = heard[name] else { return GivenUpRegion(region: name) }
         let epoch = heard.report.epoch
-        guard let head = heard.report.head else { return GivenUpRegion(name: name, epoch: epoch) }
+        guard let head = heard.report.head else { return GivenUpRegion(region: name, epoch: epoch) }
         let age = (now - heard.at).inNanoseconds / 1_000_000
         return GivenUpRegion(
-            name: name, epoch: epoch,
-            known: .init(head: head, teller: heard.teller, source: .beacon, ageMS: UInt64(max(0, age))))
+            region: name, epoch: epoch,
+            known: .init(
+                block: BlockReference(head), toldBy: heard.teller.value, source: .beacon,
+                ageMS: Milliseconds(Double(max(0, age)))))
     }
 
     /// The epoch with which this region becomes active where nobody names one: above every epoch that is known, for with a lower one
@@ -283,76 +238,5 @@ public struct RegionWatch: Sendable {
     private func isFresh(_ head: Head?, _ limit: Duration, at now: Instant) -> Bool {
         guard let head, wallClockOffset != nil else { return false }
         return .milliseconds(wall(at: now) - head.block.slot.unixMilliseconds) <= limit
-    }
-}
-
-// MARK: - Bytes
-
-extension Encoder {
-    mutating func optional(_ value: Int64?) {
-        byte(value == nil ? 0 : 1)
-        if let value { time(value) }
-    }
-
-    mutating func optional(_ id: BlockID?) { bytes(id?.checksum.bytes ?? []) }
-
-    mutating func openSwitch(_ begun: OpenSwitch) {
-        text(begun.id)
-        // 0 is read as malformed.
-        byte(SwitchKind.known.firstIndex(of: begun.kind).map { UInt8($0 + 1) } ?? 0)
-        text(begun.from)
-        text(begun.to)
-        number(begun.fromExpects)
-        number(begun.toExpects)
-        act(begun.act)
-    }
-
-    mutating func report(_ report: RegionReport) {
-        text(report.name)
-        number(report.epoch)
-        byte(report.activity.rawValue)
-        number(report.activatedEpoch)
-        byte(report.isCurrent ? 1 : 0)
-        optional(report.head)
-        optional(report.inherited)
-    }
-}
-
-/// A value that was read, and may be none.
-struct Optionally<Value> { var value: Value? }
-
-extension Decoder {
-    mutating func optional() -> Optionally<Int64>? {
-        switch byte() {
-        case 0: return Optionally(value: nil)
-        case 1: return time().map { Optionally(value: $0) }
-        default: return nil
-        }
-    }
-
-    mutating func optionalID() -> Optionally<BlockID>? {
-        guard let bytes = bytes() else { return nil }
-        if bytes.isEmpty { return Optionally(value: nil) }
-        return Checksum256(bytes).map { Optionally(value: BlockID($0)) }
-    }
-
-    mutating func openSwitch() -> OpenSwitch? {
-        guard let id = text(), let kind = byte(), (1...SwitchKind.known.count).contains(Int(kind)), let from = text(),
-            let to = text(), let fromExpects = number(), let toExpects = number(), let act = act()
-        else { return nil }
-        let record = SwitchRecord(
-            id: id, kind: SwitchKind.known[Int(kind) - 1], from: from, to: to, fromExpects: fromExpects,
-            toExpects: toExpects)
-        return OpenSwitch(record, act: act)
-    }
-
-    mutating func report() -> RegionReport? {
-        guard let name = text(), let epoch = number(), let activity = byte().flatMap(RegionActivity.init(rawValue:)),
-            let activated = number(), let current = byte(), current <= 1, let head = optionalID(),
-            let inherited = optionalID()
-        else { return nil }
-        return RegionReport(
-            name: name, epoch: epoch, activity: activity, activatedEpoch: activated, isCurrent: current == 1,
-            head: head.value, inherited: inherited.value)
     }
 }

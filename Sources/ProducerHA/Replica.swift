@@ -94,7 +94,7 @@ public struct Replica: Sendable {
         if isWitness { return .witness }
         if raft.transfer != nil { return .draining }
         switch state.region.activity {
-        case .standby, .activating: return state.region.epoch == 0 ? .termNotApplied : .regionStandby
+        case .standby, .activating, .unknown: return state.region.epoch == 0 ? .termNotApplied : .regionStandby
         case .active: if state.region.isPaused { return .regionPaused }
         }
         if let obstacle = obstacleOfFiles() { return obstacle }

@@ -1,71 +1,96 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-/// What a region does. The log has the number, documents have the word.
-public enum RegionActivity: UInt8, Hashable, Sendable, CaseIterable, CustomStringConvertible {
-    /// Never produces.
-    case standby = 0
-    case active = 1
-    /// It has stopped for good, and another region is about to start. Never produces.
-    case activating = 2
+/// The state of a region. Only an active region produces blocks.
+public enum RegionActivity: Word {
+    case standby
+    case active
+    /// The region has stopped and handed over: another region is about to become active.
+    case activating
+    /// A state in a document from a later version. The replicated log never accepts it.
+    case unknown(String)
 
-    public init?(_ word: RegionStanding) {
-        guard let activity = Self.allCases.first(where: { $0.description == word.rawValue }) else { return nil }
-        self = activity
-    }
+    /// The log stores a state as its position in this list.
+    public static let known: [Self] = [.standby, .active, .activating]
 
-    public var description: String {
+    public init(rawValue: String) { self = Self.known.first { $0.rawValue == rawValue } ?? .unknown(rawValue) }
+
+    public var rawValue: String {
         switch self {
         case .standby: "standby"
         case .active: "active"
         case .activating: "activating"
+        case .unknown(let name): name
         }
     }
 }
 
-/// The same as documents have it, where a later version may say something else.
-public struct RegionStanding: Word {
-    public let rawValue: String
-    public init(rawValue: String) { self.rawValue = rawValue }
-    public init(_ activity: RegionActivity) { rawValue = activity.description }
+/// A block by height and id.
+public struct BlockReference: Codable, Hashable, Sendable {
+    public var blockNum: UInt32
+    /// 64 hex digits.
+    public var blockID: String
 
-    public static let standby = Self(.standby)
-    public static let active = Self(.active)
-    public static let activating = Self(.activating)
-}
-
-/// How one region takes over from another.
-public struct SwitchKind: Word {
-    public let rawValue: String
-    public init(rawValue: String) { self.rawValue = rawValue }
-
-    /// Nothing is lost: the old region stops first.
-    public static let planned: Self = "planned"
-    /// The old region cannot be reached.
-    public static let forced: Self = "forced"
-    /// A planned one for practice, there and back.
-    public static let drill: Self = "drill"
-    /// In the order of their numbers in the log, from 1.
-    public static let known: [Self] = [.planned, .forced, .drill]
-}
-
-/// A switch of the active role between two regions, as the logs of both have it from its beginning to its end. With the two
-/// epochs anybody can tell from the regions' states how far it has got.
-public struct SwitchRecord: Codable, Hashable, Sendable {
-    public var id: String
-    public var kind: SwitchKind
-    /// The region that was active; empty when none was known to be.
-    public var from: String
-    public var to: String
-    /// The epochs that stood when it began.
-    public var fromExpects: UInt64
-    public var toExpects: UInt64
-
-    public init(id: String, kind: SwitchKind, from: String, to: String, fromExpects: UInt64, toExpects: UInt64) {
-        self.id = id
-        self.kind = kind
-        self.from = from
-        self.to = to
-        self.fromExpects = fromExpects
-        self.toExpects = toExpects
+    public init(blockNum: UInt32, blockID: String) {
+        self.blockNum = blockNum
+        self.blockID = blockID
     }
+}
+
+/// The region without which another one was made active by force, and what was known of it at that moment.
+public struct GivenUpRegion: Codable, Hashable, Sendable {
+    /// Empty when nobody knew which region was active.
+    public var region: String
+    /// The highest epoch of it that was known; 0: none was.
+    public var epoch: UInt64
+    /// Null: no block of it was known.
+    @Nullable public var known: Known?
+
+    /// The greatest `ageMS` that the log takes, some 279 years.
+    public static let longestAgeMS: UInt64 = 1 << 43
+
+    public struct Known: Codable, Hashable, Sendable {
+        /// Its last block.
+        public var block: BlockReference
+        /// The peer of that region that told it; null when that is not known.
+        @Nullable public var toldBy: Int?
+        public var source: KnowledgeSource
+        /// How long before that region had been heard last.
+        public var ageMS: Milliseconds
+
+        public init(block: BlockReference, toldBy: Int?, source: KnowledgeSource, ageMS: Milliseconds) {
+            self.block = block
+            self.toldBy = toldBy
+            self.source = source
+            self.ageMS = min(ageMS, Milliseconds(Double(GivenUpRegion.longestAgeMS)))
+        }
+    }
+
+    public init(region: String, epoch: UInt64 = 0, known: Known? = nil) {
+        self.region = region
+        self.epoch = epoch
+        self.known = known
+    }
+
+    /// Takes the higher epoch and the higher block of the two. For equal blocks, the more recent report wins.
+    public func knowing(_ other: GivenUpRegion) -> GivenUpRegion {
+        var best = self
+        best.epoch = max(epoch, other.epoch)
+        guard let theirs = other.known else { return best }
+        if let known, (theirs.block.blockNum, known.ageMS) <= (known.block.blockNum, theirs.ageMS) { return best }
+        best.known = theirs
+        return best
+    }
+}
+
+/// Who heard what is known of another region.
+public struct KnowledgeSource: Word {
+    public let rawValue: String
+    public init(rawValue: String) { self.rawValue = rawValue }
+
+    /// Peers, which ask those of other regions all the time.
+    public static let beacon: Self = "beacon"
+    /// A command, which asked them itself.
+    public static let command: Self = "command"
+    /// The log stores a source as its position in this list, counted from 1.
+    public static let known: [Self] = [.beacon, .command]
 }

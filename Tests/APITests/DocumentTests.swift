@@ -308,7 +308,7 @@ private let id1034 = String(repeating: "0", count: 5) + "40a" + String(repeating
     @Test func whatOperatorsDoIsSpelledAsTheReferenceSays() throws {
         let act = ActDocument(
             operation: "pause-1", who: "alice@bp1", from: "10.0.0.1", reason: "disk",
-            at: UTCInstant(unixMilliseconds: 0))
+            at: 0)
         let actJSON =
             #"{"operation":"pause-1","who":"alice@bp1","from":"10.0.0.1","reason":"disk","at":"1970-01-01T00:00:00.000Z"}"#
         try expectJSON(act, actJSON)

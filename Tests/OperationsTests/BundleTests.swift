@@ -442,7 +442,7 @@ private enum Secret {
                 ]
             })
         let act = ActDocument(
-            operation: "a", who: Secret.token, from: "x", reason: Secret.text, at: UTCInstant(unixMilliseconds: 0))
+            operation: "a", who: Secret.token, from: "x", reason: Secret.text, at: 0)
         papers.said.pause = act
         papers.history.entries[0].act = act
         papers.history.entries[0].outcome = Secret.text

@@ -257,7 +257,7 @@ final class FakeRegions: Sendable {
             request,
             act: ActDocument(
                 operation: metadata.operation ?? "", who: metadata.who ?? "", from: "127.0.0.1",
-                reason: metadata.reason ?? "", at: UTCInstant(unixMilliseconds: PeerFixture.now)))
+                reason: metadata.reason ?? "", at: PeerFixture.now))
         if let operation = metadata.operation { state.operations.insert(operation) }
         return document(state, changed: true)
     }

@@ -86,7 +86,7 @@ import Testing
         var pause = LogEntryDocument(index: 9, term: 3, kind: .region, size: 90)
         pause.region = .init(
             epoch: 4, expects: 3, state: "active", paused: true,
-            act: .init(operation: "p", who: "alice", from: "x", reason: "why", at: time(50)))
+            act: .init(operation: "p", who: "alice", from: "x", reason: "why", at: time(50).unixMilliseconds))
         let testimonies = (1...3).map { peer in
             Incident.Testimony(
                 peer: peer, term: 3, clock: nil,

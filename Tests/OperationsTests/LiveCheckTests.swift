@@ -116,7 +116,7 @@ import Testing
     @Test func whoPausedAndWhoIsInMaintenanceIsOnTheScreen() {
         let act = ActDocument(
             operation: "p", who: "alice@bp1", from: "10.0.0.1", reason: "disk\u{1b}[2J swap",
-            at: UTCInstant(unixMilliseconds: PeerFixture.now))
+            at: PeerFixture.now)
         let reports = [1, 2, 3].map { id -> PeerReport in
             var said = id == 2 ? PeerFixture.leader() : PeerFixture.follower(id)
             (said.can, said.paused, said.pause, said.reason) = (false, true, act, id == 2 ? .regionPaused : .notLeader)

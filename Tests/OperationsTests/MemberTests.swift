@@ -77,7 +77,7 @@ private final class FakeGroup: Sendable {
                 index: state.index, term: 7, epoch: 3, at: nil, event: .memberAdded,
                 act: ActDocument(
                     operation: operation ?? "", who: "", from: "", reason: "",
-                    at: UTCInstant(unixMilliseconds: PeerFixture.now))))
+                    at: PeerFixture.now)))
         if state.losesAnswer == call { return .json(.conflict, ErrorDocument(.outcomeUnknown).json()) }
         return .json(.ok, MembersDocument(status(id, state)).json())
     }

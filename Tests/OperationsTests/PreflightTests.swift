@@ -60,7 +60,7 @@ func report(_ region: String, epoch: UInt64, activated: UInt64? = nil, head: UIn
 
 let alice = ActDocument(
     operation: "pause-1", who: "alice@ops-1", from: "127.0.0.1", reason: "disk swap",
-    at: UTCInstant(unixMilliseconds: PeerFixture.now))
+    at: PeerFixture.now)
 
 /// What is wrong, what the pre-flight calls it, how bad it is, and the words that must be in it and its remedy.
 struct Flaw: Sendable, CustomTestStringConvertible {

@@ -310,7 +310,7 @@ private enum Scene: String, CaseIterable {
     private func act(_ operation: String, _ seconds: Int64, _ reason: String) -> ActDocument {
         ActDocument(
             operation: operation, who: "alice@ops-1", from: "127.0.0.1 (token)", reason: reason,
-            at: time(seconds))
+            at: time(seconds).unixMilliseconds)
     }
 
     private var histories: [RegionHistory] {

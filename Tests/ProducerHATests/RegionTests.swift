@@ -28,7 +28,7 @@ import Vocabulary
     }
 
     private static let known = GivenUpRegion.Known(
-        head: BlockID(number: 123, digest: .zero), teller: PeerID(2), source: .beacon, ageMS: 1200)
+        block: BlockReference(BlockID(number: 123, digest: .zero)), toldBy: 2, source: .beacon, ageMS: 1200)
 
     private final class Log {
         var state = GroupState()
@@ -125,7 +125,7 @@ import Vocabulary
         log.change(.active)
         let base = try Chain.block(on: nil, slot: 10)
         log.change(.standby, base: base)
-        let lost = GivenUpRegion(name: "east", known: Self.known)
+        let lost = GivenUpRegion(region: "east", known: Self.known)
         // It names no block to go on from, and the record has it all the same.
         #expect(log.change(.active, epoch: 1_000_000, givenUp: lost) == .accepted)
         let state = try #require(GroupState(log.state.snapshot()))
@@ -144,7 +144,7 @@ import Vocabulary
         log.change(.active, base: base)
         let block = try Chain.block(on: try Chain.ref(base), slot: 11)
         _ = log.state.apply(Entry(index: log.state.index + 1, term: 3, kind: .block, payload: block))
-        let lost = GivenUpRegion(name: "east", known: Self.known)
+        let lost = GivenUpRegion(region: "east", known: Self.known)
         #expect(log.change(.active, epoch: 1_000_000, renews: true, givenUp: lost) == .accepted)
         #expect(log.state.region.base == (try Chain.ref(block).id))
         let item = try #require(log.state.history.items.last)
@@ -170,11 +170,11 @@ import Vocabulary
     @Test func aRecordOfWhatWasKnownIsReadAsItWasWritten() {
         let head = BlockID(number: 123, digest: .zero)
         let regions = [
-            GivenUpRegion(name: ""), GivenUpRegion(name: "east", epoch: 1 << 60),
-            GivenUpRegion(name: "east", known: Self.known),
+            GivenUpRegion(region: ""), GivenUpRegion(region: "east", epoch: 1 << 60),
+            GivenUpRegion(region: "east", known: Self.known),
             GivenUpRegion(
-                name: String(repeating: "e", count: OperatorAct.longestName),
-                known: .init(head: head, teller: nil, source: .command, ageMS: .max)),
+                region: String(repeating: "e", count: OperatorAct.longestName),
+                known: .init(block: BlockReference(head), toldBy: nil, source: .command, ageMS: 1e19)),
         ]
         var random = SplitMix64(seed: 12)
         for region in regions {
@@ -189,28 +189,30 @@ import Vocabulary
                 if let read = RegionChange(encoded: damaged) { #expect(read.encoded() == damaged) }
             }
         }
-        let long = GivenUpRegion(name: String(repeating: "e", count: OperatorAct.longestName + 1))
+        let long = GivenUpRegion(region: String(repeating: "e", count: OperatorAct.longestName + 1))
         let change = RegionChange(expects: 1, epoch: 2, activity: .active, isPaused: false, givenUp: long)
         #expect(RegionChange(encoded: change.encoded()) == nil)
     }
 
     @Test func ofTwoWordsTheHigherBlockCountsAndThenTheYoungerOne() {
-        func word(_ number: UInt32, _ age: UInt64) -> GivenUpRegion.Known {
-            .init(head: BlockID(number: number, digest: .zero), teller: nil, source: .command, ageMS: age)
+        func word(_ number: UInt32, _ age: Milliseconds) -> GivenUpRegion.Known {
+            .init(
+                block: BlockReference(BlockID(number: number, digest: .zero)), toldBy: nil, source: .command, ageMS: age
+            )
         }
-        func region(_ number: UInt32, _ age: UInt64, epoch: UInt64 = 0) -> GivenUpRegion {
-            GivenUpRegion(name: "east", epoch: epoch, known: word(number, age))
+        func region(_ number: UInt32, _ age: Milliseconds, epoch: UInt64 = 0) -> GivenUpRegion {
+            GivenUpRegion(region: "east", epoch: epoch, known: word(number, age))
         }
-        let nothing = GivenUpRegion(name: "east")
-        let own = GivenUpRegion(name: "east", known: Self.known)
+        let nothing = GivenUpRegion(region: "east")
+        let own = GivenUpRegion(region: "east", known: Self.known)
         #expect(nothing.knowing(nothing) == nothing && own.knowing(nothing) == own)
         #expect(nothing.knowing(own) == own)
         #expect(own.knowing(region(122, 0)) == own && own.knowing(region(123, 1300)) == own)
         #expect(own.knowing(region(124, 9000)).known == word(124, 9000))
         #expect(own.knowing(region(123, 1100)).known == word(123, 1100))
         // Each of the two counts for itself.
-        #expect(own.knowing(region(122, 0, epoch: 7)) == GivenUpRegion(name: "east", epoch: 7, known: Self.known))
-        #expect(region(1, 0, epoch: 7).knowing(own) == GivenUpRegion(name: "east", epoch: 7, known: Self.known))
+        #expect(own.knowing(region(122, 0, epoch: 7)) == GivenUpRegion(region: "east", epoch: 7, known: Self.known))
+        #expect(region(1, 0, epoch: 7).knowing(own) == GivenUpRegion(region: "east", epoch: 7, known: Self.known))
     }
 
     /// Two peers that tell each other what they heard must not make it young again.
@@ -222,27 +224,29 @@ import Vocabulary
         }
         func at(_ milliseconds: Int64) -> Instant { Instant(nanoseconds: milliseconds * 1_000_000) }
         var watch = RegionWatch(others: ["west", "north"])
-        #expect(watch.givenUp(nil, at: at(1000)) == GivenUpRegion(name: ""))
+        #expect(watch.givenUp(nil, at: at(1000)) == GivenUpRegion(region: ""))
         watch.hear(report(7), from: PeerID(2), at: at(1000))
         for time in stride(from: Int64(2000), through: 9000, by: 1000) {
             // Another peer of this group tells what it heard then.
             watch.hear(report(7).asHearsay, from: PeerID(2), at: at(1000))
             #expect(watch.heard["west"]?.at == at(1000))
-            #expect(watch.givenUp(nil, at: at(time)).known?.ageMS == UInt64(time - 1000))
+            #expect(watch.givenUp(nil, at: at(time)).known?.ageMS == Milliseconds(Double(time - 1000)))
         }
         // One that is behind says so of the head alone, and the block stays the word of whoever told it.
         watch.hear(report(5), from: PeerID(3), at: at(10_000))
         // Nor does it make old what was heard here since.
         watch.hear(report(7).asHearsay, from: PeerID(2), at: at(1000))
         let known = watch.givenUp("west", at: at(10_500))
-        #expect(known.known == .init(head: report(7).head ?? .zero, teller: PeerID(2), source: .beacon, ageMS: 500))
+        #expect(
+            known.known == .init(block: BlockReference(report(7).head ?? .zero), toldBy: 2, source: .beacon, ageMS: 500)
+        )
         watch.hear(report(5, epoch: 2), from: PeerID(3), at: at(11_000))
         #expect(watch.givenUp("west", at: at(11_500)).known?.ageMS == 500)
         watch.hear(report(8), from: PeerID(3), at: at(12_000))
-        #expect(watch.givenUp("west", at: at(12_000)).known?.teller == PeerID(3))
+        #expect(watch.givenUp("west", at: at(12_000)).known?.toldBy == 3)
         #expect(watch.givenUp("west", at: at(12_000)).epoch == 3)
-        #expect(watch.givenUp("north", at: at(12_000)) == GivenUpRegion(name: "north"))
-        #expect(watch.givenUp(nil, at: at(12_000)).name == "west")
+        #expect(watch.givenUp("north", at: at(12_000)) == GivenUpRegion(region: "north"))
+        #expect(watch.givenUp(nil, at: at(12_000)).region == "west")
     }
 
     @Test func entriesAreReadAsTheyWereWritten() {

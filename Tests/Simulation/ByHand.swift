@@ -45,16 +45,10 @@ extension TwoRegions {
         let chain = checkers.chain.suffix(40)
         guard let last = chain.last, let block = random.chance(2, in: 3) ? last : chain.randomElement(using: &random)
         else { return }
-        let activity: RegionActivity =
-            switch facts.standing {
-            case .standby: .standby
-            case .active: .active
-            case .activating: .activating
-            }
         send(
             .region(
                 RegionChange(
-                    expects: facts.epoch, epoch: facts.epoch + 1, activity: activity, isPaused: facts.isPaused,
+                    expects: facts.epoch, epoch: facts.epoch + 1, activity: facts.standing, isPaused: facts.isPaused,
                     base: checkers.bytes[block.hex], act: act("rebase-\(time)", worlds[region]))),
             to: region)
     }

@@ -89,7 +89,8 @@ extension TwoRegions {
         case .end(let id, let outcome, let words, let gapMS):
             guard state.openSwitch?.id == id else { return .unchanged }
             change = .record(
-                .switchEnds(SwitchEnd(id: id, isDone: outcome == .done, words: words, gapMS: gapMS, at: act.at)))
+                .switchEnds(
+                    SwitchEnd(id: id, isDone: outcome == .done, words: words, gapMS: gapMS, at: world.timeOfDay)))
         case .deactivate(let standing, let expects, let epoch, let record):
             if isEarlier { return .done }
             if !isHasty, let refusal = refusal(record, expects, epoch, state) { return refusal }

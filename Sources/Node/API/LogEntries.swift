@@ -53,7 +53,7 @@ extension LogEntryDocument.Region {
         self.init(
             epoch: change.epoch, expects: change.expects, state: change.activity.description, paused: change.isPaused,
             base: change.base.flatMap { try? BlockHeader(parsingPrefixOf: $0) }.map { $0.number },
-            act: change.act.map { ActDocument($0) }, givenUp: change.givenUp.map { GivenUpDocument($0) })
+            act: change.act, givenUp: change.givenUp)
     }
 }
 
@@ -64,7 +64,7 @@ extension LogEntryDocument.Operation {
             event: HistoryEvent(change.step), peer: change.peer.value,
             about: "peers \(ids), \(change.members.quorum) of them a quorum",
             at: UTCInstant(unixMilliseconds: change.at),
-            act: change.act.map { ActDocument($0) })
+            act: change.act)
     }
 
     init(_ record: Record) {
@@ -72,16 +72,16 @@ extension LogEntryDocument.Operation {
         switch record {
         case .leads(let peer, let at): self.init(event: .leads, peer: peer.value, at: time(at))
         case .transfer(let peer, let act):
-            self.init(event: .transfer, peer: peer.value, at: time(act.at), act: ActDocument(act))
+            self.init(event: .transfer, peer: peer.value, at: act.at, act: act)
         case .transferFailed(let operation, let why, let at):
             self.init(event: .transferFailed, at: time(at), ends: operation, outcome: why)
         case .maintenance(let peer, let isOn, let act):
             self.init(
-                event: isOn ? .maintenanceOn : .maintenanceOff, peer: peer.value, at: time(act.at),
-                act: ActDocument(act))
-        case .confirm(_, let act): self.init(event: .confirm, at: time(act.at), act: ActDocument(act))
+                event: isOn ? .maintenanceOn : .maintenanceOff, peer: peer.value, at: act.at,
+                act: act)
+        case .confirm(_, let act): self.init(event: .confirm, at: act.at, act: act)
         case .switchBegins(let note):
-            self.init(event: .failover, about: note.words, at: time(note.act.at), act: ActDocument(note.act))
+            self.init(event: .failover, about: note.summary, at: note.act.at, act: note.act)
         case .switchEnds(let end):
             self.init(
                 event: .failover, at: time(end.at), ends: end.id,

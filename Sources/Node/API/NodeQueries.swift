@@ -102,12 +102,12 @@ extension Node {
                 membersIndex: replica.state.membersAt),
             peers: peers.filter { $0.id != raft.settings.id.value }.map { other($0, now) },
             production: .init(
-                regionActive: region.activity == .active, state: RegionStanding(region.activity),
-                activatedEpoch: region.activatedEpoch, switch: region.openSwitch.map { SwitchDocument($0) },
+                regionActive: region.activity == .active, state: region.activity,
+                activatedEpoch: region.activatedEpoch, switch: region.openSwitch,
                 lastDrill: region.lastDrill.map { .init($0) },
                 superseded: region.superseded.map { .init($0) },
                 epoch: region.epoch, paused: region.isPaused,
-                pause: region.pause.map(ActDocument.init), canProduce: obstacle == nil,
+                pause: region.pause, canProduce: obstacle == nil,
                 reason: obstacle,
                 head: replica.state.head.map {
                     .init(

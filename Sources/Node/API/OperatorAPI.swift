@@ -247,9 +247,9 @@ extension Node {
         let region = replica.state.region
         return RegionDocument(
             changed: changed, epoch: region.epoch, regionActive: region.activity == .active,
-            state: RegionStanding(region.activity), paused: region.isPaused, activatedEpoch: region.activatedEpoch,
+            state: region.activity, paused: region.isPaused, activatedEpoch: region.activatedEpoch,
             index: index, head: replica.state.head.map { BlockReference($0.block.id) },
-            switch: region.openSwitch.map { SwitchDocument($0) })
+            switch: region.openSwitch)
     }
 
     func maintenance(_ request: MaintenanceRequest, changed: Bool, index: LogIndex?) -> MaintenanceDocument {
@@ -277,7 +277,7 @@ extension Node {
 
     var maintenanceDocuments: [StatusDocument.Maintenance] {
         replica.state.maintenance.sorted { $0.key < $1.key }
-            .map { .init(peer: $0.key.value, act: ActDocument($0.value)) }
+            .map { .init(peer: $0.key.value, act: $0.value) }
     }
 
     /// Completes once no hand-over is under way any more. A hand-over has its own deadlines.
@@ -286,14 +286,6 @@ extension Node {
         let promise = eventLoop.makePromise(of: TransferOutcome.self)
         transferWaiters.append(promise)
         return promise.futureResult.map { _ in }
-    }
-}
-
-extension ActDocument {
-    init(_ act: OperatorAct) {
-        self.init(
-            operation: act.operation, who: act.who, from: act.from, reason: act.reason,
-            at: UTCInstant(unixMilliseconds: act.at))
     }
 }
 
@@ -310,7 +302,7 @@ extension HistoryEntry {
         return history.items.map { item in
             var entry = HistoryEntry(
                 index: item.index, term: item.term, epoch: item.epoch,
-                at: item.at.map { UTCInstant(unixMilliseconds: $0) }, event: .leads, act: item.act.map(ActDocument.init)
+                at: item.at.map { UTCInstant(unixMilliseconds: $0) }, event: .leads, act: item.act
             )
             switch item.event {
             case .leads(let peer): entry.peer = peer.value
@@ -321,21 +313,16 @@ extension HistoryEntry {
                 (entry.event, entry.peer) = (isOn ? .maintenanceOn : .maintenanceOff, peer.value)
             case .region(let activity, let isPaused, let base):
                 entry.base = base
-                entry.givenUp = item.givenUp.map { GivenUpDocument($0) }
+                entry.givenUp = item.givenUp
                 if isPaused != region?.isPaused ?? false {
                     entry.event = isPaused ? .pause : .resume
                 } else {
-                    entry.event =
-                        switch activity {
-                        case .active: .active
-                        case .standby: .standby
-                        case .activating: .activating
-                        }
+                    entry.event = HistoryEvent(rawValue: activity.rawValue)
                 }
                 region = (activity, isPaused)
             case .confirm: entry.event = .confirm
             case .switches(let note):
-                (entry.event, entry.about) = (.failover, note.words)
+                (entry.event, entry.about) = (.failover, note.summary)
                 entry.end(item)
             case .member(let peer, let step): (entry.event, entry.peer) = (HistoryEvent(step), peer.value)
             case .leftBehind(let name, let epoch, let fork):

@@ -110,16 +110,16 @@ extension NodeAPI {
             let from = node.replica.state.region.openSwitch?.from
             return regions.givenUp(from.flatMap { regions.others.contains($0) ? $0 : nil }, at: Clock.now())
         }
-        guard let region = GivenUpRegion(told) else {
+        guard told.isValid else {
             throw .malformed(
                 "given_up is a region, in one line of at most \(OperatorAct.longestName) bytes, and of what is known the "
                     + "block, told_by, source (beacon or command) and age_ms")
         }
         // None of those that it knows.
-        guard region.name.isEmpty || regions.others.contains(region.name) else {
+        guard told.region.isEmpty || regions.others.contains(told.region) else {
             return regions.givenUp(nil, at: Clock.now())
         }
-        return region.knowing(regions.givenUp(region.name, at: Clock.now()))
+        return told.knowing(regions.givenUp(told.region, at: Clock.now()))
     }
 
     /// Why a change was refused before it was proposed.
@@ -250,7 +250,8 @@ extension NodeAPI {
             return answer(.document(node.region(changed: false, index: nil)))
         }
         let end = SwitchEnd(
-            id: body.id, isDone: isDone, words: body.words, gapMS: body.gapMS.map { Int64($0) }, at: act.at)
+            id: body.id, isDone: isDone, words: body.words, gapMS: body.gapMS.map { Int64($0) },
+            at: act.at.unixMilliseconds)
         return answer(to: act, node.change(.record(.switchEnds(end))))
     }
 }
@@ -268,7 +269,7 @@ extension GroupState {
 
 extension Node {
     var openSwitchWords: String? {
-        replica.state.region.openSwitch.map { "the switch \($0.id), \($0.words), has begun and not ended" }
+        replica.state.region.openSwitch.map { "the switch \($0.id), \($0.summary), has begun and not ended" }
     }
 
     var openSwitchDetails: [String: JSONValue] {
@@ -276,7 +277,7 @@ extension Node {
         return [
             "switch": .string(note.id), "from": .string(note.from), "to": .string(note.to),
             "who": .string(note.act.who),
-            "began_at": .string(UTCInstant(unixMilliseconds: note.act.at).description),
+            "began_at": .string(note.act.at.description),
         ]
     }
 
@@ -288,7 +289,7 @@ extension Node {
             document.base = region.base.map { BlockReference($0) }
             document.leaderID = Int(leaderID)
             document.term = replica.raft.term
-            document.switch = region.openSwitch.map { SwitchDocument($0) }
+            document.switch = region.openSwitch
             return document
         }
     }

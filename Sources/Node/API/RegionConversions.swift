@@ -8,16 +8,9 @@ import Vocabulary
 
 // Converts between the replicated state of regions and the API's documents.
 
-extension BlockReference {
-    init(_ id: BlockID) { self.init(blockNum: id.blockNumber, blockID: id.hex) }
-}
-
 extension OpenSwitch {
-    var words: String { "\(self.from.isEmpty ? "no region" : self.from) to \(self.to), \(self.kind)" }
-}
-
-extension SwitchDocument {
-    init(_ begun: OpenSwitch) { self.init(begun.record, act: ActDocument(begun.act)) }
+    /// For example "east to west, planned".
+    var summary: String { "\(self.from.isEmpty ? "no region" : self.from) to \(self.to), \(self.kind)" }
 }
 
 extension RegionReport {
@@ -33,37 +26,19 @@ extension History.Event {
     }
 }
 
-extension GivenUpDocument {
-    init(_ region: GivenUpRegion) {
-        self.init(
-            region: region.name, epoch: region.epoch,
-            known: region.known.map { known in
-                .init(
-                    block: BlockReference(known.head), toldBy: known.teller?.value,
-                    source: known.source == .beacon ? .beacon : .command, ageMS: Milliseconds(Double(known.ageMS)))
-            })
+extension GivenUpRegion {
+    /// Whether the log can store what a caller has sent.
+    var isValid: Bool {
+        guard region.isLine(ofAtMost: OperatorAct.longestName) else { return false }
+        guard let known else { return true }
+        return KnowledgeSource.known.contains(known.source)
+            && BlockID(hex: known.block.blockID)?.blockNumber == known.block.blockNum
+            && known.toldBy ?? 0 >= 0 && UInt64(exactly: known.ageMS.value.rounded()) != nil
     }
 }
 
-extension GivenUpRegion {
-    /// nil for words of a later version, and for what the log does not take.
-    init?(_ document: GivenUpDocument) {
-        guard document.region.utf8.count <= OperatorAct.longestName,
-            !document.region.unicodeScalars.contains(where: \.breaksLines)
-        else { return nil }
-        self.init(name: document.region, epoch: document.epoch)
-        guard let known = document.known else { return }
-        let source: Source
-        switch known.source {
-        case .beacon: source = .beacon
-        case .command: source = .command
-        default: return nil
-        }
-        guard let head = BlockID(hex: known.block.blockID), head.blockNumber == known.block.blockNum,
-            known.toldBy ?? 0 >= 0, let age = UInt64(exactly: known.ageMS.value.rounded())
-        else { return nil }
-        self.known = .init(head: head, teller: known.toldBy.map { PeerID($0) }, source: source, ageMS: age)
-    }
+extension String {
+    func isLine(ofAtMost bytes: Int) -> Bool { utf8.count <= bytes && !unicodeScalars.contains(where: \.breaksLines) }
 }
 
 extension LossDocument.Superseded {
@@ -86,7 +61,7 @@ extension RegionReportDocument {
     /// Without what the replicated state of the peer's own region knows beyond a report.
     init(_ report: RegionReport, peer: PeerID?) {
         self.init(
-            region: report.name, peer: peer?.value ?? -1, epoch: report.epoch, state: RegionStanding(report.activity),
+            region: report.name, peer: peer?.value ?? -1, epoch: report.epoch, state: report.activity,
             paused: false, activatedEpoch: report.activatedEpoch, current: report.isCurrent, leaderID: -1, term: 0,
             head: report.head.map { BlockReference($0) }, inherited: report.inherited.map { BlockReference($0) })
     }
@@ -96,7 +71,7 @@ extension RegionReport {
     /// nil for words of a later version, or ids that are none.
     /// - Parameter own: the region that hears it.
     init?(_ document: RegionReportDocument, heardBy own: RegionState, on head: BlockID?) {
-        guard let activity = RegionActivity(document.state), document.schemaVersion == .current,
+        guard RegionActivity.known.contains(document.state), document.schemaVersion == .current,
             document.region.utf8.count <= OperatorAct.longestName
         else { return nil }
         var ids: [BlockID?] = []
@@ -113,7 +88,8 @@ extension RegionReport {
         // what they both were given, and its own last block, if that was given to the other one. A version that does not tell what it has of others says nothing better than its base.
         let isShared = base != nil && (base == own.inherited || base == head)
         self.init(
-            name: document.region, epoch: document.epoch, activity: activity, activatedEpoch: document.activatedEpoch,
+            name: document.region, epoch: document.epoch, activity: document.state,
+            activatedEpoch: document.activatedEpoch,
             isCurrent: document.current, head: ids[0], inherited: isShared ? base : told ?? base)
     }
 }

@@ -14,7 +14,7 @@ extension RegionFacts {
     /// Nil: in a state that this version does not know.
     init?(_ status: StatusDocument) {
         let production = status.production
-        guard let standing = production.state.flatMap({ RegionActivity($0) }) else { return nil }
+        guard let standing = production.state, RegionActivity.known.contains(standing) else { return nil }
         self.init(
             name: status.peer.region, epoch: production.epoch, standing: standing, isPaused: production.paused,
             activatedEpoch: production.activatedEpoch ?? 0,

@@ -286,7 +286,7 @@ struct SwitchRun {
         case .begin(let record): return call("switch/begin", record)
         case .deactivate(let activity, let expects, let epoch, let id):
             return call(
-                "deactivate", RegionRequest(expects: expects, epoch: epoch, state: .init(activity), switch: id))
+                "deactivate", RegionRequest(expects: expects, epoch: epoch, state: activity, switch: id))
         case .seal(let expects, let id):
             return call("deactivate", RegionRequest(expects: expects, state: .standby, switch: id, renew: true))
         case .activate(let expects, let epoch, let base, let isForced, let id):
@@ -421,7 +421,7 @@ struct SwitchRun {
         switch (from.standing, from.isPaused) {
         case (.active, false): return "\(from.name) is active, as before"
         case (.active, true): return "\(from.name) is active, and paused: prodha resume --region \(from.name)"
-        case (.standby, _), (.activating, _):
+        default:
             return "\(from.name) was active again, and is \(from.standing) now: somebody stopped it since"
         }
     }

@@ -1,0 +1,134 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import Raft
+
+// The binary form of the replicated state in snapshots. Version 2 added the chain id, version 3 operators and the
+// history, version 4 other regions, and version 5 the members.
+
+extension GroupState: BinaryCodable {
+    private static let snapshotVersion: UInt8 = 5
+
+    public func snapshot() -> Snapshot { Snapshot(index: index, term: term, state: encoded()) }
+
+    /// Returns nil unless the bytes are a snapshot of a known version.
+    public init?(_ snapshot: Snapshot) {
+        self.init(encoded: snapshot.state)
+        index = snapshot.index
+        term = snapshot.term
+    }
+
+    public func encode(to out: inout BinaryEncoder) {
+        // Until the members change, the snapshot stays readable for peers that know only version 4.
+        out.byte(members == nil ? Self.snapshotVersion - 1 : Self.snapshotVersion)
+        out.bytes(groupID?.bytes ?? [])
+        out.byte(producers.rawValue)
+        out.bytes(chainID?.bytes ?? [])
+        out.number(region.epoch)
+        out.value(region.activity)
+        out.flags(region.isPaused)
+        // Versions before 4 have the number of the base block here.
+        out.number(0)
+        out.number(UInt64(refused.count))
+        for index in refused { out.number(index) }
+        out.optional(head)
+        out.optional(region.pause)
+        out.number(UInt64(maintenance.count))
+        // Sorted, so that equal states have equal bytes.
+        for (peer, act) in maintenance.sorted(by: { $0.key < $1.key }) {
+            out.value(peer)
+            out.value(act)
+        }
+        out.value(history)
+        region.encodeVersion4Fields(to: &out)
+        if let members {
+            out.number(membersAt)
+            out.value(members)
+        }
+    }
+
+    public init(from input: inout BinaryDecoder) throws {
+        let version = try input.byte()
+        try require((1...Self.snapshotVersion).contains(version))
+        let group = try input.bytes()
+        groupID = GroupID(bytes: group)
+        try require(group.isEmpty || group.count == 16)
+        producers = try require(ChainProducers(rawValue: input.byte()))
+        if version >= 2 { chainID = try input.blockID()?.checksum }
+        region = try RegionState(epoch: input.number(), activity: input.value(), isPaused: input.flag())
+        try require(input.number() == 0 || version < 4)
+        for _ in try 0..<input.count(atMost: Self.refusedKept) { try refused.append(input.number()) }
+        head = try input.optional()
+        if version >= 3 {
+            region.pause = try input.optional()
+            for _ in try 0..<input.count(atMost: Self.mostInMaintenance) {
+                let peer: PeerID = try input.value()
+                try require(maintenance.keys.allSatisfy { $0 < peer })
+                maintenance[peer] = try input.value()
+            }
+            history = try input.value()
+        }
+        if version >= 4 {
+            try region.decodeVersion4Fields(from: &input)
+        } else if region.activity == .active {
+            // Older versions did not record it. Assume that the last change of the epoch was the activation.
+            region.activatedEpoch = region.epoch
+        }
+        if version >= 5 {
+            membersAt = try input.number()
+            members = try input.value()
+        }
+    }
+}
+
+extension Head: BinaryCodable {
+    public func encode(to out: inout BinaryEncoder) {
+        out.number(index)
+        out.number(term)
+        out.bytes(bytes)
+    }
+
+    public init(from input: inout BinaryDecoder) throws {
+        index = try input.number()
+        term = try input.number()
+        bytes = try input.bytes()
+        block = try BlockRef(BlockHeader(parsingPrefixOf: bytes))
+    }
+}
+
+extension RegionState {
+    fileprivate func encodeVersion4Fields(to out: inout BinaryEncoder) {
+        out.number(activatedEpoch)
+        out.number(activatedAt)
+        out.number(confirmedAt)
+        out.blockID(base)
+        out.flags(openSwitch != nil, superseded != nil, lastDrill != nil, inherited != nil)
+        out.value(openSwitch)
+        if let superseded {
+            out.value(superseded.by)
+            out.number(UInt64(superseded.lostFrom))
+            out.blockID(superseded.head)
+            out.value(superseded.at)
+        }
+        if let lastDrill {
+            out.value(lastDrill.at)
+            out.optional(lastDrill.gapMS)
+        }
+        if let inherited { out.blockID(inherited) }
+    }
+
+    fileprivate mutating func decodeVersion4Fields(from input: inout BinaryDecoder) throws {
+        activatedEpoch = try input.number()
+        activatedAt = try input.number()
+        confirmedAt = try input.number()
+        base = try input.blockID()
+        let has = try input.flags(count: 4)
+        if has[0] { openSwitch = try input.value() }
+        if has[1] {
+            superseded = try Superseded(
+                by: input.value(), lostFrom: input.height(), head: input.blockID(), at: input.value())
+        }
+        if has[2] { lastDrill = try Drill(at: input.value(), gapMS: input.optional()) }
+        if has[3] { inherited = try require(input.blockID()) as BlockID }
+    }
+}
