@@ -8,12 +8,12 @@ import Testing
 /// A shell on a terminal of the harness behaves as on any other.
 @Suite(.serialized, .timeLimit(.minutes(2))) struct PseudoTerminalTests {
     private func withShell(
-        _ command: [String] = ["/bin/bash", "--norc", "--noprofile", "-i"],
+        _ command: [String] = ["/bin/bash", "--norc", "--noprofile", "-i"], columns: Int = 100,
         _ body: (PseudoTerminal) async throws -> Void
     ) async throws {
         try await TemporaryDirectory.with { directory in
             let shell = try await PseudoTerminal.start(
-                command, in: directory, environment: ["PS1": "at your service> "])
+                command, in: directory, environment: ["PS1": "at your service> "], columns: columns)
             try await body(shell)
         }
     }
@@ -73,12 +73,14 @@ import Testing
 
     /// readline moves, inserts and wraps; what it shows is what was typed.
     @Test(arguments: [40, 100]) func aLineIsEdited(columns: Int) async throws {
-        try await withShell { shell in
-            try shell.resize(rows: 30, columns: columns)
+        // The terminal has its width from the start, because bash can miss a resize while it starts.
+        try await withShell(columns: columns) { shell in
             try await prompt(shell)
             let words = (1...30).map { "word\($0)" }.joined(separator: " ")
             try await shell.type("echo \(words)")
+            try await shell.shows(text: words)
             try await shell.press(.home, .right, .right, .right, .right)
+            try await shell.shows("the cursor after echo") { $0.current.column == 21 }
             try await shell.type(" first", eachAfter: .milliseconds(1))
             try await shell.shows("the line") { screen in
                 let (line, column) = screen.current
