@@ -158,10 +158,8 @@ private func split(_ rest: inout ArraySlice<UInt8>, _ error: inout P2PStreamErro
     if length > messageLimit { error = .oversized(length: length, limit: messageLimit) }
     guard error == nil, rest.count >= 4 + Int(length) else { return nil }
     let frame = Array(rest.prefix(4 + Int(length)))
-    let kind = try? ByteReader.read(Array(frame.dropFirst(4))) { reader throws(MalformedBlock) in
-        try reader.varuint32("kind")
-    }
-    guard let kind else {
+    var reader = ByteReader(frame.dropFirst(4))
+    guard let kind = try? reader.varuint32("kind") else {
         error = .malformedType
         return nil
     }

@@ -86,13 +86,9 @@ public struct BlockBuilder: Sendable {
             let head = bytes
             let signatures: [UInt8] = [0]
             let compression = [PackedTransaction.Compression.none.rawValue]
-            var free: [UInt8] = []
-            free.append(varuint32: UInt32(clamping: contextFreeData.count))
-            free += contextFreeData
-            var packed: [UInt8] = []
-            packed.append(varuint32: UInt32(clamping: transaction.count))
-            packed += transaction
-            bytes.append(1)  // a packed transaction follows, no mere id
+            let free = [UInt8].counted(contextFreeData)
+            let packed = [UInt8].counted(transaction)
+            bytes.append(1)  // a packed transaction follows, not an id
             bytes += signatures + compression + free + packed
             let prunable = Checksum256.sha256(signatures + free)
             digest = .sha256(head + Checksum256.sha256(compression + packed + prunable.bytes).bytes)
@@ -100,10 +96,7 @@ public struct BlockBuilder: Sendable {
 
         /// How much longer a receipt becomes if its empty transaction is replaced by one with `size` bytes.
         static func growth(_ size: Int) -> Int {
-            func width(_ value: UInt32) -> Int {
-                max(1, (32 - value.leadingZeroBitCount + 6) / 7)
-            }
-            return size + width(UInt32(clamping: size)) - 1 + width(words(size)) - 1
+            size + [UInt8].varuint32(size).count - 1 + [UInt8].varuint32(words(size)).count - 1
         }
 
         private static func words(_ size: Int) -> UInt32 {

@@ -30,21 +30,10 @@ public struct BlockHeader: Hashable, Sendable {
     /// `proper_svnn_schedule_version`).
     public var isSavanna: Bool { scheduleVersion == 1 << 31 }
 
-    /// Reads the header at the beginning of a packed `signed_block` and ignores the rest. Allocates memory only for new
-    /// producers and extensions.
-    public init(parsingPrefixOf bytes: UnsafeRawBufferPointer) throws(MalformedBlock) {
+    /// Reads the header at the beginning of a packed `signed_block` and ignores the rest.
+    public init(parsingPrefixOf bytes: some Collection<UInt8>) throws(MalformedBlock) {
         var reader = ByteReader(bytes)
         try self.init(from: &reader)
-    }
-
-    /// The same. Offsets in errors count from the first byte of `bytes`.
-    public init(parsingPrefixOf bytes: [UInt8]) throws(MalformedBlock) {
-        self = try ByteReader.read(bytes) { reader throws(MalformedBlock) in try BlockHeader(from: &reader) }
-    }
-
-    /// The same. Offsets in errors count from the first byte of the slice.
-    public init(parsingPrefixOf bytes: ArraySlice<UInt8>) throws(MalformedBlock) {
-        self = try ByteReader.read(bytes) { reader throws(MalformedBlock) in try BlockHeader(from: &reader) }
     }
 
     init(from reader: inout ByteReader) throws(MalformedBlock) {
@@ -61,9 +50,9 @@ public struct BlockHeader: Hashable, Sendable {
         scheduleVersion = try reader.integer(UInt32.self, "schedule version")
         let hasNewProducers = try reader.flag("flag of new producers")
         newProducers = hasNewProducers ? try ProducerSchedule(from: &reader) : nil
-        extensions = try Extension.list(from: &reader, "header extensions")
+        extensions = try reader.extensions("header extensions")
         packedSize = reader.offset - start
-        id = BlockID(number: number, digest: .sha256(reader.bytesRead(since: start)))
+        id = BlockID(number: number, digest: .sha256(parts: reader.bytesRead(since: start)))
     }
 }
 
@@ -82,29 +71,10 @@ extension BlockHeader {
 
         init(from reader: inout ByteReader) throws(MalformedBlock) {
             version = try reader.integer(UInt32.self, "version of new producers")
-            let count = try reader.count("count of new producers", elementSize: 8 + 1 + 33)
-            var producers: [Producer] = []
-            producers.reserveCapacity(min(count, ChainLimits.reservedCount))
-            for _ in 0..<count {
+            producers = try reader.list("count of new producers", elementSize: 8 + 1 + 33) {
+                reader throws(MalformedBlock) in
                 let name = Name(rawValue: try reader.integer(UInt64.self, "name of a new producer"))
-                let start = reader.offset
-                try Self.skipPublicKey(&reader)
-                producers.append(Producer(name: name, key: Array(reader.bytesRead(since: start))))
-            }
-            self.producers = producers
-        }
-
-        /// K1 and R1 keys have 33 bytes. A WebAuthn key continues with the kind of user presence and the name of the
-        /// site (`public_key.hpp`, `elliptic_webauthn.hpp`).
-        private static func skipPublicKey(_ reader: inout ByteReader) throws(MalformedBlock) {
-            let kind = try reader.variant("kind of a public key", alternatives: 3)
-            try reader.take(33, "public key")
-            if kind == 2 {
-                _ = try reader.integer(UInt8.self, "user presence of a webauthn key")
-                let start = reader.offset
-                guard try reader.byteString("site of a webauthn key").count > 0 else {
-                    throw reader.malformed("site of a webauthn key", .emptyText, at: start)
-                }
+                return Producer(name: name, key: try reader.publicKey())
             }
         }
     }
@@ -114,19 +84,27 @@ extension BlockHeader {
     public struct Extension: Hashable, Sendable {
         public let kind: UInt16
         public let data: [UInt8]
+    }
+}
 
-        static func list(
-            from reader: inout ByteReader, _ what: StaticString
-        ) throws(MalformedBlock) -> [Extension] {
-            let count = try reader.count(what, elementSize: 2 + 1)
-            guard count > 0 else { return [] }
-            var extensions: [Extension] = []
-            extensions.reserveCapacity(min(count, ChainLimits.reservedCount))
-            for _ in 0..<count {
-                let kind = try reader.integer(UInt16.self, what)
-                extensions.append(Extension(kind: kind, data: Array(try reader.byteString(what))))
-            }
-            return extensions
+extension ByteReader {
+    mutating func extensions(_ what: StaticString) throws(MalformedBlock) -> [BlockHeader.Extension] {
+        try list(what, elementSize: 2 + 1) { reader throws(MalformedBlock) in
+            .init(kind: try reader.integer(UInt16.self, what), data: Array(try reader.byteString(what)))
         }
+    }
+
+    /// K1 and R1 keys have 33 bytes. A WebAuthn key continues with the kind of user presence and the name of the site
+    /// (`public_key.hpp`, `elliptic_webauthn.hpp`).
+    fileprivate mutating func publicKey() throws(MalformedBlock) -> [UInt8] {
+        let start = offset
+        let kind = try varuint32("kind of a public key", atMost: 2)
+        try take(33, "public key")
+        if kind == 2 {
+            try take(1, "user presence of a webauthn key")
+            let site = try byteString("site of a webauthn key")
+            guard !site.isEmpty else { throw malformed("site of a webauthn key", .emptyText, at: offset - 1) }
+        }
+        return Array(bytesRead(since: start))
     }
 }

@@ -2,77 +2,49 @@
 
 /// Reads packed values, as nodeos writes them (`fc/io/raw.hpp`): integers are little-endian, counts and lengths are
 /// varuint32. Never reads outside the bytes, and never traps.
-///
-/// A reader points to memory that it does not own. Use it only inside the closure that provides the bytes.
 struct ByteReader {
-    private let bytes: UnsafeRawBufferPointer
+    private let bytes: [UInt8]
     /// Bytes read so far.
     private(set) var offset = 0
 
-    init(_ bytes: UnsafeRawBufferPointer) {
-        self.bytes = bytes
-    }
+    /// Shares the storage of an array, and copies any other collection.
+    init(_ bytes: some Collection<UInt8>) { self.bytes = Array(bytes) }
 
-    /// Calls `body` with a reader of `bytes`, without copying them.
-    static func read<Result>(
-        _ bytes: [UInt8], _ body: (inout ByteReader) throws(MalformedBlock) -> Result
-    ) throws(MalformedBlock) -> Result {
-        try bytes.withUnsafeBufferPointer { bytes throws(MalformedBlock) in
-            var reader = ByteReader(UnsafeRawBufferPointer(bytes))
-            return try body(&reader)
-        }
-    }
-
-    /// The same for a slice.
-    static func read<Result>(
-        _ bytes: ArraySlice<UInt8>, _ body: (inout ByteReader) throws(MalformedBlock) -> Result
-    ) throws(MalformedBlock) -> Result {
-        try bytes.withUnsafeBufferPointer { bytes throws(MalformedBlock) in
-            var reader = ByteReader(UnsafeRawBufferPointer(bytes))
-            return try body(&reader)
-        }
-    }
-
-    var remaining: Int {
-        bytes.count - offset
-    }
+    var remaining: Int { bytes.count - offset }
 
     /// The bytes since `start`, an earlier `offset` of this reader.
-    func bytesRead(since start: Int) -> UnsafeRawBufferPointer {
-        UnsafeRawBufferPointer(rebasing: bytes[start..<offset])
-    }
+    func bytesRead(since start: Int) -> ArraySlice<UInt8> { bytes[start..<offset] }
 
-    /// The next `count` bytes, without copying them.
     @discardableResult
-    mutating func take(_ count: Int, _ what: StaticString) throws(MalformedBlock) -> UnsafeRawBufferPointer {
+    mutating func take(_ count: Int, _ what: StaticString) throws(MalformedBlock) -> ArraySlice<UInt8> {
         guard count >= 0, count <= remaining else {
             throw malformed(what, .truncated(needed: count, available: remaining))
         }
         defer { offset += count }
-        return UnsafeRawBufferPointer(rebasing: bytes[offset..<offset + count])
+        return bytes[offset..<offset + count]
     }
 
     mutating func integer<Integer: FixedWidthInteger & BitwiseCopyable>(
         _: Integer.Type, _ what: StaticString
     ) throws(MalformedBlock) -> Integer {
-        Integer(littleEndian: try take(MemoryLayout<Integer>.size, what).loadUnaligned(as: Integer.self))
+        let bytes = try take(MemoryLayout<Integer>.size, what)
+        return Integer(littleEndian: bytes.withUnsafeBytes { $0.loadUnaligned(as: Integer.self) })
     }
 
     mutating func checksum(_ what: StaticString) throws(MalformedBlock) -> Checksum256 {
-        let start = offset
-        guard let checksum = Checksum256(try take(32, what)) else {
-            throw malformed(what, .truncated(needed: 32, available: 0), at: start)
-        }
-        return checksum
+        try take(32, what).withUnsafeBytes { Checksum256(loading: $0) }
     }
 
-    /// 0 or 1, which precedes an optional value.
-    mutating func flag(_ what: StaticString) throws(MalformedBlock) -> Bool {
-        let start = offset
-        let value = try integer(UInt8.self, what)
-        guard value <= 1 else { throw malformed(what, .outOfRange(UInt32(value), limit: 1), at: start) }
-        return value == 1
+    /// Reads one byte, which is an index into `cases`.
+    mutating func oneOf<Value>(_ cases: [Value], _ what: StaticString) throws(MalformedBlock) -> Value {
+        let index = try integer(UInt8.self, what)
+        guard Int(index) < cases.count else {
+            throw malformed(what, .outOfRange(UInt32(index), limit: UInt32(cases.count - 1)), at: offset - 1)
+        }
+        return cases[Int(index)]
     }
+
+    mutating func flag(_ what: StaticString) throws(MalformedBlock) -> Bool { try oneOf([false, true], what) }
 
     /// One to five bytes in the shortest form; see `append(varuint32:)`.
     mutating func varuint32(_ what: StaticString) throws(MalformedBlock) -> UInt32 {
@@ -91,35 +63,31 @@ struct ByteReader {
         throw malformed(what, .moreThan32Bits, at: start)
     }
 
-    /// The number of elements of a list, each of which has at least `elementSize` bytes. Refuses a count that the
-    /// remaining bytes cannot hold, before any memory is reserved for it.
-    mutating func count(_ what: StaticString, elementSize: Int) throws(MalformedBlock) -> Int {
+    mutating func varuint32(_ what: StaticString, atMost limit: UInt32) throws(MalformedBlock) -> Int {
+        let start = offset
+        let value = try varuint32(what)
+        guard value <= limit else { throw malformed(what, .outOfRange(value, limit: limit), at: start) }
+        return Int(value)
+    }
+
+    /// Reads a count and that many elements, each of which has at least `elementSize` bytes. The count is untrusted: it
+    /// is refused if the remaining bytes cannot hold it, and no memory is reserved for it.
+    mutating func list<Element>(
+        _ what: StaticString, elementSize: Int, _ element: (inout ByteReader) throws(MalformedBlock) -> Element
+    ) throws(MalformedBlock) -> [Element] {
         let start = offset
         let count = try varuint32(what)
         let limit = min(ChainLimits.listCount, UInt32(clamping: remaining / elementSize))
         guard count <= limit else { throw malformed(what, .outOfRange(count, limit: limit), at: start) }
-        return Int(count)
+        var elements: [Element] = []
+        for _ in 0..<count { elements.append(try element(&self)) }
+        return elements
     }
 
-    /// Reads a length and as many bytes.
+    /// Reads a length and that many bytes.
     @discardableResult
-    mutating func byteString(_ what: StaticString) throws(MalformedBlock) -> UnsafeRawBufferPointer {
-        let start = offset
-        let length = try varuint32(what)
-        guard length <= ChainLimits.byteStringSize else {
-            throw malformed(what, .outOfRange(length, limit: ChainLimits.byteStringSize), at: start)
-        }
-        return try take(Int(length), what)
-    }
-
-    /// The index of one of `alternatives` types.
-    mutating func variant(_ what: StaticString, alternatives: UInt32) throws(MalformedBlock) -> UInt32 {
-        let start = offset
-        let index = try varuint32(what)
-        guard index < alternatives else {
-            throw malformed(what, .outOfRange(index, limit: alternatives - 1), at: start)
-        }
-        return index
+    mutating func byteString(_ what: StaticString) throws(MalformedBlock) -> ArraySlice<UInt8> {
+        try take(varuint32(what, atMost: ChainLimits.byteStringSize), what)
     }
 
     /// Throws unless everything has been read.

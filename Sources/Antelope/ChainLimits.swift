@@ -2,7 +2,7 @@
 
 // The formats of EOSIO-style chains, as far as prodha needs them.
 //
-// Everything here is a pure function of bytes. The input comes from strangers: it must not cause traps, nor allocations
+// Everything here is a pure function of bytes. The input is untrusted: it must not cause traps, nor allocations
 // of more than a small multiple of its size.
 //
 // nodeos accepts some values that it never writes, such as a varuint32 that is too long, or bytes after the end of a
@@ -23,8 +23,4 @@ public enum ChainLimits {
 
     /// The longest byte string or text that nodeos reads (fc's `MAX_SIZE_OF_BYTE_ARRAYS`).
     public static let byteStringSize: UInt32 = 20 << 20
-
-    /// Elements of a list for which memory is reserved before they are read, because their number is only a claim until
-    /// then.
-    static let reservedCount = 256
 }

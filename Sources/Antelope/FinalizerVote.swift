@@ -6,29 +6,18 @@ public struct FinalizerVote: Hashable, Sendable {
     public static let keySize = 96
 
     public let blockID: BlockID
-    /// The finalizer excludes all other branches.
-    public let isStrong: Bool
     /// The finalizer's public key.
     public let key: [UInt8]
 
     /// Reads the content of a `vote_message`.
-    public init(parsing content: UnsafeRawBufferPointer) throws(MalformedBlock) {
+    public init(parsing content: some Collection<UInt8>) throws(MalformedBlock) {
         var reader = ByteReader(content)
-        try self.init(from: &reader)
-    }
-
-    public init(parsing content: [UInt8]) throws(MalformedBlock) {
-        self = try ByteReader.read(content) { reader throws(MalformedBlock) in try FinalizerVote(from: &reader) }
-    }
-
-    private init(from reader: inout ByteReader) throws(MalformedBlock) {
         blockID = BlockID(try reader.checksum("block id of a vote"))
-        isStrong = try reader.flag("strength of a vote")
+        _ = try reader.flag("strength of a vote")
         let start = reader.offset
-        let key = try reader.byteString("finalizer key")
+        key = Array(try reader.byteString("finalizer key"))
         guard key.count == Self.keySize else {
             throw reader.malformed("finalizer key", .tooLong(key.count), at: start)
         }
-        self.key = Array(key)
     }
 }

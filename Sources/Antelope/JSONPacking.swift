@@ -25,7 +25,7 @@ extension JSONScanner {
         try object { scanner, name throws(InvalidJSON) in
             guard let index = members.firstIndex(where: { $0.name == name }) else {
                 guard isLenient else {
-                    // It may hold anything, and the message goes to the log.
+                    // The name is untrusted, and the message is logged.
                     let shown = name.utf8.prefix(40).map { byte in
                         (0x20...0x7e).contains(byte) ? Character(Unicode.Scalar(byte)) : "?"
                     }

@@ -17,44 +17,30 @@ package struct JSONScanner {
     package mutating func object(
         _ member: (inout JSONScanner, String) throws(InvalidJSON) -> Void
     ) throws(InvalidJSON) {
-        try open("{", "an object")
         var seen: Set<String> = []
-        if !take("}") {
-            repeat {
-                let name = try string()
-                // No document of nodeos has more members.
-                guard seen.count < 256, seen.insert(name).inserted else { throw invalid("a new member") }
-                try expect(":", "a colon")
-                try member(&self, name)
-            } while take(",")
-            try expect("}", "the end of an object")
+        try container("{", "}", "an object") { scanner, _ throws(InvalidJSON) in
+            let name = try scanner.string()
+            // No document of nodeos has more members.
+            guard seen.count < 256, seen.insert(name).inserted else { throw scanner.invalid("a new member") }
+            try scanner.expect(":", "a colon")
+            try member(&scanner, name)
         }
-        depth -= 1
     }
 
     /// Reads an array, and calls `element` for each element with its position. `element` must read or skip it.
     package mutating func array(
         _ element: (inout JSONScanner, Int) throws(InvalidJSON) -> Void
     ) throws(InvalidJSON) {
-        try open("[", "an array")
-        if !take("]") {
-            var position = 0
-            repeat {
-                try element(&self, position)
-                position += 1
-            } while take(",")
-            try expect("]", "the end of an array")
-        }
-        depth -= 1
+        try container("[", "]", "an array", element)
     }
 
-    /// A text without its escapes. Invalid Unicode is replaced.
+    /// Reads a string and resolves its escapes. Invalid Unicode is replaced.
     package mutating func string() throws(InvalidJSON) -> String {
         let (text, hasEscapes) = try rawString()
         return hasEscapes ? try unescaped(text) : String(decoding: text, as: UTF8.self)
     }
 
-    /// The bytes of a text that must not contain escapes.
+    /// Reads the bytes of a string that must not contain escapes.
     package mutating func plainString() throws(InvalidJSON) -> ArraySlice<UInt8> {
         let (text, hasEscapes) = try rawString()
         guard !hasEscapes else { throw invalid("a text without escapes") }
@@ -65,24 +51,14 @@ package struct JSONScanner {
     package mutating func hexBytes() throws(InvalidJSON) -> [UInt8] {
         let digits = try plainString()
         guard digits.count.isMultiple(of: 2) else { throw invalid("an even number of hex digits") }
-        var bytes: [UInt8] = []
-        bytes.reserveCapacity(digits.count / 2)
-        var index = digits.startIndex
-        while index < digits.endIndex {
-            guard let high = digits[index].asHexDigit, let low = digits[index + 1].asHexDigit else {
-                throw invalid("hex digits")
-            }
-            bytes.append(high << 4 | low)
-            index += 2
-        }
+        guard let bytes = [UInt8](hexDigits: digits) else { throw invalid("hex digits") }
         return bytes
     }
 
-    /// A whole number from 0. nodeos writes large ones as texts.
+    /// Reads an unsigned integer. nodeos writes large ones as strings.
     package mutating func integer<Value: FixedWidthInteger & UnsignedInteger>(
         _: Value.Type = Value.self
     ) throws(InvalidJSON) -> Value {
-        skipSpace()
         let isText = take("\"")
         let start = offset
         var value: Value = 0
@@ -102,7 +78,6 @@ package struct JSONScanner {
         return value
     }
 
-    /// A whole number that may be negative.
     package mutating func signedInteger() throws(InvalidJSON) -> Int64 {
         skipSpace()
         let isText = offset + 1 < bytes.count && bytes[offset] == UInt8(ascii: "\"")
@@ -129,7 +104,7 @@ package struct JSONScanner {
         return false
     }
 
-    /// True if the next value was null, which has been read.
+    /// Consumes the next value if it is null, and returns whether it was.
     package mutating func null() -> Bool { takeWord("null") }
 
     /// Skips the next value.
@@ -138,17 +113,12 @@ package struct JSONScanner {
         guard offset < bytes.count else { throw invalid("a value") }
         switch bytes[offset] {
         case UInt8(ascii: "{"):
-            // Its names may be repeated, because nothing of it is used.
-            try open("{", "an object")
-            if !take("}") {
-                repeat {
-                    _ = try rawString()
-                    try expect(":", "a colon")
-                    try skip()
-                } while take(",")
-                try expect("}", "the end of an object")
+            // Names may be repeated here, because no member is used.
+            try container("{", "}", "an object") { scanner, _ throws(InvalidJSON) in
+                _ = try scanner.rawString()
+                try scanner.expect(":", "a colon")
+                try scanner.skip()
             }
-            depth -= 1
         case UInt8(ascii: "["): try array { scanner, _ throws(InvalidJSON) in try scanner.skip() }
         case UInt8(ascii: "\""): _ = try rawString()
         default:
@@ -171,10 +141,22 @@ package struct JSONScanner {
 
     private static let numberBytes = Set("+-.0123456789Ee".utf8)
 
-    private mutating func open(_ bracket: Unicode.Scalar, _ what: String) throws(InvalidJSON) {
-        try expect(bracket, what)
+    /// Reads items that are separated by commas and enclosed in brackets.
+    private mutating func container(
+        _ open: Unicode.Scalar, _ close: Unicode.Scalar, _ what: String,
+        _ item: (inout JSONScanner, Int) throws(InvalidJSON) -> Void
+    ) throws(InvalidJSON) {
+        try expect(open, what)
         depth += 1
+        defer { depth -= 1 }
         guard depth <= Self.greatestDepth else { throw invalid("no more than \(Self.greatestDepth) levels") }
+        if take(close) { return }
+        var position = 0
+        repeat {
+            try item(&self, position)
+            position += 1
+        } while take(",")
+        guard take(close) else { throw invalid("the end of \(what)") }
     }
 
     private mutating func expect(_ byte: Unicode.Scalar, _ what: String) throws(InvalidJSON) {
@@ -188,12 +170,10 @@ package struct JSONScanner {
         return true
     }
 
-    private mutating func takeWord(_ word: StaticString) -> Bool {
+    private mutating func takeWord(_ word: String) -> Bool {
         skipSpace()
-        let length = word.utf8CodeUnitCount
-        let word = UnsafeBufferPointer(start: word.utf8Start, count: length)
-        guard bytes.count - offset >= length, bytes[offset..<offset + length].elementsEqual(word) else { return false }
-        offset += length
+        guard bytes[offset...].starts(with: word.utf8) else { return false }
+        offset += word.utf8.count
         return true
     }
 
@@ -226,10 +206,10 @@ package struct JSONScanner {
         var units: [UInt8] = []
         var rest = text
         func unit(_ digits: ArraySlice<UInt8>) throws(InvalidJSON) -> UInt16 {
-            guard digits.count == 4, digits.allSatisfy({ $0 != 0x2b && $0 != 0x2d }),
-                let unit = UInt16(String(decoding: digits, as: UTF8.self), radix: 16)
-            else { throw invalid("four hexadecimal digits") }
-            return unit
+            guard digits.count == 4, let pair = [UInt8](hexDigits: digits) else {
+                throw invalid("four hexadecimal digits")
+            }
+            return UInt16(pair[0]) << 8 | UInt16(pair[1])
         }
         while let byte = rest.popFirst() {
             guard byte == UInt8(ascii: "\\"), let escape = rest.popFirst() else {

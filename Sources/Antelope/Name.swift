@@ -19,7 +19,7 @@ public struct Name: Hashable, Sendable {
         guard count <= 13 else { throw .tooLong(text: String(text), count: count) }
         var value: UInt64 = 0
         for (position, character) in text.enumerated() {
-            guard let symbol = Self.symbol(character) else {
+            guard let symbol = Self.alphabet.firstIndex(of: character).map({ UInt64($0) }) else {
                 throw .badCharacter(text: String(text), character: character, position: position)
             }
             if position < 12 {
@@ -34,18 +34,7 @@ public struct Name: Hashable, Sendable {
         rawValue = value
     }
 
-    private static let alphabet = Array(".12345abcdefghijklmnopqrstuvwxyz".utf8)
-
-    private static func symbol(_ character: Character) -> UInt64? {
-        switch character.utf8.count == 1 ? character.asciiValue : nil {
-        case .some(let byte) where (UInt8(ascii: "a")...UInt8(ascii: "z")).contains(byte):
-            UInt64(byte - UInt8(ascii: "a")) + 6
-        case .some(let byte) where (UInt8(ascii: "1")...UInt8(ascii: "5")).contains(byte):
-            UInt64(byte - UInt8(ascii: "1")) + 1
-        case .some(UInt8(ascii: ".")): 0
-        default: nil
-        }
-    }
+    private static let alphabet = Array(".12345abcdefghijklmnopqrstuvwxyz")
 }
 
 extension Name: Comparable {
@@ -59,10 +48,10 @@ extension Name: CustomStringConvertible {
     public var description: String {
         var characters = (0..<12).map { Self.alphabet[Int(rawValue >> UInt64(59 - 5 * $0)) & 31] }
         characters.append(Self.alphabet[Int(rawValue & 15)])
-        while characters.last == UInt8(ascii: ".") {
+        while characters.last == "." {
             characters.removeLast()
         }
-        return String(decoding: characters, as: UTF8.self)
+        return String(characters)
     }
 }
 

@@ -30,6 +30,23 @@ extension [UInt8] {
         append(UInt8(truncatingIfNeeded: rest))
     }
 
+    /// Decodes pairs of ASCII hexadecimal digits of either case; nil for anything else.
+    init?(hexDigits digits: ArraySlice<UInt8>) {
+        guard digits.count.isMultiple(of: 2) else { return nil }
+        self.init()
+        reserveCapacity(digits.count / 2)
+        for index in stride(from: digits.startIndex, to: digits.endIndex, by: 2) {
+            guard let high = digits[index].asHexDigit, let low = digits[index + 1].asHexDigit else { return nil }
+            append(high << 4 | low)
+        }
+    }
+
+    package var hexDigits: String {
+        var digits: [UInt8] = []
+        digits.append(hex: self)
+        return String(decoding: digits, as: UTF8.self)
+    }
+
     /// Appends two lower-case hexadecimal digits for each byte.
     package mutating func append(hex bytes: some Sequence<UInt8>) {
         func digit(_ value: UInt8) -> UInt8 { value < 10 ? 0x30 + value : 0x61 - 10 + value }

@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-/// Who makes the blocks of which time slots: each producer has a turn of twelve slots, one after the other
-/// (`config::producer_repetitions`, `get_scheduled_producer`).
+/// Assigns time slots to producers: they take turns of twelve slots each (`config::producer_repetitions`,
+/// `get_scheduled_producer`).
 public struct ProducerSchedule: Hashable, Sendable {
     /// The slots of one turn.
     public static let turn: UInt32 = 12
@@ -10,7 +10,7 @@ public struct ProducerSchedule: Hashable, Sendable {
 
     public init(_ producers: [Name]) { self.producers = producers }
 
-    /// The first slot of these producers after `last`; nil if they have none.
+    /// The first slot after `last` that belongs to a producer selected by `own`; nil if there is none.
     public func nextSlot(of own: (Name) -> Bool, after last: BlockTimestamp) -> BlockTimestamp? {
         let (first, length) = (Int(last.slot) + 1, Int(Self.turn))
         let turns = first / length..<first / length + producers.count
@@ -18,12 +18,12 @@ public struct ProducerSchedule: Hashable, Sendable {
         return UInt32(exactly: max(first, turn * length)).map(BlockTimestamp.init(slot:))
     }
 
-    /// For how many milliseconds a stop of these producers would leave slots empty; 0: not at this moment.
+    /// The milliseconds to wait until the producers selected by `own` can stop without missing a slot.
     ///
-    /// Nil if there never is such a moment.
+    /// Nil if the schedule has no gap that is long enough.
     /// - Parameters:
     ///   - now: in milliseconds since 1970.
-    ///   - room: for how long the moment must last.
+    ///   - room: how long the producers will be stopped, in milliseconds.
     public func wait(of own: (Name) -> Bool, at now: Int64, room: Int64) -> Int64? {
         let isOwn = producers.map(own)
         guard isOwn.contains(false), let slot = BlockTimestamp(containingUnixMilliseconds: now)?.slot else {
@@ -38,11 +38,11 @@ public struct ProducerSchedule: Hashable, Sendable {
             let begin = BlockTimestamp.epochUnixMilliseconds + turn * length - BlockTimestamp.slotMilliseconds
             if free + room > begin { free = max(free, begin + length + Self.settling) }
         }
-        // It was put off until the last turn that was looked at.
+        // A wait of more than one round means that no gap was long enough.
         return free - now > Int64(producers.count) * Int64(Self.turn) * BlockTimestamp.slotMilliseconds
             ? nil : free - now
     }
 
-    /// How long the last block of a turn may take until all have it, in milliseconds.
+    /// Milliseconds allowed for the last block of a turn to reach all nodes.
     private static let settling: Int64 = 300
 }

@@ -7,7 +7,7 @@
 ///
 /// This is the format of EOSIO 1.x and 2.0, of Leap and of Spring. EOSIO 2.1 added a byte (`prune_state`) between
 /// signature and transactions, and other fields to these. Leap returned to the old format.
-public struct SignedBlock: Sendable {
+public struct SignedBlock: Hashable, Sendable {
     public let bytes: [UInt8]
     public let header: BlockHeader
     /// The producer's signature. If the producer uses several keys, the other signatures are in block extension 2.
@@ -20,29 +20,19 @@ public struct SignedBlock: Sendable {
     public var previous: BlockID { header.previous }
 
     /// Reads a block. Bytes after its end are an error. Allocates at most a small multiple of the size of `bytes`.
-    public init(parsing bytes: [UInt8]) throws(MalformedBlock) {
+    public init(parsing bytes: some Collection<UInt8>) throws(MalformedBlock) {
         guard bytes.count <= ChainLimits.blockSize else {
             throw MalformedBlock(reading: "block", offset: 0, problem: .tooLong(bytes.count))
         }
-        self.bytes = bytes
-        (header, signature, receipts, extensions) = try ByteReader.read(bytes) { reader throws(MalformedBlock) in
-            let header = try BlockHeader(from: &reader)
-            let signature = try Signature(from: &reader, "producer signature")
-            let count = try reader.count("count of transactions", elementSize: TransactionReceipt.smallestSize)
-            var receipts: [TransactionReceipt] = []
-            receipts.reserveCapacity(min(count, ChainLimits.reservedCount))
-            for _ in 0..<count {
-                receipts.append(try TransactionReceipt(from: &reader))
-            }
-            let extensions = try BlockHeader.Extension.list(from: &reader, "block extensions")
-            try reader.end("end of the block")
-            return (header, signature, receipts, extensions)
+        self.bytes = Array(bytes)
+        var reader = ByteReader(self.bytes)
+        header = try BlockHeader(from: &reader)
+        signature = try Signature(from: &reader, "producer signature")
+        receipts = try reader.list("count of transactions", elementSize: TransactionReceipt.smallestSize) {
+            reader throws(MalformedBlock) in try TransactionReceipt(from: &reader)
         }
-    }
-
-    /// The same for a slice, which is copied.
-    public init(parsing bytes: ArraySlice<UInt8>) throws(MalformedBlock) {
-        try self.init(parsing: Array(bytes))
+        extensions = try reader.extensions("block extensions")
+        try reader.end("end of the block")
     }
 
     /// The root computed from the receipts. In a valid block it equals `header.transactionRoot` (`controller.cpp`,
@@ -50,28 +40,8 @@ public struct SignedBlock: Sendable {
     ///
     /// The id covers only the header. So a block with another root has the id of a valid block and other transactions.
     public var transactionRoot: Checksum256 {
-        let leaves = receipts.map(digest)
+        let leaves = receipts.map { $0.digest(in: bytes) }
         return header.isSavanna ? Self.savannaRoot(of: leaves[...]) : Self.root(of: leaves)
-    }
-
-    /// `block.hpp`, `transaction_receipt::digest`, and `transaction.cpp`, `packed_transaction::packed_digest`.
-    private func digest(_ receipt: TransactionReceipt) -> Checksum256 {
-        bytes.withUnsafeBytes { bytes in
-            func part(_ range: Range<Int>) -> UnsafeRawBufferPointer {
-                UnsafeRawBufferPointer(rebasing: bytes[range])
-            }
-            let transaction: Checksum256
-            switch receipt.transaction {
-            case .id(let id):
-                transaction = id
-            case .packed(let packed):
-                let prunable = Checksum256.sha256(part(packed.signatureList), part(packed.freeDataString))
-                transaction = prunable.withUnsafeBytes {
-                    .sha256(part(packed.compressionByte), part(packed.packedString), $0)
-                }
-            }
-            return transaction.withUnsafeBytes { .sha256(part(receipt.head), $0) }
-        }
     }
 
     /// The root before Savanna: an odd last leaf is used twice (`merkle.cpp`). Zeros without leaves.
@@ -93,25 +63,14 @@ public struct SignedBlock: Sendable {
         let half = 1 << (Int.bitWidth - 1 - (leaves.count - 1).leadingZeroBitCount)
         let left = savannaRoot(of: leaves.prefix(half))
         let right = savannaRoot(of: leaves.dropFirst(half))
-        return left.withUnsafeBytes { left in right.withUnsafeBytes { right in .sha256(left, right) } }
+        return .sha256(left.bytes + right.bytes)
     }
 
     /// The parent of two nodes, whose first bits show which side they are on (`merkle.cpp`, `make_canonical_pair`).
     private static func parent(_ left: Checksum256, _ right: Checksum256) -> Checksum256 {
-        let top: UInt64 = 1 << 63
-        let left = Checksum256((left.words.0 & ~top, left.words.1, left.words.2, left.words.3))
-        let right = Checksum256((right.words.0 | top, right.words.1, right.words.2, right.words.3))
-        return left.withUnsafeBytes { left in right.withUnsafeBytes { right in .sha256(left, right) } }
-    }
-}
-
-extension SignedBlock: Hashable {
-    /// Blocks are equal if their bytes are. Equal ids are not enough, because they cover only the headers.
-    public static func == (one: SignedBlock, other: SignedBlock) -> Bool {
-        one.bytes == other.bytes
-    }
-
-    public func hash(into hasher: inout Hasher) {
-        hasher.combine(id)
+        var pair = left.bytes + right.bytes
+        pair[0] &= 0x7f
+        pair[32] |= 0x80
+        return .sha256(pair)
     }
 }

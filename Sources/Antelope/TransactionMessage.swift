@@ -23,63 +23,31 @@ public struct TransactionMessage: Hashable, Sendable {
 extension TransactionMessage {
     /// Reads a message. Like Taurus, it ignores bytes after the transaction.
     public init(parsing bytes: [UInt8]) throws(MalformedBlock) {
-        self = try ByteReader.read(bytes) { reader throws(MalformedBlock) in
-            switch try reader.variant("kind of a message", alternatives: 2) {
-            case 0: try Self.first(&reader)
-            default: try Self.second(&reader)
-            }
-        }
-    }
-
-    /// `packed_transaction_v0`.
-    private static func first(_ reader: inout ByteReader) throws(MalformedBlock) -> TransactionMessage {
-        let signatures = try signatures(&reader)
-        let compression = try compression(&reader)
-        let data = Array(try reader.byteString("context-free data of a transaction"))
-        return TransactionMessage(
-            signatures: signatures, compression: compression, contextFreeData: .packed(data),
-            transaction: Array(try reader.byteString("packed transaction")))
-    }
-
-    /// `packed_transaction`, whose signatures and context-free data may have been pruned. Such a transaction is of no
-    /// use.
-    private static func second(_ reader: inout ByteReader) throws(MalformedBlock) -> TransactionMessage {
-        let compression = try compression(&reader)
-        let start = reader.offset
-        let kind = try reader.variant("kind of a transaction's prunable data", alternatives: 4)
-        guard kind == 0 || kind == 3 else {
-            throw reader.malformed("kind of a transaction's prunable data", .outOfRange(kind, limit: 0), at: start)
-        }
-        let signatures = try signatures(&reader)
-        let data: ContextFreeData
-        if kind == 0 {
-            data = .packed(Array(try reader.byteString("context-free data of a transaction")))
+        var reader = ByteReader(bytes)
+        var hasSegments = false
+        if try reader.varuint32("kind of a message", atMost: 1) == 0 {
+            // `packed_transaction_v0`.
+            signatures = try reader.transactionSignatures()
+            compression = try reader.oneOf(PackedTransaction.Compression.allCases, "compression of a transaction")
         } else {
-            let count = try reader.count("count of a transaction's context-free data", elementSize: 1)
-            var segments: [[UInt8]] = []
-            for _ in 0..<count { segments.append(Array(try reader.byteString("context-free data of a transaction"))) }
-            data = segments.isEmpty ? .packed([]) : .segments(segments)
+            // `packed_transaction`. Kinds 1 and 2 have pruned signatures or context-free data and cannot be executed.
+            compression = try reader.oneOf(PackedTransaction.Compression.allCases, "compression of a transaction")
+            let start = reader.offset
+            let kind = UInt32(try reader.varuint32("kind of a transaction's prunable data", atMost: 3))
+            guard kind == 0 || kind == 3 else {
+                throw reader.malformed("kind of a transaction's prunable data", .outOfRange(kind, limit: 0), at: start)
+            }
+            hasSegments = kind == 3
+            signatures = try reader.transactionSignatures()
         }
-        return TransactionMessage(
-            signatures: signatures, compression: compression, contextFreeData: data,
-            transaction: Array(try reader.byteString("packed transaction")))
-    }
-
-    private static func signatures(_ reader: inout ByteReader) throws(MalformedBlock) -> [Signature] {
-        let count = try reader.count("count of a transaction's signatures", elementSize: 1 + 65)
-        var signatures: [Signature] = []
-        for _ in 0..<count { signatures.append(try Signature(from: &reader, "signature of a transaction")) }
-        return signatures
-    }
-
-    private static func compression(
-        _ reader: inout ByteReader
-    ) throws(MalformedBlock) -> PackedTransaction.Compression {
-        let start = reader.offset
-        let code = try reader.integer(UInt8.self, "compression of a transaction")
-        guard let compression = PackedTransaction.Compression(rawValue: code) else {
-            throw reader.malformed("compression of a transaction", .outOfRange(UInt32(code), limit: 1), at: start)
+        if hasSegments {
+            let segments = try reader.list("count of a transaction's context-free data", elementSize: 1) {
+                reader throws(MalformedBlock) in Array(try reader.byteString("context-free data of a transaction"))
+            }
+            contextFreeData = segments.isEmpty ? .packed([]) : .segments(segments)
+        } else {
+            contextFreeData = .packed(Array(try reader.byteString("context-free data of a transaction")))
         }
-        return compression
+        transaction = Array(try reader.byteString("packed transaction"))
     }
 }

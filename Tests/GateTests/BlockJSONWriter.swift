@@ -83,13 +83,8 @@ extension SignedBlock {
 
     /// They parsed once already, so none is left out.
     private func signatures(of packed: PackedTransaction) -> [Signature] {
-        let list = try? ByteReader.read(bytes[packed.signatureList]) { reader throws(MalformedBlock) in
-            var signatures: [Signature] = []
-            for _ in 0..<(try reader.count("count of a transaction's signatures", elementSize: 1 + 65)) {
-                signatures.append(try Signature(from: &reader, "signature of a transaction"))
-            }
-            return signatures
-        }
+        var reader = ByteReader(bytes[packed.signatureList])
+        let list = try? reader.transactionSignatures()
         return list ?? []
     }
 }
@@ -104,7 +99,7 @@ private struct JSONBytes {
 
     mutating func number(_ value: some UnsignedInteger) { text(String(value)) }
 
-    mutating func checksum(_ checksum: Checksum256) { checksum.withUnsafeBytes { hex($0) } }
+    mutating func checksum(_ checksum: Checksum256) { hex(checksum.bytes) }
 
     mutating func hex(_ data: some Sequence<UInt8>) { bytes.append(hex: data) }
 
