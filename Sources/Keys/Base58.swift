@@ -14,13 +14,7 @@ enum Base58 {
     private static let alphabet = Array("123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz".utf8)
 
     /// The value of each ASCII character; 255 if it is not a digit.
-    private static let values: [UInt8] = {
-        var values = [UInt8](repeating: 255, count: 256)
-        for (value, digit) in alphabet.enumerated() {
-            values[Int(digit)] = UInt8(value)
-        }
-        return values
-    }()
+    private static let values = (UInt8.min ... .max).map { alphabet.firstIndex(of: $0) ?? 255 }
 
     /// Only for keys and signatures: the time grows with the square of the length.
     static func encode(_ bytes: [UInt8]) -> String {
@@ -46,10 +40,8 @@ enum Base58 {
     /// Decodes `text` into `output`, which must have exactly the size of the result. After an error its content is undefined.
     ///
     /// Makes no other copy, so it can be used for secrets.
-    static func decode(
-        _ text: UnsafeRawBufferPointer, into output: UnsafeMutableRawBufferPointer
-    ) throws(InvalidKey) {
-        if let problem = convert(text, into: output) { throw problem }
+    static func decode(_ text: some Collection<UInt8>, into output: UnsafeMutableRawBufferPointer) throws(InvalidKey) {
+        try convert(text, into: output)
         let zeros = output.prefix { $0 == 0 }.count
         guard text.prefix(while: { $0 == alphabet[0] }).count == zeros else { throw .wrongLength }
     }
@@ -57,28 +49,23 @@ enum Base58 {
     /// Decodes a text of any length; nil if it has other characters.
     static func decode(_ text: some Collection<UInt8>) -> [UInt8]? {
         var bytes = [UInt8](repeating: 0, count: text.count)
-        let problem = Array(text).withUnsafeBytes { text in
-            bytes.withUnsafeMutableBytes { convert(text, into: $0) }
-        }
-        if problem != nil { return nil }
+        guard (try? bytes.withUnsafeMutableBytes { try convert(text, into: $0) }) != nil else { return nil }
         return text.prefix { $0 == alphabet[0] }.map { _ in 0 } + bytes.drop { $0 == 0 }
     }
 
-    /// What is wrong with the text, if anything.
     private static func convert(
-        _ text: UnsafeRawBufferPointer, into output: UnsafeMutableRawBufferPointer
-    ) -> InvalidKey? {
+        _ text: some Collection<UInt8>, into output: UnsafeMutableRawBufferPointer
+    ) throws(InvalidKey) {
         for index in output.indices { output[index] = 0 }
         for (position, character) in text.enumerated() {
-            var carry = Int(values[Int(character)])
-            guard carry < 58 else { return .badCharacter(position: position) }
+            var carry = values[Int(character)]
+            guard carry < 58 else { throw .badCharacter(position: position) }
             for index in output.indices.reversed() {
                 carry += Int(output[index]) * 58
                 output[index] = UInt8(truncatingIfNeeded: carry)
                 carry >>= 8
             }
-            guard carry == 0 else { return .wrongLength }
+            guard carry == 0 else { throw .wrongLength }
         }
-        return nil
     }
 }

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+/// The elliptic curve of a key. The raw value is the first byte of a packed key or signature.
 public enum Curve: UInt8, Hashable, Sendable, CaseIterable {
     /// secp256k1.
     case k1 = 0
@@ -26,11 +27,14 @@ enum CheckedText {
         prefix + Base58.encode(bytes + RIPEMD160.hash(bytes + Array(salt.utf8)).prefix(checksumSize))
     }
 
-    /// Calls `body` with the `count` bytes that `text`, without its prefix, encodes. They are wiped afterwards.
+    /// Calls `body` with the `count` bytes that `text` encodes after `prefix`, and wipes them afterwards. Returns nil if
+    /// `text` has another prefix.
     static func decode<Result>(
-        _ text: UnsafeRawBufferPointer, count: Int, salt: String,
+        _ text: some Collection<UInt8>, prefix: String, count: Int, salt: String,
         _ body: (UnsafeRawBufferPointer) throws(InvalidKey) -> Result
-    ) throws(InvalidKey) -> Result {
+    ) throws(InvalidKey) -> Result? {
+        guard text.starts(with: prefix.utf8) else { return nil }
+        let text = text.dropFirst(prefix.utf8.count)
         guard text.count <= longest else { throw .wrongLength }
         return try withWipedMemory(byteCount: count + checksumSize) { memory throws(InvalidKey) in
             try Base58.decode(text, into: memory)
@@ -41,16 +45,14 @@ enum CheckedText {
         }
     }
 
-    /// The part of `text` after `prefix`; nil if it does not begin with that.
-    static func body(of text: UnsafeRawBufferPointer, after prefix: String) -> UnsafeRawBufferPointer? {
-        text.starts(with: prefix.utf8) ? UnsafeRawBufferPointer(rebasing: text[prefix.utf8.count...]) : nil
-    }
-
-    static func withBytes<Result>(
-        of text: some StringProtocol, _ body: (UnsafeRawBufferPointer) throws(InvalidKey) -> Result
-    ) throws(InvalidKey) -> Result {
-        try Array(text.utf8).withUnsafeBufferPointer { bytes throws(InvalidKey) in
-            try body(UnsafeRawBufferPointer(bytes))
+    /// The same for `KIND_K1_...` and `KIND_R1_...`, where `kind` is `PUB`, `PVT` or `SIG`.
+    static func decode<Result>(
+        _ text: some Collection<UInt8>, kind: String, count: Int,
+        _ body: (Curve, UnsafeRawBufferPointer) throws(InvalidKey) -> Result
+    ) throws(InvalidKey) -> Result? {
+        let curve: Curve = text.starts(with: "\(kind)_R1_".utf8) ? .r1 : .k1
+        return try decode(text, prefix: "\(kind)_\(curve.letters)_", count: count, salt: curve.letters) {
+            bytes throws(InvalidKey) in try body(curve, bytes)
         }
     }
 }
@@ -66,7 +68,7 @@ public enum InvalidKey: Error, Hashable, Sendable, CustomStringConvertible {
     case wrongLength
     case wrongChecksum
     /// The number is not a point of the curve, or not a private key.
-    case notOfTheCurve
+    case invalidForCurve
 
     public var description: String {
         switch self {
@@ -76,7 +78,7 @@ public enum InvalidKey: Error, Hashable, Sendable, CustomStringConvertible {
             "character \(position + 1) behind its prefix is none of those used (1-9, A-Z, a-z, without I, O, l)"
         case .wrongLength: "it is too long or too short; was all of it copied?"
         case .wrongChecksum: "its checksum is wrong; was it copied correctly?"
-        case .notOfTheCurve: "its checksum is right, but it is no number that a key can have"
+        case .invalidForCurve: "its checksum is right, but it is no number that a key can have"
         }
     }
 }

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
+import FoundationEssentials
 
 /// The public key of a finalizer, as nodeos writes it: `PUB_BLS_...` (Spring's `bls_public_key.cpp`).
 public struct FinalizerKey: Hashable, Sendable, CustomStringConvertible {
@@ -14,14 +15,9 @@ public struct FinalizerKey: Hashable, Sendable, CustomStringConvertible {
 
     /// Reads `PUB_BLS_...`, with or without padding.
     public init?(text: String) {
-        let digits = text.dropFirst(Self.prefix.count).prefix { $0 != "=" }.utf8
-        let values = digits.compactMap { Self.alphabet.firstIndex(of: $0) }
-        var bytes: [UInt8] = []
-        for start in stride(from: 0, to: values.count, by: 4) {
-            let group = values[start..<min(start + 4, values.count)]
-            let bits = (0..<4).reduce(0) { $0 << 6 | ($1 < group.count ? group[start + $1] : 0) }
-            for byte in 0..<(group.count * 3 / 4) { bytes.append(UInt8(truncatingIfNeeded: bits >> (16 - 8 * byte))) }
-        }
+        let digits = text.dropFirst(Self.prefix.count).prefix { $0 != "=" }
+        let base64 = digits.replacing("-", with: "+").replacing("_", with: "/") + "=="
+        guard let bytes = Data(base64Encoded: String(base64)) else { return nil }
         self.init(bytes: Array(bytes.dropLast(4)))
         // This compares the prefix and the checksum as well.
         guard text == description || text == description + "==" else { return nil }
@@ -29,20 +25,9 @@ public struct FinalizerKey: Hashable, Sendable, CustomStringConvertible {
 
     private static let prefix = "PUB_BLS_"
 
+    /// The prefix, then the key and its checksum in base64url without padding.
     public var description: String {
-        Self.prefix + Self.base64URL(bytes + bytes.withUnsafeBytes { RIPEMD160.hash($0) }.prefix(4))
-    }
-
-    private static let alphabet = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_".utf8)
-
-    /// Without padding.
-    private static func base64URL(_ bytes: [UInt8]) -> String {
-        var text: [UInt8] = []
-        for start in stride(from: 0, to: bytes.count, by: 3) {
-            let group = bytes[start..<min(start + 3, bytes.count)]
-            let bits = (0..<3).reduce(0) { $0 << 8 | (start + $1 < bytes.count ? Int(bytes[start + $1]) : 0) }
-            for digit in 0...group.count { text.append(alphabet[bits >> (18 - 6 * digit) & 63]) }
-        }
-        return String(decoding: text, as: UTF8.self)
+        let base64 = Data(bytes + RIPEMD160.hash(bytes).prefix(4)).base64EncodedString()
+        return Self.prefix + base64.replacing("+", with: "-").replacing("/", with: "_").prefix { $0 != "=" }
     }
 }

@@ -20,16 +20,12 @@ public enum KeyFile {
 
     static func key(in contents: UnsafeRawBufferPointer) throws(KeyFileError.Problem) -> PrivateKey {
         var found: PrivateKey?
-        var number = 0
-        var rest = contents[...]
-        while !rest.isEmpty {
-            number += 1
-            let line = trimmed(rest.prefix { $0 != UInt8(ascii: "\n") })
-            rest = rest.drop { $0 != UInt8(ascii: "\n") }.dropFirst()
+        let lines = contents.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
+        for (number, line) in zip(1..., lines.map(trimmed)) {
             guard let first = line.first, first != UInt8(ascii: "#") else { continue }
             guard found == nil else { throw .secondLine(line: number) }
             do {
-                found = try PrivateKey(text: UnsafeRawBufferPointer(rebasing: line))
+                found = try PrivateKey(utf8: line)
             } catch {
                 throw .badKey(line: number, error)
             }
@@ -39,14 +35,8 @@ public enum KeyFile {
     }
 
     private static func trimmed(_ line: Slice<UnsafeRawBufferPointer>) -> Slice<UnsafeRawBufferPointer> {
-        func isBlank(_ byte: UInt8) -> Bool {
-            byte == UInt8(ascii: " ") || byte == UInt8(ascii: "\t") || byte == UInt8(ascii: "\r")
-        }
-        var line = line.drop(while: isBlank)
-        while let last = line.last, isBlank(last) {
-            line = line.dropLast()
-        }
-        return line
+        let isBlank = { " \t\r".utf8.contains($0) }
+        return line.drop(while: isBlank).dropLast(line.reversed().prefix(while: isBlank).count)
     }
 }
 

@@ -50,21 +50,19 @@ struct SignedDigest: Digest {
 
 /// A number modulo the order of P-256 (SEC 2, 2.4.2). Slow and simple: a signature needs a few operations.
 private struct Scalar {
-    private static let order = (
-        high: 0xffff_ffff_0000_0000_ffff_ffff_ffff_ffff as UInt128,
-        low: 0xbce6_faad_a717_9e84_f3b9_cac2_fc63_2551 as UInt128
-    )
+    private static let order = Scalar(
+        high: 0xffff_ffff_0000_0000_ffff_ffff_ffff_ffff, low: 0xbce6_faad_a717_9e84_f3b9_cac2_fc63_2551)
 
-    private var high: UInt128
-    private var low: UInt128
+    let high: UInt128
+    let low: UInt128
+}
 
-    private init(high: UInt128, low: UInt128) { (self.high, self.low) = (high, low) }
-
+extension Scalar {
     /// Reads 32 bytes, the highest first.
     init(_ bytes: some Collection<UInt8>) {
         func number(_ bytes: some Sequence<UInt8>) -> UInt128 { bytes.reduce(0) { $0 << 8 | UInt128($1) } }
         self.init(high: number(bytes.prefix(16)), low: number(bytes.dropFirst(16)))
-        if !(self < Scalar(high: Self.order.high, low: Self.order.low)) { self = subtractingOrder }
+        if !(self < .order) { self = minus(.order) }
     }
 
     var bytes: [UInt8] {
@@ -73,46 +71,33 @@ private struct Scalar {
 
     static func < (left: Scalar, right: Scalar) -> Bool { (left.high, left.low) < (right.high, right.low) }
 
-    private var subtractingOrder: Scalar {
-        let (low, borrow) = low.subtractingReportingOverflow(Self.order.low)
-        return Scalar(high: high &- Self.order.high &- (borrow ? 1 : 0), low: low)
+    /// The highest bit comes first.
+    private var bits: [Bool] { [high, low].flatMap { word in (0..<128).reversed().map { word >> $0 & 1 == 1 } } }
+
+    /// Plain subtraction of a number that is not larger.
+    private func minus(_ other: Scalar) -> Scalar {
+        let (low, borrow) = low.subtractingReportingOverflow(other.low)
+        return Scalar(high: high &- other.high &- (borrow ? 1 : 0), low: low)
     }
 
-    /// Not for zero, which no signature has.
-    var negated: Scalar {
-        let (low, borrow) = Self.order.low.subtractingReportingOverflow(low)
-        return Scalar(high: Self.order.high &- high &- (borrow ? 1 : 0), low: low)
-    }
+    /// For zero, the result is the order itself.
+    var negated: Scalar { Self.order.minus(self) }
 
+    /// Computed as left - (-right), which cannot overflow.
     static func + (left: Scalar, right: Scalar) -> Scalar {
-        let (low, carry) = left.low.addingReportingOverflow(right.low)
-        let (first, isOver) = left.high.addingReportingOverflow(right.high)
-        let (high, isOverToo) = first.addingReportingOverflow(carry ? 1 : 0)
-        let sum = Scalar(high: high, low: low)
-        let isReduced = !isOver && !isOverToo && sum < Scalar(high: order.high, low: order.low)
-        return isReduced ? sum : sum.subtractingOrder
+        let subtrahend = right.negated
+        return left < subtrahend ? subtrahend.minus(left).negated : left.minus(subtrahend)
     }
 
+    /// Double and add.
     static func * (left: Scalar, right: Scalar) -> Scalar {
-        var result = Scalar(high: 0, low: 0)
-        for word in [right.high, right.low] {
-            for bit in (0..<128).reversed() {
-                result = result + result
-                if word >> UInt128(bit) & 1 == 1 { result = result + left }
-            }
-        }
-        return result
+        right.bits.reduce(Scalar(high: 0, low: 0)) { sum, bit in bit ? sum + sum + left : sum + sum }
     }
 
-    /// By Fermat's little theorem: the order is a prime.
+    /// Square and multiply with the exponent order - 2, by Fermat's little theorem: the order is a prime.
     var inverse: Scalar {
-        var result = Scalar(high: 0, low: 1)
-        for word in [Self.order.high, Self.order.low - 2] {
-            for bit in (0..<128).reversed() {
-                result = result * result
-                if word >> UInt128(bit) & 1 == 1 { result = result * self }
-            }
+        let exponent = Scalar(high: 0, low: 2).negated
+        return exponent.bits.reduce(Scalar(high: 0, low: 1)) { power, bit in bit ? power * power * self : power * power
         }
-        return result
     }
 }

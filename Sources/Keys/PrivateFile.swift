@@ -13,7 +13,7 @@ public enum PrivateFile {
         /// The most bytes that are accepted.
         case tooLong(limit: Int)
 
-        static func ofSystem() -> Problem {
+        static func fromErrno() -> Problem {
             .unreadable(reason: String(cString: strerror(errno)))
         }
 
@@ -39,7 +39,7 @@ public enum PrivateFile {
     ) throws(Problem) -> Value {
         // Without O_NONBLOCK, opening a pipe would wait for a writer.
         let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
-        guard descriptor >= 0 else { throw .ofSystem() }
+        guard descriptor >= 0 else { throw .fromErrno() }
         defer { _ = close(descriptor) }
         try check(descriptor)
         return try withWipedMemory(byteCount: longest + 1) { memory throws(Problem) in
@@ -52,7 +52,7 @@ public enum PrivateFile {
     /// Checks the opened file, because its name may refer to another one a moment later.
     private static func check(_ descriptor: Int32) throws(Problem) {
         var status = stat()
-        guard fstat(descriptor, &status) == 0 else { throw .ofSystem() }
+        guard fstat(descriptor, &status) == 0 else { throw .fromErrno() }
         guard status.st_mode & S_IFMT == S_IFREG else { throw .notAFile }
         guard isPrivate(mode: status.st_mode, owner: status.st_uid, reader: geteuid()) else {
             throw .tooOpen(mode: UInt32(status.st_mode & 0o7777))
@@ -76,7 +76,7 @@ public enum PrivateFile {
             let count = Glibc.read(descriptor, rest.baseAddress, rest.count)
             if count < 0 {
                 if errno == EINTR { continue }
-                throw .ofSystem()
+                throw .fromErrno()
             }
             if count == 0 { break }
             filled += count

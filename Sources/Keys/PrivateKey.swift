@@ -18,26 +18,21 @@ public struct PrivateKey: Sendable {
     /// Reads the legacy form `5...` (WIF, K1), `PVT_K1_...` or `PVT_R1_...`. Only for tests and tools, because the
     /// caller's string stays in memory; see `KeyFile`.
     public init(text: some StringProtocol) throws(InvalidKey) {
-        self = try CheckedText.withBytes(of: text) { text throws(InvalidKey) in try Self(text: text) }
+        try self.init(utf8: text.utf8)
     }
 
-    /// The same without a copy of the text.
-    init(text: UnsafeRawBufferPointer) throws(InvalidKey) {
-        for curve in Curve.allCases {
-            if let body = CheckedText.body(of: text, after: "PVT_\(curve.letters)_") {
-                self = try CheckedText.decode(body, count: Self.size, salt: curve.letters) { bytes throws(InvalidKey) in
-                    try Self(curve, bytes)
-                }
-                return
-            }
+    /// Makes no copy of the text.
+    init(utf8 text: some Collection<UInt8>) throws(InvalidKey) {
+        let key = try CheckedText.decode(text, kind: "PVT", count: Self.size) { curve, bytes throws(InvalidKey) in
+            try Self(curve, bytes)
         }
-        guard text.first == UInt8(ascii: "5") else { throw .unknownForm(wanted: Self.forms) }
-        self = try Self(wif: text)
+        if let key { self = key } else { self = try Self(wif: text) }
     }
 
     /// Base 58 of a byte 0x80, the key, and the first four bytes of the SHA-256 digest of both. The digest is computed
     /// twice, or once by old tools (`elliptic_common.cpp`, `wif_to_key`).
-    private init(wif text: UnsafeRawBufferPointer) throws(InvalidKey) {
+    private init(wif text: some Collection<UInt8>) throws(InvalidKey) {
+        guard text.first == UInt8(ascii: "5") else { throw .unknownForm(wanted: Self.forms) }
         guard text.count <= CheckedText.longest else { throw .wrongLength }
         let end = 1 + Self.size
         self = try withWipedMemory(byteCount: end + CheckedText.checksumSize) { memory throws(InvalidKey) in
@@ -59,10 +54,10 @@ public struct PrivateKey: Sendable {
     private init(_ curve: Curve, _ bytes: UnsafeRawBufferPointer) throws(InvalidKey) {
         switch curve {
         case .k1:
-            guard let point = Secp256k1.shared.publicKey(of: bytes) else { throw .notOfTheCurve }
+            guard let point = Secp256k1.shared.publicKey(of: bytes) else { throw .invalidForCurve }
             publicKey = PublicKey(unchecked: .k1, point)
         case .r1:
-            guard let key = try? P256.Signing.PrivateKey(rawRepresentation: bytes) else { throw .notOfTheCurve }
+            guard let key = try? P256.Signing.PrivateKey(rawRepresentation: bytes) else { throw .invalidForCurve }
             publicKey = PublicKey(unchecked: .r1, Array(key.publicKey.compressedRepresentation))
         }
         secret = SecretBytes(copying: bytes)
@@ -80,8 +75,9 @@ public struct PrivateKey: Sendable {
             guard
                 let key = try? secret.withUnsafeBytes({ try P256.Signing.PrivateKey(rawRepresentation: $0) }),
                 let made = try? key.signature(for: SignedDigest(digest.bytes)),
-                let signature = Signature(r1: P256Recovery.compact(made, of: digest, by: key.publicKey))
-            else { throw .notOfTheCurve }
+                let signature = Signature(
+                    packed: [Curve.r1.rawValue] + P256Recovery.compact(made, of: digest, by: key.publicKey))
+            else { throw .invalidForCurve }
             return signature
         }
     }
@@ -105,13 +101,13 @@ extension PrivateKey: CustomStringConvertible, CustomDebugStringConvertible, Cus
 /// Why there is no signature.
 public enum SigningError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The key is invalid because its memory was damaged.
-    case notOfTheCurve
+    case invalidForCurve
     /// No nonce gave a canonical signature, which is as unlikely as guessing a key.
     case notCanonical
 
     public var description: String {
         switch self {
-        case .notOfTheCurve: "the private key in memory is damaged; restart, and check this machine's memory"
+        case .invalidForCurve: "the private key in memory is damaged; restart, and check this machine's memory"
         case .notCanonical: "no signature that the chain accepts was found; restart, and check this machine's memory"
         }
     }

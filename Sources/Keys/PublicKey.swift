@@ -16,9 +16,9 @@ public struct PublicKey: Hashable, Sendable {
         guard bytes.count == Self.size else { throw .wrongLength }
         switch curve {
         case .k1:
-            guard Secp256k1.shared.isPublicKey(bytes) else { throw .notOfTheCurve }
+            guard Secp256k1.shared.isPublicKey(bytes) else { throw .invalidForCurve }
         case .r1:
-            guard (try? P256.Signing.PublicKey(compressedRepresentation: bytes)) != nil else { throw .notOfTheCurve }
+            guard (try? P256.Signing.PublicKey(compressedRepresentation: bytes)) != nil else { throw .invalidForCurve }
         }
         self.init(unchecked: curve, bytes)
     }
@@ -30,26 +30,11 @@ public struct PublicKey: Hashable, Sendable {
 
     /// Reads `EOS...` (K1), `PUB_K1_...` or `PUB_R1_...`.
     public init(text: some StringProtocol) throws(InvalidKey) {
-        self = try CheckedText.withBytes(of: text) { text throws(InvalidKey) in
-            if let body = CheckedText.body(of: text, after: Self.legacyPrefix) {
-                return try Self(.k1, body, salt: "")
-            }
-            for curve in Curve.allCases {
-                if let body = CheckedText.body(of: text, after: Self.prefix(curve)) {
-                    return try Self(curve, body, salt: curve.letters)
-                }
-            }
-            if CheckedText.body(of: text, after: "PUB_WA_") != nil {
-                throw .unsupported("PUB_WA_")
-            }
-            throw .unknownForm(wanted: "EOS, PUB_K1_ or PUB_R1_")
-        }
-    }
-
-    private init(_ curve: Curve, _ body: UnsafeRawBufferPointer, salt: String) throws(InvalidKey) {
-        self = try CheckedText.decode(body, count: Self.size, salt: salt) { bytes throws(InvalidKey) in
-            try Self(curve, Array(bytes))
-        }
+        guard !text.utf8.starts(with: "PUB_WA_".utf8) else { throw .unsupported("PUB_WA_") }
+        let legacy = try CheckedText.decode(text.utf8, prefix: "EOS", count: Self.size, salt: "") { Array($0) }
+        let named = try CheckedText.decode(text.utf8, kind: "PUB", count: Self.size) { (curve: $0, bytes: Array($1)) }
+        guard let bytes = named?.bytes ?? legacy else { throw .unknownForm(wanted: "EOS, PUB_K1_ or PUB_R1_") }
+        try self.init(named?.curve ?? .k1, bytes)
     }
 
     /// Reads a key from a producer schedule: the curve's number, then 33 bytes.
@@ -67,24 +52,14 @@ public struct PublicKey: Hashable, Sendable {
 
     /// `PUB_K1_...` or `PUB_R1_...`.
     public var text: String {
-        CheckedText.encode(Self.prefix(curve), bytes, salt: curve.letters)
+        CheckedText.encode("PUB_\(curve.letters)_", bytes, salt: curve.letters)
     }
 
     /// The key that made `signature` of `digest`. Every well-formed K1 signature has such a key, so compare it with the
     /// expected one.
     public init(recoveredFrom signature: Signature, of digest: Checksum256) throws(InvalidSignature) {
-        switch signature.kind {
-        case .k1:
-            self.init(unchecked: .k1, try Secp256k1.shared.recover(signature.bytes, of: digest))
-        case .r1, .webAuthn:
-            throw .unsupported(signature.kind)
-        }
-    }
-
-    private static let legacyPrefix = "EOS"
-
-    private static func prefix(_ curve: Curve) -> String {
-        "PUB_\(curve.letters)_"
+        guard signature.kind == .k1 else { throw .unsupported(signature.kind) }
+        try self.init(unchecked: .k1, Secp256k1.shared.recover(signature.bytes, of: digest))
     }
 }
 
@@ -93,7 +68,7 @@ extension PublicKey: CustomStringConvertible {
     /// `to_string`).
     public var description: String {
         switch curve {
-        case .k1: CheckedText.encode(Self.legacyPrefix, bytes, salt: "")
+        case .k1: CheckedText.encode("EOS", bytes, salt: "")
         case .r1: text
         }
     }

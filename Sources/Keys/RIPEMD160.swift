@@ -1,40 +1,26 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Antelope
+
 /// RIPEMD-160 (Dobbertin, Bosselaers, Preneel: "RIPEMD-160: A Strengthened Version of RIPEMD", 1996), which the chain
 /// uses for checksums in texts. Not for security.
 enum RIPEMD160 {
-    static let size = 20
     private static let blockSize = 64
 
     /// The digest of all parts together. The working memory is wiped, because the input may be a secret.
     static func hash(_ parts: UnsafeRawBufferPointer...) -> [UInt8] {
-        withWipedMemory(byteCount: blockSize) { block in
+        let length = parts.reduce(0) { $0 + $1.count }
+        // The padding is a one bit, zeros, and the length in bits in the last eight bytes of a block.
+        let paddedLength = ((length + 8) / blockSize + 1) * blockSize
+        return withWipedMemory(byteCount: paddedLength) { message in
+            for (index, byte) in parts.joined().enumerated() { message[index] = byte }
+            message[length] = 0x80
+            message.storeBytes(of: UInt64(8 * length).littleEndian, toByteOffset: paddedLength - 8, as: UInt64.self)
             var state = State()
-            var filled = 0
-            var length: UInt64 = 0
-            func append(_ byte: UInt8) {
-                block[filled] = byte
-                filled += 1
-                if filled == blockSize {
-                    state.add(UnsafeRawBufferPointer(block))
-                    filled = 0
-                }
+            for start in stride(from: 0, to: paddedLength, by: blockSize) {
+                state.add(UnsafeRawBufferPointer(rebasing: message[start..<start + blockSize]))
             }
-            for part in parts {
-                length += UInt64(part.count)
-                part.forEach(append)
-            }
-            append(0x80)
-            while filled != blockSize - 8 {
-                append(0)
-            }
-            let bits = 8 * length
-            for shift in stride(from: UInt64(0), to: 64, by: 8) {
-                append(UInt8(truncatingIfNeeded: bits >> shift))
-            }
-            return state.words.flatMap { word in
-                stride(from: UInt32(0), to: 32, by: 8).map { UInt8(truncatingIfNeeded: word >> $0) }
-            }
+            return state.words.flatMap { [UInt8].littleEndian($0) }
         }
     }
 

@@ -19,8 +19,7 @@ final class Secp256k1: @unchecked Sendable {
         }
         self.context = context
         // Protects against timing attacks.
-        var random = SystemRandomNumberGenerator()
-        let seed = (0..<32).map { _ in UInt8.random(in: .min ... .max, using: &random) }
+        let seed = (0..<32).map { _ in UInt8.random(in: .min ... .max) }
         guard secp256k1_context_randomize(context, seed) == 1 else {
             preconditionFailure("libsecp256k1 did not take its random seed")
         }
@@ -46,7 +45,7 @@ final class Secp256k1: @unchecked Sendable {
     /// (`elliptic_secp256k1.cpp`, `sign_compact` and `extended_nonce_function`).
     func sign(_ digest: Checksum256, with secret: UnsafeRawBufferPointer) throws(SigningError) -> Signature {
         guard secret.count == 32, let key = secret.bindMemory(to: UInt8.self).baseAddress else {
-            throw .notOfTheCurve
+            throw .invalidForCurve
         }
         let digest = digest.bytes
         var counter: UInt32 = 0
@@ -55,7 +54,7 @@ final class Secp256k1: @unchecked Sendable {
             let signed = withUnsafeMutablePointer(to: &counter) { counter in
                 secp256k1_ecdsa_sign_recoverable(context, &recoverable, digest, key, Self.nonce, counter)
             }
-            guard signed == 1 else { throw .notOfTheCurve }
+            guard signed == 1 else { throw .invalidForCurve }
             var numbers = [UInt8](repeating: 0, count: 64)
             var recovery: Int32 = 0
             _ = secp256k1_ecdsa_recoverable_signature_serialize_compact(context, &numbers, &recovery, &recoverable)
@@ -74,7 +73,7 @@ final class Secp256k1: @unchecked Sendable {
             secp256k1_ecdsa_recoverable_signature_parse_compact(
                 context, &recoverable, Array(compact.dropFirst()), Int32(compact[0]) - 31) == 1,
             secp256k1_ecdsa_recover(context, &key, &recoverable, digest.bytes) == 1
-        else { throw .ofNobody }
+        else { throw .unrecoverable }
         return compressed(key)
     }
 

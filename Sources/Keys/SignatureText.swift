@@ -2,26 +2,18 @@
 
 import Antelope
 
+/// The text form of signatures.
 extension Signature {
     static let compactSize = 65
 
     /// Reads `SIG_K1_...` or `SIG_R1_...`. Only `PublicKey.init(recoveredFrom:of:)` shows whose signature it is.
     public init(text: some StringProtocol) throws(InvalidKey) {
-        self = try CheckedText.withBytes(of: text) { text throws(InvalidKey) in
-            for curve in Curve.allCases {
-                guard let body = CheckedText.body(of: text, after: "SIG_\(curve.letters)_") else { continue }
-                return try CheckedText.decode(body, count: Self.compactSize, salt: curve.letters) {
-                    bytes throws(InvalidKey) in
-                    let bytes = Array(bytes)
-                    guard let signature = curve == .k1 ? Signature(k1: bytes) : Signature(r1: bytes) else {
-                        throw .wrongLength
-                    }
-                    return signature
-                }
-            }
-            if CheckedText.body(of: text, after: "SIG_WA_") != nil { throw .unsupported("SIG_WA_") }
+        guard !text.utf8.starts(with: "SIG_WA_".utf8) else { throw .unsupported("SIG_WA_") }
+        let packed = try CheckedText.decode(text.utf8, kind: "SIG", count: Self.compactSize) { [$0.rawValue] + $1 }
+        guard let packed, let signature = Signature(packed: packed) else {
             throw .unknownForm(wanted: "SIG_K1_ or SIG_R1_")
         }
+        self = signature
     }
 
     /// A signature of more characters is not read, because the time grows with the square of their number. Only WebAuthn
@@ -55,13 +47,7 @@ extension Signature {
     /// The chain's rule for K1 signatures: neither number has its top bit set or an unnecessary leading zero byte
     /// (`elliptic_common.cpp`, `is_canonical`). False for other kinds.
     public var isCanonical: Bool {
-        kind == .k1 && bytes.count == Self.compactSize && Self.isCanonical(bytes[1..<33])
-            && Self.isCanonical(bytes[33..<65])
-    }
-
-    private static func isCanonical(_ number: ArraySlice<UInt8>) -> Bool {
-        guard let first = number.first, let second = number.dropFirst().first else { return false }
-        return first < 0x80 && (first != 0 || second >= 0x80)
+        kind == .k1 && [1, 33].allSatisfy { bytes[$0] < 0x80 && (bytes[$0] != 0 || bytes[$0 + 1] >= 0x80) }
     }
 }
 
@@ -69,12 +55,12 @@ extension Signature {
 public enum InvalidSignature: Error, Hashable, Sendable, CustomStringConvertible {
     case unsupported(Signature.Kind)
     /// No key can have made these numbers from this digest.
-    case ofNobody
+    case unrecoverable
 
     public var description: String {
         switch self {
         case .unsupported(let kind): "signatures of the kind \(kind) are not supported; use a K1 key"
-        case .ofNobody: "the signature is damaged: no key could have made it"
+        case .unrecoverable: "the signature is damaged: no key could have made it"
         }
     }
 }

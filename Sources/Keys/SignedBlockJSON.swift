@@ -9,38 +9,23 @@ extension SignedBlock {
     /// Reads a response of nodeos's `/v1/chain/get_raw_block`. Members without a place in the packed form are an error, so
     /// that nothing is lost unnoticed.
     public init(json: [UInt8]) throws(MalformedBlockJSON) {
-        guard json.count <= Self.longestJSON else { throw .tooLong(json.count) }
-        let packed: [UInt8]
-        do {
-            var scanner = JSONScanner(json)
-            packed = try BlockJSON.block(&scanner)
-            try scanner.end()
-        } catch {
-            throw .unread(String(describing: error))
+        guard json.count <= Self.longestJSON else {
+            throw .init(description: "a block as JSON of \(json.count) bytes; \(Self.longestJSON) are the most")
         }
         do {
+            var scanner = JSONScanner(json)
+            let packed = try BlockJSON.block(&scanner)
+            try scanner.end()
             try self.init(parsing: packed)
         } catch {
-            throw .noBlock(error)
+            throw .init(description: error is InvalidJSON ? "not a block as nodeos writes it: \(error)" : "\(error)")
         }
     }
 }
 
 /// Why JSON is not a block. Nothing may be concluded from it.
-public enum MalformedBlockJSON: Error, Hashable, Sendable, CustomStringConvertible {
-    /// In bytes.
-    case tooLong(Int)
-    case unread(String)
-    /// The JSON is well-formed, but its content is not a block.
-    case noBlock(MalformedBlock)
-
-    public var description: String {
-        switch self {
-        case .tooLong(let size): "a block as JSON of \(size) bytes; \(SignedBlock.longestJSON) are the most"
-        case .unread(let why): "not a block as nodeos writes it: \(why)"
-        case .noBlock(let error): String(describing: error)
-        }
-    }
+public struct MalformedBlockJSON: Error, CustomStringConvertible {
+    public let description: String
 }
 
 /// The parts of a block in their packed order.

@@ -60,7 +60,7 @@ enum RecordedBlocks {
                 return try SignedBlock(json: Array(text.replacingOccurrences(of: old, with: new).utf8))
             }
         }
-        throw MalformedBlockJSON.unread("no block has \(old)")
+        throw MalformedBlockJSON(description: "no block has \(old)")
     }
 
     @Test func signaturesOfOtherKindsGoThrough() throws {

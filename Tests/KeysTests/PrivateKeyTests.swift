@@ -31,9 +31,9 @@ import Testing
             ("L4Gh6zmE7MGoBuRnbyAJajH8xGME9BdL2yAgsYrcXKnaANtNqMhs", .unknownForm(wanted: "5, PVT_K1_ or PVT_R1_")),
             ("5MMh2d3yUkmcqMVSs5f7Cm3BU7vSbaHKrFuXENLsXYPVebj6umC", .unknownForm(wanted: "5, PVT_K1_ or PVT_R1_")),
             // Right checksums over zero, and over the number of points of the curve.
-            ("PVT_K1_111111111111111111111111111111112omJse", .notOfTheCurve),
-            ("PVT_K1_2wkBET2rRgE8pahuaczxKbhPFFp7gb6Kvp7zHyaJMz1jGGSEJ4", .notOfTheCurve),
-            ("PVT_R1_111111111111111111111111111111117FF8iA", .notOfTheCurve),
+            ("PVT_K1_111111111111111111111111111111112omJse", .invalidForCurve),
+            ("PVT_K1_2wkBET2rRgE8pahuaczxKbhPFFp7gb6Kvp7zHyaJMz1jGGSEJ4", .invalidForCurve),
+            ("PVT_R1_111111111111111111111111111111117FF8iA", .invalidForCurve),
         ] as [(String, InvalidKey)])
     func whatIsNoPrivateKeyIsRefusedForItsReason(text: String, reason: InvalidKey) {
         #expect(throws: reason) { try PrivateKey(text: text) }

@@ -39,11 +39,9 @@ import Testing
 
 @Suite struct Base58Tests {
     private func decode(_ text: String, count: Int) throws(InvalidKey) -> [UInt8] {
-        try CheckedText.withBytes(of: text) { text throws(InvalidKey) in
-            try withWipedMemory(byteCount: count) { memory throws(InvalidKey) in
-                try Base58.decode(text, into: memory)
-                return Array(memory)
-            }
+        try withWipedMemory(byteCount: count) { memory throws(InvalidKey) in
+            try Base58.decode(text.utf8, into: memory)
+            return Array(memory)
         }
     }
 
@@ -116,9 +114,9 @@ import Testing
             (Vectors.publicR1.replacingPrefix("PUB_R1_", "PUB_K1_"), .wrongChecksum),
             (Vectors.developmentPublic.replacingPrefix("PUB_K1_", "EOS"), .wrongChecksum),
             // Right checksums over what no key can be: x beyond the field, an uncompressed point's first byte.
-            ("PUB_K1_6qEXhM6ZH2gQTk7ijrzrxoKkLr9x7XdMvDKjT4gyy2AUp5Ddy5", .notOfTheCurve),
-            ("PUB_R1_6qEXhM6ZH2gQTk7ijrzrxoKkLr9x7XdMvDKjT4gyy2AUo6E7KQ", .notOfTheCurve),
-            ("PUB_K1_AEvKddUXzG5PLenMmunQ2WPSj4JummCNQKvNbH4Y9FE4UWRU8u", .notOfTheCurve),
+            ("PUB_K1_6qEXhM6ZH2gQTk7ijrzrxoKkLr9x7XdMvDKjT4gyy2AUp5Ddy5", .invalidForCurve),
+            ("PUB_R1_6qEXhM6ZH2gQTk7ijrzrxoKkLr9x7XdMvDKjT4gyy2AUo6E7KQ", .invalidForCurve),
+            ("PUB_K1_AEvKddUXzG5PLenMmunQ2WPSj4JummCNQKvNbH4Y9FE4UWRU8u", .invalidForCurve),
         ] as [(String, InvalidKey)])
     func whatIsNoKeyIsRefusedForItsReason(text: String, reason: InvalidKey) {
         #expect(throws: reason) { try PublicKey(text: text) }
@@ -173,11 +171,11 @@ import Testing
     @Test func numbersOfNobodyAreRefused() throws {
         for first in [0, 27, 30, 35, 255] as [UInt8] {
             let signature = try #require(Signature(k1: [first] + (0..<64).map { UInt8($0 + 1) }))
-            #expect(throws: InvalidSignature.ofNobody) { try PublicKey(recoveredFrom: signature, of: .zero) }
+            #expect(throws: InvalidSignature.unrecoverable) { try PublicKey(recoveredFrom: signature, of: .zero) }
         }
         for bytes in [[UInt8](repeating: 0, count: 64), [UInt8](repeating: 255, count: 64)] {
             let signature = try #require(Signature(k1: [31] + bytes))
-            #expect(throws: InvalidSignature.ofNobody) { try PublicKey(recoveredFrom: signature, of: .zero) }
+            #expect(throws: InvalidSignature.unrecoverable) { try PublicKey(recoveredFrom: signature, of: .zero) }
         }
     }
 

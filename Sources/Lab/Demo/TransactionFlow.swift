@@ -80,14 +80,11 @@ struct TransactionFlow: Sendable {
         // One key that is enough: threshold 1, weight 1, no accounts, no waits (`authority` in contract_types.hpp).
         let authority = [1, 0, 0, 0, 1] + key.publicKey.packed + [1, 0, 0, 0]
         let eosio = try Name("eosio")
-        var data: [UInt8] = []
-        data.append(littleEndian: eosio.rawValue)
-        data.append(littleEndian: account.rawValue)
-        return try ActionTransaction(
-            account: eosio, action: try Name("newaccount"), actor: eosio, permission: try Name("active"),
-            data: data + authority + authority, reference: info.irreversible,
-            expiration: UInt32(truncatingIfNeeded: info.headTime.unixMilliseconds / 1000 + lifetime)
-        ).json(on: info.chain, signedWith: key)
+        let names: [UInt8] = .littleEndian(eosio.rawValue) + .littleEndian(account.rawValue)
+        return try key.signedTransaction(
+            action: Name("newaccount"), actor: eosio, permission: Name("active"), data: names + authority + authority,
+            chainID: info.chain, reference: info.irreversible,
+            expiration: UInt32(truncatingIfNeeded: info.headTime.unixMilliseconds / 1000 + lifetime))
     }
 }
 

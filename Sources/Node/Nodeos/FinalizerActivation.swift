@@ -91,14 +91,14 @@ final class FinalizerActivation {
             data += settings.finalizerKey.utf8
             // The head is old before a chain's first blocks and after a long halt.
             let now = max(head.slot.unixMilliseconds, Clock.unixMilliseconds())
-            let transaction = ActionTransaction(
-                account: try Name("eosio"), action: try Name("actfinkey"), actor: settings.account,
-                permission: settings.permission, data: data, reference: head.id,
+            let transaction = try settings.key.signedTransaction(
+                action: try Name("actfinkey"), actor: settings.account,
+                permission: settings.permission, data: data, chainID: chain, reference: head.id,
                 expiration: UInt32(clamping: now / 1000 + 60))
             state = .sending(term)
             document.state = .sent
             node.transactions.handIn(
-                .sendTransaction, Array(try transaction.json(on: chain, signedWith: settings.key).utf8),
+                .sendTransaction, Array(transaction.utf8),
                 wait: .committed, timeout: Self.timeout, over: nil
             ).assumeIsolated().whenComplete { [weak self] result in
                 if case .success(let answer) = result { self?.ended(answer, term) }
