@@ -177,18 +177,6 @@ extension RaftCore {
         sendHeartbeats(at: now)
     }
 
-    /// So many times as long as an answer takes is a lease at least.
-    private static let answersInALease = 8
-
-    /// The lease of a dead leader is what its successor waits for, so it is no longer than the peers' answers demand.
-    private mutating func chooseLease(at now: Instant) {
-        leaseLength = settings.leaseLength
-        if let shortest = settings.shortestLease {
-            leaseLength = min(leaseLength, max(shortest, electionTook * Self.answersInALease))
-        }
-        shorterLease = nil
-    }
-
     // MARK: - The voter
 
     private func isUpToDate(_ request: VoteRequest) -> Bool {

@@ -47,3 +47,56 @@ public enum LeaseStatus: Hashable, Sendable {
 
     public var isHeld: Bool { if case .held = self { true } else { false } }
 }
+
+extension RaftCore {
+    /// The lease at this moment. Ask again at the next use.
+    public func lease(at now: Instant) -> LeaseStatus {
+        guard role == .leader else { return .notLeader }
+        if leaseReleased { return .released }
+        if now < leaseNotBefore { return .waiting(leaseNotBefore - now) }
+        guard persistedWrite >= ownGrantWrite, let round = quorumRound(),
+            let now = clocks.corrected(now, since: round)
+        else { return .expired }
+        let end = round + (shorterLease.flatMap { round <= $0.until ? $0.length : nil } ?? leaseLength)
+        return now < end ? .held(remaining: end - now) : .expired
+    }
+
+    /// So many times as long as an answer takes is a lease at least.
+    private static let answersInALease = 8
+
+    /// The lease of a dead leader is what its successor waits for, so it is no longer than the peers' answers demand.
+    mutating func chooseLease(at now: Instant) {
+        leaseLength = settings.leaseLength
+        if let shortest = settings.shortestLease {
+            leaseLength = min(leaseLength, max(shortest, electionTook * Self.answersInALease))
+        }
+        shorterLease = nil
+    }
+
+    var leaseGrant: Duration { leaseLength.stretched(byDrift: settings.maxClockDrift) }
+
+    /// For so long a lease stays long after it had run out once.
+    private static let caution = Duration.seconds(600)
+
+    /// Answers came more slowly than a short lease allows.
+    mutating func fitLease(at now: Instant) {
+        if let shorter = shorterLease, now - shorter.until > Self.caution {
+            (leaseLength, shorterLease) = (shorter.length, nil)
+        }
+        guard leaseLength < settings.leaseLength, leaseAnnounced, lease(at: now) == .expired else { return }
+        shorterLease = (leaseLength, now)
+        leaseLength = settings.leaseLength
+    }
+
+    mutating func giveGrant(_ length: Duration, at now: Instant) {
+        guard grant.acknowledge(length, at: now) else { return }
+        let longest = grant.longest
+        changeHardState { $0.grant = longest }
+    }
+
+    mutating func announceLease(at now: Instant) {
+        guard role == .leader, !leaseAnnounced, lease(at: now).isHeld else { return }
+        leaseAnnounced = true
+        note(.leaseAcquired(term: term))
+    }
+}

@@ -165,18 +165,6 @@ public struct RaftCore: Sendable {
         first > last ? [] : log.entries(from: first, through: last)
     }
 
-    /// The lease at this moment. Ask again at the next use.
-    public func lease(at now: Instant) -> LeaseStatus {
-        guard role == .leader else { return .notLeader }
-        if leaseReleased { return .released }
-        if now < leaseNotBefore { return .waiting(leaseNotBefore - now) }
-        guard persistedWrite >= ownGrantWrite, let round = quorumRound(),
-            let now = clocks.corrected(now, since: round)
-        else { return .expired }
-        let end = round + (shorterLease.flatMap { round <= $0.until ? $0.length : nil } ?? leaseLength)
-        return now < end ? .held(remaining: end - now) : .expired
-    }
-
     /// How long ago the latest message was sent that a quorum acknowledged; nil if there is none.
     public func quorumSilence(at now: Instant) -> Duration? { quorumRound().map { now - $0 } }
 
@@ -323,27 +311,6 @@ public struct RaftCore: Sendable {
     mutating func changeHardState(_ change: (inout HardState) -> Void) {
         change(&hardState)
         hardStateIsDirty = true
-    }
-
-    var leaseGrant: Duration { leaseLength.stretched(byDrift: settings.maxClockDrift) }
-
-    /// For so long a lease stays long after it had run out once.
-    private static let caution = Duration.seconds(600)
-
-    /// Answers came more slowly than a short lease allows.
-    private mutating func fitLease(at now: Instant) {
-        if let shorter = shorterLease, now - shorter.until > Self.caution {
-            (leaseLength, shorterLease) = (shorter.length, nil)
-        }
-        guard leaseLength < settings.leaseLength, leaseAnnounced, lease(at: now) == .expired else { return }
-        shorterLease = (leaseLength, now)
-        leaseLength = settings.leaseLength
-    }
-
-    mutating func giveGrant(_ length: Duration, at now: Instant) {
-        guard grant.acknowledge(length, at: now) else { return }
-        let longest = grant.longest
-        changeHardState { $0.grant = longest }
     }
 
     mutating func appendToLog(_ entry: Entry) {

@@ -59,10 +59,4 @@ extension RaftCore {
         if stillLeads { loseLeadership(.handOverFailed, at: now) }
         note(.transferEnded(to: under.target, .unknown))
     }
-
-    mutating func announceLease(at now: Instant) {
-        guard role == .leader, !leaseAnnounced, lease(at: now).isHeld else { return }
-        leaseAnnounced = true
-        note(.leaseAcquired(term: term))
-    }
 }

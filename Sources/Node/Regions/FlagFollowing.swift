@@ -7,6 +7,29 @@ import Raft
 // The flag of the configuration files.
 
 extension Node {
+    /// Takes in the flag as the file has it now, at the start and at SIGHUP.
+    func readFlag(_ isActive: Bool) {
+        maintenanceHandOvers.reset()
+        noteFlag(isActive)
+    }
+
+    /// An edit that could not be noted when the file was read.
+    func takeInFlag() { noteFlag(nil) }
+
+    private func noteFlag(_ isActive: Bool?) {
+        let before = replica.flags.record.lastRead
+        perform { replica, _ in replica.readFlag(isActive).map { [.write(.flag($0))] } ?? [] }
+        let record = replica.flags.record
+        guard record.lastRead != before else { return }
+        guard let before, let isActive = record.lastRead, isActive != before else { return }
+        logger.notice(
+            """
+            is_active_raft_cluster was edited to \(isActive); it takes effect when \(quorum) peers have the \
+            same edit
+            """)
+        if replica.isForbidden() { logger.notice("this peer does not produce, since its file says false") }
+    }
+
     /// Takes over what can change while the process runs, and says what cannot.
     func reload(_ configuration: Configuration) {
         if replica.flags.record.lastRead == configuration.isActive {

@@ -5,31 +5,6 @@ import ProducerHA
 import Raft
 import Storage
 
-extension Node {
-    /// Takes in the flag as the file has it now, at the start and at SIGHUP.
-    func readFlag(_ isActive: Bool) {
-        maintenanceHandOvers.reset()
-        noteFlag(isActive)
-    }
-
-    /// An edit that could not be noted when the file was read.
-    func takeInFlag() { noteFlag(nil) }
-
-    private func noteFlag(_ isActive: Bool?) {
-        let before = replica.flags.record.lastRead
-        perform { replica, _ in replica.readFlag(isActive).map { [.write(.flag($0))] } ?? [] }
-        let record = replica.flags.record
-        guard record.lastRead != before else { return }
-        guard let before, let isActive = record.lastRead, isActive != before else { return }
-        logger.notice(
-            """
-            is_active_raft_cluster was edited to \(isActive); it takes effect when \(quorum) peers have the \
-            same edit
-            """)
-        if replica.isForbidden() { logger.notice("this peer does not produce, since its file says false") }
-    }
-}
-
 /// What each peer tells the others once a second, beside the consensus.
 struct PeerReport {
     var edit: FlagRecord.Edit?

@@ -1,0 +1,95 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import API
+import Antelope
+import ProducerHA
+import Raft
+
+// What this peer concludes from the reports of the other regions.
+
+extension Node {
+    /// Why this region should not become active on somebody's word alone.
+    func objectionToActivation() -> (kind: ErrorKind, why: String)? {
+        let now = Clock.now()
+        switch replica.regions.objection(toActivating: replica.state.region, at: now) {
+        case nil: return nil
+        case .switchIsOpen: return (.switchRunning, openSwitchWords ?? "a switch has begun and not ended")
+        case .hasHandedOver:
+            return (.switchRunning, "this region has handed over, and the other one may just become active")
+        case .isSilent(let name):
+            let heard = replica.regions.heard[name]
+            return (
+                .otherRegionSilent,
+                "whether region \(name) is active is not known: it "
+                    + (heard.map { "was heard \(($0.currentAt ?? $0.at).age(now)) ago" } ?? "has not been heard")
+            )
+        case .isActive(let name, let epoch):
+            return (
+                .otherRegionActive,
+                "region \(name) says that it is active (epoch \(epoch)); prodha failover stops it first"
+            )
+        }
+    }
+
+    /// Where no nodeos tells where the chain is: this region's own head, or the last block of the region that was active since. Fails
+    /// when that block is not here.
+    func baseWithoutNodeos() -> Result<[UInt8]?, NoBase> {
+        switch replica.regions.continuation(of: replica.state) {
+        case .ownHead: .success(nil)
+        case .block(let id): beacon?.block(id).map { .success($0) } ?? .failure(.isMissing(id))
+        case .overtaken(let region, let head): .failure(.isOvertaken(by: region, at: head))
+        }
+    }
+
+    enum NoBase: Error, CustomStringConvertible {
+        case isMissing(BlockID)
+        case isOvertaken(by: String, at: BlockID)
+
+        var description: String {
+            switch self {
+            case .isMissing(let block):
+                "another region has come to block \(block.blockNumber), \(block.hex), which this peer has not fetched yet: "
+                    + "try again in a second, or name it as base"
+            case .isOvertaken(let region, let head):
+                "region \(region) was active after this one, and ended at block \(head.blockNumber), \(head.hex): what this "
+                    + "region has beyond is not the chain's; force it, and name the block to go on from as base"
+            }
+        }
+    }
+
+    func regionsHeard(at now: Instant) -> Int {
+        replica.regions.heard.values.count { $0.currentAt.map { now - $0 <= RegionWatch.reportAge } ?? false }
+    }
+
+    /// Two regions are active: told when it begins and when it is over.
+    func tellConflict() {
+        let isContested = replica.regions.isContested(replica.state.region)
+        guard isContested != isInConflict else { return }
+        isInConflict = isContested
+        let words =
+            isContested
+            ? "ALARM: another region is active too; this one stops"
+            : "no other region is active any more, or this one is not"
+        announce(.region, words, ["conflict": .bool(isContested)], level: isContested ? .critical : .notice)
+    }
+
+    var otherRegionDocuments: [StatusDocument.OtherRegion] {
+        let now = Clock.now()
+        return replica.regions.others.map { name in
+            let heard = replica.regions.heard[name]
+            return .init(
+                name: name, ageMS: heard.map { Milliseconds(now - $0.at) },
+                report: heard.map { RegionReportDocument($0.report, peer: $0.teller) },
+                held: beacon?.held(of: name).map { BlockReference($0) },
+                peers: beacon?.contacts(with: name).map { contact in
+                    .init(
+                        id: contact.id, ageMS: contact.at.map { Milliseconds(now - $0) },
+                        trouble: contact.trouble.map { printable($0, limit: 200) })
+                })
+        }
+    }
+}
+
+extension Instant {
+    fileprivate func age(_ now: Instant) -> String { "\(Int64((now - self).inSeconds)) s" }
+}
