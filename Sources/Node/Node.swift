@@ -47,6 +47,7 @@ final class Node {
     var isInConflict = false
     /// Why the last edit of the flag was not followed.
     var flagObjection: ErrorKind?
+    var wasForbiddenByFile = false
     var counters = Counters()
     /// When the head was applied here, in milliseconds since 1970.
     private(set) var headAppliedAt: Int64?

@@ -13,21 +13,25 @@ extension Node {
         noteFlag(isActive)
     }
 
-    /// An edit that could not be noted when the file was read.
+    /// Call this regularly: an edit gets its epoch once the peer has caught up.
     func takeInFlag() { noteFlag(nil) }
 
     private func noteFlag(_ isActive: Bool?) {
         let before = replica.flags.record.lastRead
         perform { replica, _ in replica.readFlag(isActive).map { [.write(.flag($0))] } ?? [] }
-        let record = replica.flags.record
-        guard record.lastRead != before else { return }
-        guard let before, let isActive = record.lastRead, isActive != before else { return }
-        logger.notice(
-            """
-            is_active_raft_cluster was edited to \(isActive); it takes effect when \(quorum) peers have the \
-            same edit
-            """)
-        if replica.isForbidden() { logger.notice("this peer does not produce, since its file says false") }
+        if let before, let isActive, isActive != before {
+            logger.notice(
+                "is_active_raft_cluster was edited to \(isActive); it takes effect when \(quorum) peers have the same edit"
+            )
+        }
+        if replica.isForbidden(), !wasForbiddenByFile {
+            logger.warning(
+                """
+                this peer does not produce, since its file says false; if the region is to stay active, set \
+                is_active_raft_cluster to true and reload
+                """)
+        }
+        wasForbiddenByFile = replica.isForbidden()
     }
 
     /// Takes over what can change while the process runs, and says what cannot.
