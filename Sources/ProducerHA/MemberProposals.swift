@@ -46,13 +46,12 @@ extension Replica {
     ) -> ChangeRefusal? {
         let members = groupMembers
         guard members.departing == nil else { return .busy }
-        let (step, member): (GroupMembers.Step, GroupMembers.Member)
         switch request {
         case .add(let new):
             if let learner = members.members.first(where: \.isLearner) { return .member(.unfinished(learner.id)) }
             guard new.id > members.highestID else { return .member(.idTooLow(highest: members.highestID)) }
             guard members.members.count < GroupMembers.most else { return .member(.tooMany) }
-            (step, member) = (.join, new)
+            return propose(.join, of: new, act, at: now, reply)
         case .remove(let peer, let isForced):
             guard let old = members[peer] else { return .member(.unknownPeer) }
             if peer == raft.id { return .member(.leads) }
@@ -61,29 +60,22 @@ extension Replica {
             guard isForced || answering >= next.quorum else {
                 return .member(.noQuorum(answering: answering, needed: next.quorum))
             }
-            (step, member) = (.leave, old)
+            return propose(.leave, of: old, act, at: now, reply)
         }
-        return propose(step, of: member, act, at: now, reply)
     }
 
     private mutating func propose(
         _ step: GroupMembers.Step, of member: GroupMembers.Member, _ act: OperatorAct?, at now: Instant,
         _ reply: @escaping Reply<ChangeAnswer>
     ) -> ChangeRefusal? {
-        guard var next = proposed else { return .termNotApplied }
+        guard let next = proposed else { return .termNotApplied }
         guard raft.acceptsProposals(), raft.lease(at: now).isHeld, next.membersAt == state.membersAt,
             let members = groupMembers.after(step, of: member), members.raft.overlaps(raft.members)
         else { return .busy }
         let change = MemberChange(
             expects: state.membersAt, step: step, peer: member.id, members: members, at: regions.wall(at: now), act: act
         )
-        let proposal = Proposal(kind: .members, payload: change.encoded())
-        let entry = entry(of: proposal)
-        if case .refused(let refusal) = next.apply(entry) { return .doesNotFit(refusal) }
-        waiting[entry.index] = [{ reply($0.map { .applied(index: entry.index, term: $0) } ?? .leadershipLost) }]
-        proposed = next
-        drive(.propose([proposal]), at: now)
-        return nil
+        return propose(Proposal(kind: .members, payload: change.encoded()), at: now, reply)
     }
 
     /// Members that have a vote and answered a moment ago, and this one.

@@ -29,7 +29,7 @@ extension Replica {
             if let answer = proposeBlock(handIn, at: now) { actions.append(.answer { handIn.reply(answer) }) }
         }
         if !gathered.isEmpty {
-            let proposals = gathered
+            let proposals = gathered.map { Proposal(kind: $0.kind, payload: $0.payload) }
             gathered = []
             gatheredBytes = 0
             drive(.propose(proposals), at: now)
@@ -70,14 +70,13 @@ extension Replica {
         guard raft.acceptsProposals(beyond: gathered.count, bytes: gatheredBytes) else {
             return .refused(.overloaded)
         }
-        let proposal = Proposal(kind: .block, payload: handIn.bytes)
-        let entry = entry(of: proposal)
+        let entry = entry(of: Proposal(kind: .block, payload: handIn.bytes))
         guard proposed?.apply(entry, saying: block) == .accepted else {
             impossible("block \(block.number) fits and is refused")
         }
         wait(handIn, for: entry.index)
-        gathered.append(proposal)
-        gatheredBytes += proposal.payload.count
+        gathered.append(entry)
+        gatheredBytes += entry.payload.count
         return nil
     }
 
@@ -92,12 +91,7 @@ extension Replica {
     private func blockOnItsWay(number: UInt32) -> (index: LogIndex, block: BlockRef)? {
         guard let top = proposed?.head?.block.number, number <= top else { return nil }
         let appended = raft.entriesInMemory(from: state.index + 1, through: raft.lastIndex)
-        let coming = gathered.enumerated().map { at, proposal in
-            Entry(
-                index: raft.lastIndex + 1 + LogIndex(at), term: raft.term, kind: proposal.kind,
-                payload: proposal.payload)
-        }
-        for entry in appended + coming where entry.kind == .block {
+        for entry in appended + gathered where entry.kind == .block {
             if let header = try? BlockHeader(parsingPrefixOf: entry.payload), header.number == number {
                 return (entry.index, BlockRef(header))
             }
@@ -118,7 +112,7 @@ extension Replica {
         _ change: Change, at now: Instant, _ reply: @escaping Reply<ChangeAnswer>
     ) -> ChangeRefusal? {
         guard raft.role == .leader else { return .notLeader }
-        guard var next = proposed else { return .termNotApplied }
+        guard let next = proposed else { return .termNotApplied }
         guard raft.acceptsProposals() else { return .busy }
         let proposal: Proposal
         let isUnderWay: Bool
@@ -133,24 +127,27 @@ extension Replica {
         }
         // Whether this change fits is certain only once the other one is committed.
         if isUnderWay { return .busy }
+        return propose(proposal, at: now, reply)
+    }
+
+    /// - Returns: nil if the proposal was appended; only then is `reply` called.
+    @discardableResult
+    mutating func propose(_ proposal: Proposal, at now: Instant, _ reply: Reply<ChangeAnswer>? = nil) -> ChangeRefusal?
+    {
+        guard var next = proposed else { return .termNotApplied }
+        guard raft.acceptsProposals() else { return .busy }
         let entry = entry(of: proposal)
         if case .refused(let refusal) = next.apply(entry) { return .doesNotFit(refusal) }
-        waiting[entry.index] = [{ reply($0.map { .applied(index: entry.index, term: $0) } ?? .leadershipLost) }]
+        if let reply {
+            waiting[entry.index] = [{ reply($0.map { .applied(index: entry.index, term: $0) } ?? .leadershipLost) }]
+        }
         proposed = next
         drive(.propose([proposal]), at: now)
         return nil
     }
 
-    mutating func propose(_ proposal: Proposal, at now: Instant) -> Bool {
-        guard raft.acceptsProposals(), var next = proposed else { return false }
-        guard next.apply(entry(of: proposal)) == .accepted else { return false }
-        proposed = next
-        drive(.propose([proposal]), at: now)
-        return true
-    }
-
     /// The next one behind all that is appended and gathered.
-    func entry(of proposal: Proposal) -> Entry {
+    private func entry(of proposal: Proposal) -> Entry {
         Entry(
             index: raft.lastIndex + 1 + LogIndex(gathered.count), term: raft.term, kind: proposal.kind,
             payload: proposal.payload)
@@ -195,7 +192,7 @@ extension Replica {
             let change = RegionChange(
                 expects: region.epoch, epoch: region.epoch + 1, activity: .active, isPaused: region.isPaused,
                 base: bootstrap.base)
-            _ = propose(Proposal(kind: .region, payload: change.encoded()), at: now)
+            propose(Proposal(kind: .region, payload: change.encoded()), at: now)
         }
         return takeActions()
     }
@@ -206,13 +203,13 @@ extension Replica {
         if let proposed, proposed.groupID == nil {
             let settings = GroupSettings(
                 groupID: options.newGroupID, producers: options.producers, chainID: pendingBootstrap?.chainID)
-            _ = propose(Proposal(kind: .settings, payload: settings.encoded()), at: now)
+            propose(Proposal(kind: .settings, payload: settings.encoded()), at: now)
         }
         if let proposed, proposed.region.epoch == 0 {
             let change = RegionChange(
                 expects: 0, epoch: 1, activity: options.startsActive ? .active : .standby, isPaused: false,
                 base: options.startsActive ? pendingBootstrap?.base : nil)
-            _ = propose(Proposal(kind: .region, payload: change.encoded()), at: now)
+            propose(Proposal(kind: .region, payload: change.encoded()), at: now)
         }
         if proposed?.groupID != nil, proposed?.region.epoch != 0 { pendingBootstrap = nil }
     }

@@ -53,7 +53,7 @@ public struct Replica: Sendable {
     private var currentAt: Instant?
     var pendingBootstrap: Bootstrap?
     /// Blocks that fit and are proposed at the end of this call.
-    var gathered: [Proposal] = []
+    var gathered: [Entry] = []
     var gatheredBytes = 0
     /// The callers that wait for an entry. They get its term once it is applied, or nil if this peer stops leading before.
     var waiting: [LogIndex: [@Sendable (Term?) -> Void]] = [:]
@@ -249,7 +249,7 @@ public struct Replica: Sendable {
         noticeAbsence(at: now)
         bootstrapIfNew(at: now)
         followOtherRegions(at: now)
-        if raft.newcomerAwaitsEntry { _ = propose(Proposal(kind: .noop), at: now) }
+        if raft.newcomerAwaitsEntry { propose(Proposal(kind: .noop), at: now) }
         keepSnapshotIfDue(at: now)
     }
 
@@ -297,7 +297,7 @@ public struct Replica: Sendable {
         let wall = regions.wall(at: now)
         if let leaver = regions.leaver(of: proposed) {
             let record = Record.leftBehind(by: leaver, lostFrom: region.lostFrom(after: leaver), at: wall)
-            _ = propose(Proposal(kind: .operation, payload: record.encoded()), at: now)
+            propose(Proposal(kind: .operation, payload: record.encoded()), at: now)
         }
         guard let superseder = regions.superseder(of: region) else { return }
         let change = RegionChange(
@@ -307,7 +307,7 @@ public struct Replica: Sendable {
                 from: "region \(superseder.name)",
                 reason: "\(superseder.name) became active with epoch \(superseder.activatedEpoch)", at: wall),
             superseder: superseder, lostFrom: region.lostFrom(after: superseder))
-        _ = propose(Proposal(kind: .region, payload: change.encoded()), at: now)
+        propose(Proposal(kind: .region, payload: change.encoded()), at: now)
     }
 
     // MARK: - Snapshots

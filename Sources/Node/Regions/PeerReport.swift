@@ -1,9 +1,9 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
+import NIOCore
 import ProducerHA
 import Raft
-import Storage
 
 /// What each peer tells the others once a second, beside the consensus.
 struct PeerReport {
@@ -37,81 +37,53 @@ struct PeerReport {
     /// Reports of regions that are told, and taken.
     static let mostRegions = 16
 
-    init(edit: FlagRecord.Edit?, nodeos: Nodeos? = nil, regions: [Hearsay] = []) {
-        self.edit = edit
-        self.nodeos = nodeos
-        self.regions = Array(regions.prefix(Self.mostRegions))
-    }
-
     func encoded() -> [UInt8] {
-        var bytes: [UInt8] = [Self.version, 0]
-        if let edit {
-            bytes[1] = edit.isActive ? 2 : 1
-            bytes += (0..<8).map { UInt8(truncatingIfNeeded: edit.epoch >> (8 * $0)) }
+        var out = ByteBuffer(bytes: [Self.version, edit.map { $0.isActive ? 2 : 1 } ?? 0])
+        if let edit { out.writeInteger(edit.epoch, endianness: .little) }
+        out.writeInteger(nodeos.map { $0.isWell ? 2 : 1 } ?? 0, as: UInt8.self)
+        if let nodeos {
+            out.writeBytes(nodeos.chainID.bytes)
+            out.writeMultipleIntegers(nodeos.irreversible, UInt8(nodeos.places.count), endianness: .little)
+            for place in nodeos.places { out.writeBytes(place.checksum.bytes) }
         }
-        guard let nodeos else { return bytes + [0] + encodedRegions }
-        bytes += [nodeos.isWell ? 2 : 1] + nodeos.chainID.bytes
-        bytes += (0..<4).map { UInt8(truncatingIfNeeded: nodeos.irreversible >> (8 * $0)) }
-        bytes.append(UInt8(nodeos.places.count))
-        for place in nodeos.places { bytes += place.checksum.bytes }
-        return bytes + encodedRegions
-    }
-
-    private var encodedRegions: [UInt8] {
-        regions.reduce(into: [UInt8(regions.count)]) { bytes, region in
+        out.writeInteger(UInt8(min(regions.count, Self.mostRegions)))
+        for region in regions.prefix(Self.mostRegions) {
             let report = region.report.encoded()
-            bytes += (0..<8).map { UInt8(truncatingIfNeeded: region.teller.value >> (8 * $0)) }
-            bytes += (0..<4).map { UInt8(truncatingIfNeeded: region.ageMS >> (8 * $0)) }
-            bytes += [UInt8(report.count >> 8), UInt8(report.count & 0xff)] + report
+            out.writeMultipleIntegers(Int64(region.teller.value), region.ageMS, endianness: .little)
+            out.writeInteger(UInt16(report.count), endianness: .big)
+            out.writeBytes(report)
         }
+        return Array(buffer: out)
     }
+}
 
-    /// nil when it is none. What a newer version adds behind is left alone.
+extension PeerReport {
+    /// Ignores what a newer version appends, and reports of regions that are cut off.
     init?(encoded: [UInt8]) {
-        guard encoded.count >= 2, encoded[0] >= Self.version else { return nil }
-        var rest = encoded[2...]
-        func take(_ count: Int) -> ArraySlice<UInt8>? {
-            guard rest.count >= count else { return nil }
-            defer { rest = rest.dropFirst(count) }
-            return rest.prefix(count)
-        }
-        func number(_ bytes: ArraySlice<UInt8>) -> UInt64 { bytes.reversed().reduce(0) { $0 << 8 | UInt64($1) } }
-        /// None where they are cut.
-        func takeRegions() -> [Hearsay] {
-            let count = take(1)?.first ?? 0
-            return (0..<min(Int(count), Self.mostRegions)).compactMap { _ in
-                guard let teller = take(8).flatMap({ Int(exactly: number($0)) }), let age = take(4), let size = take(2),
-                    let bytes = take(Int(size.first ?? 0) << 8 | Int(size.last ?? 0)),
-                    let report = RegionReport(encoded: Array(bytes))
-                else { return nil }
-                return Hearsay(
-                    report: report.asHearsay, teller: PeerID(teller), ageMS: UInt32(truncatingIfNeeded: number(age)))
-            }
-        }
-        switch encoded[1] {
-        case 0: edit = nil
-        case 1, 2:
-            guard let epoch = take(8) else { return nil }
-            edit = FlagRecord.Edit(isActive: encoded[1] == 2, epoch: number(epoch))
-        default: return nil
-        }
-        guard let kind = take(1)?.first else { return }
-        guard kind > 0 else {
-            regions = takeRegions()
-            return
-        }
-        guard let chain = take(32).flatMap({ Checksum256(Array($0)) }), let irreversible = take(4),
-            let count = take(1)?.first, Int(count) <= RecentPlaces.most
+        var input = ByteBuffer(bytes: encoded)
+        func checksum() -> Checksum256? { input.readBytes(length: 32).flatMap { Checksum256($0) } }
+        guard let (version, flag) = input.readMultipleIntegers(as: (UInt8, UInt8).self), version >= Self.version,
+            flag <= 2
         else { return nil }
-        var places: [BlockID] = []
-        for _ in 0..<count {
-            guard let id = take(32).flatMap({ Checksum256(Array($0)) }) else { return nil }
-            places.append(BlockID(id))
+        if flag > 0 {
+            guard let epoch = input.readInteger(endianness: .little, as: UInt64.self) else { return nil }
+            edit = FlagRecord.Edit(isActive: flag == 2, epoch: epoch)
         }
-        nodeos = Nodeos(
-            isWell: kind == 2, chainID: chain, irreversible: UInt32(truncatingIfNeeded: number(irreversible)),
-            places: places)
-        regions = takeRegions()
+        if let health = input.readInteger(as: UInt8.self), health > 0 {
+            guard let chain = checksum(), let irreversible = input.readInteger(endianness: .little, as: UInt32.self),
+                let count = input.readInteger(as: UInt8.self), count <= RecentPlaces.most
+            else { return nil }
+            let places = (0..<count).compactMap { _ in checksum().map { BlockID($0) } }
+            guard places.count == count else { return nil }
+            nodeos = Nodeos(isWell: health == 2, chainID: chain, irreversible: irreversible, places: places)
+        }
+        for _ in 0..<min(Int(input.readInteger(as: UInt8.self) ?? 0), Self.mostRegions) {
+            guard let (peer, age) = input.readMultipleIntegers(endianness: .little, as: (Int64, UInt32).self),
+                let bytes = input.readLengthPrefixedSlice(endianness: .big, as: UInt16.self)
+            else { break }
+            guard peer >= 0, let report = RegionReport(encoded: Array(buffer: bytes)) else { continue }
+            regions.append(Hearsay(report: report.asHearsay, teller: PeerID(Int(peer)), ageMS: age))
+        }
     }
 }
 
