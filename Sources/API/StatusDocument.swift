@@ -2,22 +2,21 @@
 
 import Vocabulary
 
-/// What a peer says of itself, its group and its region.
+/// A peer's report about itself, its group and its region. Members that an older peer does not know are null.
 public struct StatusDocument: Document {
     public var schemaVersion = SchemaVersion.current
     public var peer: Peer
     public var raft: Raft
     public var peers: [OtherPeer]
     public var production: Production
-    /// Peers that take no leadership while another one can. Null from a peer that does not say.
+    /// Peers that lead only if no other can.
     @Nullable public var maintenance: [Maintenance]?
-    /// The other regions, as this peer heard of them last. Null from a peer that does not say.
+    /// The other regions, as this peer heard of them last.
     @Nullable public var regions: [OtherRegion]?
     /// Null when no nodeos is attached.
     @Nullable public var nodeos: Nodeos?
-    /// Null from a peer that does not serve them.
     @Nullable public var transactions: Transactions?
-    /// What this peer knows of the others. Null unless it was asked for, with `group=true`.
+    /// The last known status of the other peers. Null unless requested with `group=true`.
     @Nullable public var group: [KnownStatus]?
 
     public init(
@@ -46,15 +45,13 @@ public struct StatusDocument: Document {
         public var api: String
         public var version: String
         public var uptimeMS: Milliseconds
-        /// What its clock says at this moment. Null from a peer that does not say.
         @Nullable public var time: UTCInstant?
-        /// What it shows to others; empty without TLS. Null from a peer that does not say.
+        /// Empty without TLS.
         @Nullable public var certificates: [Certificate]?
-        /// Where it stands; null unless its file says.
         @Nullable public var site: String?
-        /// It votes and stores, and has no nodeos. Null from a peer that does not say.
+        /// A witness votes and stores, and has no nodeos.
         @Nullable public var witness: Bool?
-        /// It is new in the group and has no vote yet. Null from a peer that does not say.
+        /// The peer is new and has no vote yet.
         @Nullable public var joining: Bool?
 
         public init(
@@ -76,7 +73,6 @@ public struct StatusDocument: Document {
         }
     }
 
-    /// A certificate that a peer shows.
     public struct Certificate: Codable, Hashable, Sendable {
         /// `peers` or `api`.
         public var use: String
@@ -90,11 +86,10 @@ public struct StatusDocument: Document {
         }
     }
 
-    /// Its part in the group.
     public struct Raft: Codable, Hashable, Sendable {
         public var role: RaftRole
         public var term: UInt64
-        /// -1 when it knows of none.
+        /// -1 if no leader is known.
         public var leaderID: Int
         public var commitIndex: UInt64
         public var appliedIndex: UInt64
@@ -105,7 +100,7 @@ public struct StatusDocument: Document {
         public var lease: Lease
         /// The site to which leadership returns by itself; null without one.
         @Nullable public var preferredSite: String?
-        /// The entry that changed the members last; 0: they are still those of the files. Null from a peer that does not say.
+        /// The entry that changed the members last; 0: they are still those of the files.
         @Nullable public var membersIndex: UInt64?
 
         public init(
@@ -130,9 +125,9 @@ public struct StatusDocument: Document {
     /// The leader's lease, if this peer holds it.
     public struct Lease: Codable, Hashable, Sendable {
         public var held: Bool
-        /// Held: what is left of it. Not held: how long an earlier leader's may still run, as far as that is why.
+        /// The rest of the lease if it is held; otherwise the rest of the wait for an earlier leader's lease.
         public var remainingMS: Milliseconds
-        /// Its whole length.
+        /// The configured length.
         public var expiryMS: Milliseconds
 
         public init(held: Bool, remainingMS: Milliseconds, expiryMS: Milliseconds) {
@@ -156,7 +151,6 @@ public struct StatusDocument: Document {
         /// Null before it was measured.
         @Nullable public var rttMS: Milliseconds?
         public var state: PeerLinkState
-        /// As those of `Peer`.
         @Nullable public var site: String?
         @Nullable public var witness: Bool?
         @Nullable public var joining: Bool?
@@ -183,21 +177,19 @@ public struct StatusDocument: Document {
     /// Another region, as this peer heard of it last.
     public struct OtherRegion: Codable, Hashable, Sendable {
         public var name: String
-        /// Since it was heard last; null before it was.
+        /// The age of the report. Both are null until the first one arrives.
         @Nullable public var ageMS: Milliseconds?
-        /// What it said; null before it was heard.
         @Nullable public var report: RegionReportDocument?
-        /// The last block of it that this peer holds, in case its own region has to go on from there; null beside a nodeos.
+        /// That region's last block, if this peer has fetched it to continue from it. Null with an attached nodeos.
         @Nullable public var held: BlockReference?
-        /// Each of its peers, as this one reaches it. Null from a peer that does not say.
         @Nullable public var peers: [Contact]?
 
-        /// What came of asking a peer of another region, which is done once a second.
+        /// The result of polling a peer of another region.
         public struct Contact: Codable, Hashable, Sendable {
             public var id: Int
-            /// Since it answered last; null: it never has since this peer started.
+            /// The age of its last answer; null if there was none since this peer started.
             @Nullable public var ageMS: Milliseconds?
-            /// Why it did not answer the last question; null: it did, or was not asked yet.
+            /// Why the last request failed, if it did.
             @Nullable public var trouble: String?
 
             public init(id: Int, ageMS: Milliseconds? = nil, trouble: String? = nil) {
@@ -219,7 +211,7 @@ public struct StatusDocument: Document {
         }
     }
 
-    /// Time slots in which the group should have made a block and made none, since this peer started, by what happened then.
+    /// The group's time slots without a block since this peer started, by cause.
     public struct MissedSlots: Codable, Hashable, Sendable {
         /// Another peer took over by itself.
         public var failover: UInt64
@@ -246,19 +238,18 @@ public struct StatusDocument: Document {
         }
     }
 
-    /// What this peer may do, and on what.
+    /// Whether this peer may produce, and the state of its region.
     public struct Production: Codable, Hashable, Sendable {
         public var regionActive: Bool
-        /// Null from a peer that does not say.
         @Nullable public var state: RegionStanding?
-        /// As in the region's report. Null from a peer that does not say.
+        /// The epoch at which the region last became active.
         @Nullable public var activatedEpoch: UInt64?
         /// A switch that has begun and not ended.
         @Nullable public var `switch`: SwitchDocument?
         @Nullable public var lastDrill: Drill?
         /// Another region went on without this one, and this region has not been active since.
         @Nullable public var superseded: LossDocument.Superseded?
-        /// Of the region's state.
+        /// Grows with each change of the region's state.
         public var epoch: UInt64
         public var paused: Bool
         /// Who paused it and why; null while it is not paused, and where nobody said.
@@ -268,12 +259,10 @@ public struct StatusDocument: Document {
         @Nullable public var reason: CanProduceReason?
         /// The committed head; null before the first block.
         @Nullable public var head: Head?
-        /// Who keeps the block producer to `canProduce`. Null from a peer that does not say.
         @Nullable public var control: ProducerControl?
-        /// Null from a peer that does not say.
         @Nullable public var missedSlots: MissedSlots?
-        /// Of a leader on a chain with several producers: how long it takes until it can hand over without an empty time
-        /// slot, 0 between its producer's turns. Null where there is nothing to wait for.
+        /// On a chain with several producers: how long the leader must wait to hand over without an empty time slot; 0
+        /// between its producer's turns. Null where no wait applies.
         @Nullable public var turnEndsInMS: Milliseconds?
 
         public init(
@@ -326,7 +315,7 @@ public struct StatusDocument: Document {
     }
 }
 
-/// Who keeps the block producer beside a peer from producing when the peer may not.
+/// What stops the block producer while its peer may not produce.
 public struct ProducerControl: Word {
     public let rawValue: String
     public init(rawValue: String) { self.rawValue = rawValue }
@@ -349,7 +338,7 @@ public struct RaftRole: Word {
     public static let candidate: Self = "candidate"
 }
 
-/// How a leader is getting on with another peer.
+/// The state of replication to another peer.
 public struct PeerLinkState: Word {
     public let rawValue: String
     public init(rawValue: String) { self.rawValue = rawValue }

@@ -11,7 +11,8 @@ public enum Action: Sendable {
     case load(from: LogIndex, through: LogIndex, for: PeerID)
     /// Tell a caller what became of its block or change.
     case answer(@Sendable () -> Void)
-    /// Applied, in order. The block is the one that the entry made the head; nil for entries of other kinds, and refused ones.
+    /// Applied, in order. The block is the one that the entry made the head; nil for entries of other kinds, and
+    /// refused ones.
     case applied(Entry, Applied, BlockRef?)
     /// The state was replaced by a leader's snapshot.
     case restored
@@ -24,8 +25,8 @@ public enum StoreWrite: Sendable {
     /// A snapshot of this peer's own, and up to where entries may be dropped.
     case keep(Snapshot, dropThrough: LogIndex, droppedTerm: Term)
     case flag(FlagRecord)
-    /// Entries up to this index, all of which were written before, are known to be committed. The core's own writes say so
-    /// too; this is for a commit that must be remembered even if nothing else is written for a long time.
+    /// Entries up to this index, all of which were written before, are known to be committed. The core's own writes say
+    /// so too; this is for a commit that must be remembered even if nothing else is written for a long time.
     case commit(LogIndex)
 }
 
@@ -52,7 +53,7 @@ public enum CommitAnswer: Hashable, Sendable {
     }
 }
 
-/// What an operator, or the node itself, wants changed.
+/// A change of the replicated state that an operator or the daemon requests.
 public enum Change: Hashable, Sendable {
     case region(RegionChange)
     case record(Record)
@@ -70,9 +71,9 @@ public enum ChangeAnswer: Hashable, Sendable {
 
 public enum ChangeRefusal: Hashable, Sendable {
     case notLeader
-    /// It leads, and does not know yet what was committed before its term.
+    /// The new leader does not know yet what was committed before its term.
     case termNotApplied
-    /// Another change of the same thing is on its way, or leadership is being handed over, or too much waits.
+    /// A conflicting change is uncommitted, leadership is being transferred, or too many entries wait.
     case busy
     case doesNotFit(Refusal)
     case member(MemberRefusal)

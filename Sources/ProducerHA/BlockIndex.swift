@@ -5,7 +5,7 @@ import Raft
 
 /// Finds the entry with the block of a given height. Consecutive blocks in consecutive entries take one record.
 public struct BlockIndex: Sendable {
-    /// The index also has the ids of so many of the highest blocks.
+    /// The number of recent blocks whose ids the index keeps, too.
     public static let idsKept = 1000
 
     private struct Run {

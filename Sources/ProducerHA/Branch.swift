@@ -2,8 +2,8 @@
 
 import Antelope
 
-/// Tells which logged blocks are still on the chain. Blocks leave it when another region goes on without them, or when an operator sets a
-/// block of another branch as the head. Every index keyed by height must follow it.
+/// Tells which logged blocks are still on the chain. Blocks leave it when another region goes on without them, or when
+/// an operator sets a block of another branch as the head. Every index keyed by height must follow it.
 public struct Branch: Sendable {
     private var head: UInt32?
     /// Another region may have gone on without the blocks from this height on; nil if none has.
@@ -13,8 +13,8 @@ public struct Branch: Sendable {
 
     public mutating func applied(_ number: UInt32) { head = max(head ?? 0, number) }
 
-    /// Applies an entry that concerns earlier blocks. Blocks that another region went on without stay in the index until this region
-    /// continues from the other one's blocks.
+    /// Applies an entry that concerns earlier blocks. Blocks that another region went on without stay in the index
+    /// until this region continues from the other one's blocks.
     /// - Parameter id: finds the id of the log's block at a height.
     /// - Returns: from this height on, earlier blocks have left the chain, or may have; nil if none have.
     public mutating func follow<Failure: Error>(

@@ -10,7 +10,6 @@ public struct GroupMembers: Hashable, Sendable {
         public var address: String
         /// Its API, as `peers[].api` has it.
         public var api: String
-        /// Nil: none was given.
         public var site: String?
         public var isWitness: Bool
         /// It has no vote yet.
@@ -29,7 +28,6 @@ public struct GroupMembers: Hashable, Sendable {
         }
     }
 
-    /// So many there may be.
     public static let most = 128
     public static let fewestVoters = 3
 
@@ -38,7 +36,7 @@ public struct GroupMembers: Hashable, Sendable {
     public private(set) var quorum: Int
     /// A new member gets a higher id than any had before, so it is never taken for a former one.
     public private(set) var highestID: PeerID
-    /// It has left and must not stop yet: peers that do not know that its removal is committed may still need its vote.
+    /// A removed peer that must not stop yet: peers that do not know that the removal is committed may need its vote.
     public private(set) var departing: Member?
 
     /// The members that a group begins with.
@@ -58,13 +56,12 @@ public struct GroupMembers: Hashable, Sendable {
 
     public var voters: [PeerID] { members.filter { !$0.isLearner }.map(\.id) }
 
-    /// For the consensus core.
     public var raft: Members {
         Members(
             voters: voters, learners: members.filter(\.isLearner).map(\.id), departing: departing?.id, quorum: quorum)
     }
 
-    /// It has no nodeos. It votes and stores, and leads only until another one has all that was committed.
+    /// A witness has no nodeos. It votes and stores, and leads only until another peer has all committed entries.
     public func isWitness(_ peer: PeerID) -> Bool { members.contains { $0.id == peer && $0.isWitness } }
 
     public enum Step: UInt8, Hashable, Sendable, CaseIterable {
@@ -77,7 +74,7 @@ public struct GroupMembers: Hashable, Sendable {
         case release
     }
 
-    /// Nil: the step does not fit.
+    /// The members after the step; nil if the step is not possible now.
     func after(_ step: Step, of member: Member) -> GroupMembers? {
         guard departing?.id == (step == .release ? member.id : nil) else { return nil }
         var next = self
@@ -98,23 +95,23 @@ public struct GroupMembers: Hashable, Sendable {
             next.departing = next.members.remove(at: at)
         case .release: next.departing = nil
         }
-        // Of as many voters as before, as many make a quorum.
+        // The configured quorum stays until the number of voters changes.
         if next.voters.count != voters.count { next.quorum = next.voters.count / 2 + 1 }
         return next
     }
 }
 
 extension GroupState {
-    /// It takes leadership only when nobody else can: it is in maintenance, or has no nodeos.
+    /// Whether the peer leads only if no other can: it is in maintenance, or has no nodeos.
     /// - Parameter first: the members that the group began with.
     public func standsAside(_ peer: PeerID, first: GroupMembers) -> Bool {
         maintenance[peer] != nil || (members ?? first).isWitness(peer)
     }
 }
 
-/// What an entry of the kind `members` says.
+/// The payload of an entry of the kind `members`.
 public struct MemberChange: Hashable, Sendable {
-    /// The entry that the members before it come from; 0: the configuration files. Refused if others changed them since.
+    /// The entry of the previous change, or 0. This change is refused if another one came in between.
     public var expects: LogIndex
     public var step: GroupMembers.Step
     public var peer: PeerID

@@ -2,13 +2,12 @@
 
 import Raft
 
-// Changes of the members, one at a time. A leader proposes them only while it holds the lease: then no earlier leader's lease runs any
-// more, which a quorum two changes later might know nothing of.
+// Changes of the members, one at a time. A leader proposes them only while it holds the lease: then no earlier leader's
+// lease runs any more, which a quorum two changes later might know nothing of.
 
-/// What an operator wants of the members.
 public enum MemberRequest: Hashable, Sendable {
     case add(GroupMembers.Member)
-    /// - Parameter isForced: although the others that answer are no quorum then.
+    /// - Parameter isForced: remove it even if the remaining peers that answer are no quorum.
     case remove(PeerID, isForced: Bool)
 
     public var peer: PeerID {
@@ -24,18 +23,18 @@ public enum MemberRefusal: Hashable, Sendable {
     /// A new member's id must be above this one.
     case idTooLow(highest: PeerID)
     case unknownPeer
-    /// It leads: another one has to take over first.
+    /// The peer is the leader; another one must take over first.
     case leads
-    /// That one has no vote yet.
+    /// This peer is still joining.
     case unfinished(PeerID)
-    /// So many of the members after the change answer, and so many have to.
+    /// Too few of the remaining members answer.
     case noQuorum(answering: Int, needed: Int)
     case tooMany
     case tooFew
 }
 
 extension Replica {
-    /// As they will be once what is on its way is committed; nil unless this peer leads.
+    /// The members once all proposed entries are committed; nil unless this peer leads.
     public var proposedMembers: Members? { proposed.map { ($0.members ?? options.members).raft } }
 
     /// Since the first change, those of the log; before, those of the configuration file.
@@ -78,7 +77,7 @@ extension Replica {
         return propose(Proposal(kind: .members, payload: change.encoded()), at: now, reply)
     }
 
-    /// Members that have a vote and answered a moment ago, and this one.
+    /// Counts the voters that answered recently, including this peer.
     private func answering(of members: GroupMembers, at now: Instant) -> Int {
         members.voters.count { $0 == raft.id || answers($0, at: now) }
     }

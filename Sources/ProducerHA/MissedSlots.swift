@@ -25,7 +25,7 @@ public struct MissedSlots: Hashable, Sendable {
 
     public var count: UInt32
     public var cause: Cause
-    /// The block after them, and its entry.
+    /// The first block after the gap, and its entry.
     public var next: BlockRef
     public var index: LogIndex
     public var term: Term
@@ -38,11 +38,12 @@ public struct MissedSlotWatch: Sendable {
     public let producers: ChainProducers
     private var last: (slot: UInt32, term: Term)?
     private var isHandedOver = false
-    /// Which turns of the chain's schedule are the group's; empty if unknown. Only with it are turns without any block counted.
+    /// Which turns of the chain's schedule are the group's; empty if unknown. Only with it are turns without any block
+    /// counted.
     public var ownTurns: [Bool] = [] {
         didSet { if ownTurns != oldValue { scheduleHasChanged = true } }
     }
-    /// Since the last block, so it is unknown which turns were the group's.
+    /// The schedule changed since the last block, so it is unknown which turns were the group's.
     private var scheduleHasChanged = false
 
     /// - Parameter head: the last block before the first entry that is looked at.

@@ -3,8 +3,8 @@
 import Antelope
 import Raft
 
-// What a leader proposes: blocks, changes, and the first entries of a new group. Each proposal is first applied to `proposed`, so
-// an entry that would be refused is never appended.
+// What a leader proposes: blocks, changes, and the first entries of a new group. Each proposal is first applied to
+// `proposed`, so an entry that would be refused is never appended.
 
 extension Replica {
     // MARK: - Blocks
@@ -146,7 +146,7 @@ extension Replica {
         return nil
     }
 
-    /// The next one behind all that is appended and gathered.
+    /// The entry that the proposal becomes if it is appended next.
     private func entry(of proposal: Proposal) -> Entry {
         Entry(
             index: raft.lastIndex + 1 + LogIndex(gathered.count), term: raft.term, kind: proposal.kind,
@@ -167,7 +167,7 @@ extension Replica {
         }
     }
 
-    /// What the leader of a new group beside nodeos has to be told before it can go on.
+    /// What the leader of a new group must learn from nodeos before it can bootstrap the group.
     public enum Need: Hashable, Sendable {
         /// The chain; the region begins as standby.
         case chain
@@ -182,7 +182,8 @@ extension Replica {
         return proposed.region.activity == .active && proposed.head == nil ? .base : nil
     }
 
-    /// Begins a new group, or gives an active region without any block its first one, if this peer still leads and needs it.
+    /// Begins a new group, or gives an active region without any block its first one, if this peer still leads and
+    /// needs it.
     public mutating func bootstrap(_ bootstrap: Bootstrap, at now: Instant) -> [Action] {
         guard let need, bootstrap.base != nil || need == .chain else { return [] }
         pendingBootstrap = bootstrap

@@ -4,21 +4,21 @@ import Antelope
 import Raft
 import Vocabulary
 
-/// What a peer has heard of the other regions, and what follows from it for its own.
+/// Keeps the reports of the other regions, and decides from them whether this region may be activated or produce.
 public struct RegionWatch: Sendable {
     public struct Heard: Hashable, Sendable {
         public var report: RegionReport
-        /// The peer of that region whose word the head is.
+        /// The peer of that region that reported the head.
         public var teller: PeerID
         /// When the region was heard last, here or by another peer of this group.
         public var at: Instant
-        /// When a peer said it that knows how its region stands.
+        /// When the last report with `isCurrent` arrived.
         public var currentAt: Instant?
     }
 
-    /// Names of the other regions.
     public let others: [String]
-    /// How old the committed head may be for a new leader to produce without asking the other regions; nil: it never asks.
+    /// How old the committed head may be for a new leader to produce without asking the other regions; nil: it never
+    /// asks.
     public let returnGate: Duration?
     public private(set) var heard: [String: Heard] = [:]
     /// By how much the time of day, in milliseconds since 1970, is ahead of the clock of `Instant`. nil: not known.
@@ -26,9 +26,9 @@ public struct RegionWatch: Sendable {
 
     /// The term that this peer leads, and since when.
     private var leads: (term: Term, since: Instant)?
-    /// An activation of its own region, and since when it is known to a leader of that term.
+    /// This region's activation, and since when the leader of that term has known it.
     private var activation: (epoch: UInt64, term: Term, since: Instant)?
-    /// The last of its terms, and the activation, in which it was certain that no other region had gone on.
+    /// The last term and activation in which this leader made sure that no other region had taken over.
     private var confirmed: (term: Term, epoch: UInt64)?
 
     public init(others: [String] = [], returnGate: Duration? = nil) {
@@ -36,8 +36,7 @@ public struct RegionWatch: Sendable {
         self.returnGate = returnGate
     }
 
-    /// Takes in what a peer of another region said at an instant, which may be a while ago. Epochs only grow: what has a
-    /// lower one is old.
+    /// Records a report that was made at the given instant. Epochs only grow, so a report with a lower one is stale.
     public mutating func hear(_ report: RegionReport, from teller: PeerID, at now: Instant) {
         guard others.contains(report.name), report.epoch <= RegionState.largestEpoch,
             report.activatedEpoch <= report.epoch
@@ -51,7 +50,7 @@ public struct RegionWatch: Sendable {
             }
             if known.report.epoch == report.epoch {
                 new.currentAt = new.currentAt ?? known.currentAt
-                // One that is behind says so of its blocks alone.
+                // A peer that lags behind reports the same epoch with an older head.
                 new.report.inherited = report.inherited ?? known.report.inherited
                 if let head = known.report.head, head.blockNumber > report.head?.blockNumber ?? 0 {
                     new.report.head = head
@@ -62,7 +61,7 @@ public struct RegionWatch: Sendable {
         heard[report.name] = new
     }
 
-    /// The region that is right where the two cannot both be.
+    /// The region that was activated later than this active one, and therefore replaces it.
     public func superseder(of region: RegionState) -> RegionReport? {
         guard region.activity == .active else { return nil }
         return activated(after: region)
@@ -73,7 +72,8 @@ public struct RegionWatch: Sendable {
         activatedLast { $0.activatedEpoch > region.activatedEpoch }
     }
 
-    /// The region that became active last of those that went on without blocks of this one, which has stopped and not noted it.
+    /// The most recently activated region that took over without some of our blocks. nil while this region is active,
+    /// and once its log records the loss.
     func leaver(of state: GroupState) -> RegionReport? {
         activatedLast(where: state.isLeftBehind)
     }
@@ -83,7 +83,7 @@ public struct RegionWatch: Sendable {
             .max { ($0.activatedEpoch, $1.name) < ($1.activatedEpoch, $0.name) }
     }
 
-    /// What is known of the region that was active last, of those that were heard. Where a name is given: of that one.
+    /// What is known of the named region, or else of the most recently activated one.
     public func givenUp(_ name: String?, at now: Instant) -> GivenUpRegion {
         let name = name ?? activatedLast { $0.activatedEpoch > 0 }?.name ?? ""
         guard let heard = heard[name] else { return GivenUpRegion(region: name) }
@@ -97,18 +97,17 @@ public struct RegionWatch: Sendable {
                 ageMS: Milliseconds(Double(max(0, age)))))
     }
 
-    /// The epoch with which this region becomes active where nobody names one: above every epoch that is known, for with a lower one
-    /// it would give way at once.
+    /// The default epoch of an activation. It is above every known epoch, or the region would be superseded at once.
     public func epochOfActivation(_ region: RegionState) -> UInt64 {
         heard.values.map(\.report.epoch).reduce(region.epoch, max) + 1
     }
 
-    /// How old what was heard of a region may be to be believed when this one is to become active.
+    /// The maximum age of a report on which an activation may rely.
     public static let reportAge = Duration.seconds(3)
 
-    /// Why a region should not become active on somebody's word alone.
+    /// Why a region must not be activated, except by a switch or by force.
     public enum Objection: Hashable, Sendable {
-        /// Its steps decide, and what comes in between could make two regions active.
+        /// An activation between the steps of the switch could make two regions active.
         case switchIsOpen
         /// This region has handed over, and the other one may just become active.
         case hasHandedOver
@@ -131,12 +130,12 @@ public struct RegionWatch: Sendable {
         return nil
     }
 
-    /// Where a region goes on that becomes active without being told.
+    /// The block from which a region continues if its activation names none.
     public enum Continuation: Hashable, Sendable {
         case ownHead
         /// From the last block of the region that was active after this one.
         case block(BlockID)
-        /// A region that was active after this one has not come as far: what this one has beyond is not the chain's.
+        /// A region that was active later ended at or below this one's head, so our last blocks are not in the chain.
         case overtaken(by: String, at: BlockID)
     }
 
@@ -147,12 +146,12 @@ public struct RegionWatch: Sendable {
         return head.blockNumber > state.head?.block.number ?? 0 ? .block(head) : .overtaken(by: later.name, at: head)
     }
 
-    /// The region is active and may not be: another one is right, or nobody knows which is.
+    /// The region is active, but another one was activated later or with the same epoch.
     public func isContested(_ region: RegionState) -> Bool {
         region.activity == .active && (superseder(of: region) != nil || isInConflict(region))
     }
 
-    /// Another region became active with the same epoch, and neither is right.
+    /// Another region is active with the same epoch, so neither supersedes the other.
     func isInConflict(_ region: RegionState) -> Bool {
         heard.values.contains {
             $0.report.activity == .active && $0.report.activatedEpoch == region.activatedEpoch
@@ -171,15 +170,15 @@ public struct RegionWatch: Sendable {
         return returnGate == nil || isConfirmed(region, term) ? nil : .regionUnconfirmed
     }
 
-    /// Looks whether a leader may be certain that no other region has gone on while its own was silent. Once it is, it stays
-    /// so for the term: from then on the regions hear each other, or an operator forces the switch.
+    /// Checks whether the leader can be sure that no other region took over while this one was silent. The result holds
+    /// for the rest of the term: from then on the regions hear each other, or an operator forces the switch.
     mutating func look(_ state: GroupState, term: Term, at now: Instant) {
         let region = state.region
         guard !others.isEmpty, let returnGate, let leads, leads.term == term, state.term == term,
             region.activity == .active
         else { return }
         if activation?.epoch != region.activatedEpoch || activation?.term != term {
-            // One that was there when it began to lead is as old as that.
+            // For an activation from before this term, all answers since the election count.
             let isOld = activation?.term != term
             activation = (region.activatedEpoch, term, isOld ? leads.since : now)
         }
@@ -187,9 +186,9 @@ public struct RegionWatch: Sendable {
             return
         }
         let haveAllAnswered = others.allSatisfy { heard[$0]?.currentAt.map { $0 >= since } ?? false }
-        // A block since then makes an operator's word old.
+        // An operator's confirmation is used up by the next block.
         let hasWord = region.confirmedAt > 0 && region.confirmedAt >= state.head?.index ?? 0
-        // Only blocks that it made since say that it was right, and none that it was given.
+        // Only a block that the region made since its activation proves that it was producing; a base does not.
         let isAlive =
             state.head.map { $0.index > region.activatedAt && $0.block.id != region.base } ?? false
             && isFresh(state.head, returnGate, at: now)

@@ -4,8 +4,8 @@ import Antelope
 import Raft
 import Vocabulary
 
-/// One peer: the consensus core, the replicated state, and the callers that wait for it. A value without I/O; the daemon and
-/// the simulator drive it alike.
+/// One peer: the consensus core, the replicated state, and the callers that wait for it. A value without I/O; the
+/// daemon and the simulator drive it alike.
 public struct Replica: Sendable {
     public struct Options: Sendable {
         /// Commits between two snapshots, and entries kept behind one.
@@ -16,11 +16,10 @@ public struct Replica: Sendable {
         public var producers = ChainProducers.sole
         /// A new group waits for `bootstrap`: a nodeos has to say where its chain is.
         public var awaitsBootstrap = false
-        /// Names of the other regions.
         public var otherRegions: [String] = []
         /// As in `RegionWatch`.
         public var returnGate: Duration?
-        /// As the configuration file has them.
+        /// The members according to the configuration file.
         public var members: GroupMembers
 
         public init(newGroupID: GroupID, members: GroupMembers) {
@@ -33,19 +32,17 @@ public struct Replica: Sendable {
     public private(set) var state: GroupState
     public private(set) var blocks: BlockIndex
     public let options: Options
-    /// What was heard of the other regions.
     public private(set) var regions: RegionWatch
     /// The process is about to end: this peer neither leads nor produces any more.
     public private(set) var isShuttingDown = false
     /// The index of the newest snapshot.
     public private(set) var snapshotIndex: LogIndex
 
-    /// The state as it will be when all proposed entries are applied; nil unless this peer leads and has applied an entry
-    /// of its own term.
+    /// The state as it will be when all proposed entries are applied; nil unless this peer leads and has applied an
+    /// entry of its own term.
     var proposed: GroupState?
-    /// The flag of the configuration files.
     public internal(set) var flags: FileFlags
-    /// The peers whose nodeos is well, as far as they report it. They come first where leadership is handed over.
+    /// The peers that report a healthy nodeos. They are preferred as successors.
     public var peersWithWellNodeos: Set<PeerID> = []
     /// The activation since which this process has seen its region produce.
     private(set) var producesSince: UInt64?
@@ -55,10 +52,11 @@ public struct Replica: Sendable {
     /// Blocks that fit and are proposed at the end of this call.
     var gathered: [Entry] = []
     var gatheredBytes = 0
-    /// The callers that wait for an entry. They get its term once it is applied, or nil if this peer stops leading before.
+    /// The callers that wait for an entry. They get its term once it is applied, or nil if this peer stops leading
+    /// before.
     var waiting: [LogIndex: [@Sendable (Term?) -> Void]] = [:]
     var actions: [Action] = []
-    /// The core knows the members since this entry.
+    /// The entry of the last change of members that was passed to the core.
     private var membersTold: LogIndex
 
     /// - Parameters:
@@ -117,7 +115,8 @@ public struct Replica: Sendable {
     /// When `step(.tick)` is next needed, if nothing else happens before.
     public var nextWake: Instant { raft.nextWake }
 
-    /// This peer has applied an entry of the current leader's term, so it knows all that was committed before that term.
+    /// This peer has applied an entry of the current leader's term, so it knows all that was committed before that
+    /// term.
     public var hasCaughtUp: Bool { raft.leader != nil && state.term == raft.term }
 
     /// The state here is the group's present state, or was a moment ago.
@@ -126,7 +125,7 @@ public struct Replica: Sendable {
         return raft.role == .leader ? raft.lease(at: now).isHeld : raft.isAbreast(at: now)
     }
 
-    /// It does not take leadership while another peer can, as far as is known here.
+    /// A peer in maintenance leads only if no other peer can.
     public func isInMaintenance(_ peer: PeerID) -> Bool { state.maintenance[peer] != nil }
 
     private func standsAside(_ peer: PeerID) -> Bool { state.standsAside(peer, first: options.members) }
@@ -143,8 +142,8 @@ public struct Replica: Sendable {
             isCurrent: isCurrent(at: now), head: state.head?.block.id, inherited: region.inherited)
     }
 
-    /// The follower that could go on best: one that answered a moment ago, since one that hangs may still have its link; then one
-    /// whose nodeos is well; then the one that has most of the log.
+    /// The best successor. A recent answer counts most, since a peer that hangs may keep its link; then a healthy
+    /// nodeos; then the length of the log.
     public func bestSuccessor(among peers: Set<PeerID>? = nil, at now: Instant) -> PeerID? {
         bestSuccessor(at: now) { !standsAside($0) && peers?.contains($0) ?? true }
     }
@@ -183,7 +182,7 @@ public struct Replica: Sendable {
         return takeActions()
     }
 
-    /// A witness was elected since it alone had everything that was committed. Now a quorum has it.
+    /// A witness is elected only if it alone has all committed entries. It hands over once a quorum has them.
     private mutating func handOverAsWitness(at now: Instant) {
         guard isWitness, raft.role == .leader, raft.transfer == nil, raft.commitIndex == raft.lastIndex
         else { return }
@@ -210,7 +209,7 @@ public struct Replica: Sendable {
     /// - Parameter offset: by how much the time of day, in milliseconds since 1970, is ahead of the clock of `Instant`.
     public mutating func setWallClock(aheadBy offset: Int64) { regions.wallClockOffset = offset }
 
-    /// Takes no leadership any more, and hands over what it has.
+    /// Hands over leadership, and never takes it again.
     public mutating func shutDown(at now: Instant) -> [Action] {
         isShuttingDown = true
         if raft.transfer == nil, let best = bestSuccessor(at: now) {
@@ -278,7 +277,8 @@ public struct Replica: Sendable {
 
     private mutating func setPriority() { raft.hasLowPriority = standsAside(raft.id) }
 
-    /// A region that had no leader for longer than several elections take may have been replaced by another one meanwhile.
+    /// A region that had no leader for longer than several elections take may have been replaced by another one
+    /// meanwhile.
     private mutating func noticeAbsence(at now: Instant) {
         if let currentAt {
             let absence = now.passed(since: currentAt)
@@ -287,8 +287,8 @@ public struct Replica: Sendable {
         if isCurrent(at: now) { currentAt = now }
     }
 
-    /// A leader whose active region was superseded makes it standby. If its region had stopped before, it records what became of
-    /// the last blocks.
+    /// A leader whose active region was superseded makes it standby. If its region had stopped before, it records what
+    /// became of the last blocks.
     private mutating func followOtherRegions(at now: Instant) {
         if now.wallAhead != 0 { regions.wallClockOffset = now.wallAhead / 1_000_000 }
         regions.look(state, term: raft.term, at: now)

@@ -1,9 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-/// Compares the time of day with the monotonic clock. That clock may stand still while a hypervisor stops the machine for a snapshot or
-/// a migration; the time of day is corrected afterwards. The longer time since a message was sent therefore counts for the lease.
+/// Compares the time of day with the monotonic clock. That clock may stand still while a hypervisor stops the machine
+/// for a snapshot or a migration; the time of day is corrected afterwards. The longer time since a message was sent
+/// therefore counts for the lease.
 struct ClockOffsets {
-    /// In nanoseconds. The two readings themselves take less.
+    /// In nanoseconds. Smaller differences come from reading the two clocks one after the other.
     private static let resolution: Int64 = 1_000_000
     /// While the time of day is slewed, there is a change every 12 ms at most (8 %, the limit of chrony).
     private static let most = 64

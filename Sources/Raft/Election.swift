@@ -6,8 +6,8 @@ extension RaftCore {
     /// This peer has a vote in `term`: its group was new, or it has caught up with the leader of an earlier term.
     func mayVote(in term: Term) -> Bool { hardState.voterSince.map { $0 <= term } ?? false }
 
-    /// A peer without data may vote only in a new group: a quorum has met without data, and none of them knows of an existing
-    /// group. Otherwise its disk may have been replaced, and its votes and lease grants are forgotten.
+    /// A peer without data may vote only in a new group: a quorum has met without data, and none of them knows of an
+    /// existing group. Otherwise its disk may have been replaced, and its votes and lease grants are forgotten.
     mutating func bootstrapIfNew() {
         guard hasEmptyDisk, hardState.voterSince == nil, !settings.joins else { return }
         let empty = 1 + links.values.count { $0.emptyDisk }
@@ -19,7 +19,8 @@ extension RaftCore {
     /// By how many election timeouts a peer with low priority waits longer before it becomes a candidate.
     public static let lowPriorityTimeouts = 4
 
-    /// Up to this many failed elections double the timer, so that distant votes arrive in time and candidates get out of step.
+    /// Up to this many failed elections double the timer, so that distant votes arrive in time and candidates get out
+    /// of step.
     static let mostDoublings = 3
 
     mutating func resetElectionTimer(at now: Instant) {
@@ -207,8 +208,8 @@ extension RaftCore {
         standInstead(of: request, at: now)
     }
 
-    /// The candidate lacks entries that this peer has, and they may be committed: so this peer stands for election itself, and does not
-    /// wait until its timer ends. Not while an election that it voted in may still be won.
+    /// The candidate lacks entries that this peer has, and they may be committed: so this peer stands for election
+    /// itself, and does not wait until its timer ends. Not while an election that it voted in may still be won.
     private mutating func standInstead(of request: VoteRequest, at now: Instant) {
         guard role == .follower, !isUpToDate(request), !hearsALeader(at: now) else { return }
         if let votedAt, now - votedAt < settings.electionTimeout.upperBound { return }

@@ -4,10 +4,11 @@ public enum Event: Sendable {
     /// Due at `RaftCore.nextWake`. Early and late ticks are harmless.
     case tick
     case received(Message, from: PeerID)
-    /// A link to a peer is up. `hasGroup`: the peer knows its group's id. `remembers`: the most writes that this peer ever told it of.
+    /// A link to a peer is up. `hasGroup`: the peer knows its group's id. `remembers`: the most writes that this peer
+    /// ever told it of.
     case linkUp(PeerID, emptyDisk: Bool, hasGroup: Bool, remembers: Watermark)
     case linkDown(PeerID)
-    /// An applied entry or snapshot says who belongs to the group. To be told before anything else.
+    /// An applied entry or snapshot has changed the members. Report this before any other event.
     case members(Members)
     /// Append these, in order. Allowed only while `acceptsProposals`.
     case propose([Proposal])
@@ -31,8 +32,8 @@ public enum Event: Sendable {
 
 /// What the driver must do, in this order.
 public enum Effect: Sendable {
-    /// Make this durable and report it with `Event.persisted`. Writes are made in the order of their sequence numbers; several may
-    /// share one sync. The core itself holds back messages that must wait for a write.
+    /// Make this durable and report it with `Event.persisted`. Writes are made in the order of their sequence numbers;
+    /// several may share one sync. The core itself holds back messages that must wait for a write.
     case persist(Persist)
     /// Send at once. The message may be lost, doubled or late.
     case send(Message, to: PeerID)
@@ -55,8 +56,8 @@ public enum Notice: Hashable, Sendable {
     case transferEnded(to: PeerID, TransferOutcome)
     /// This peer has a vote from this term on.
     case voteGained(from: Term)
-    /// This peer's disk has fewer writes than it once told another peer. It may have lost a vote, a grant or committed entries, so
-    /// this peer has no vote until it has caught up.
+    /// This peer's disk has fewer writes than it once told another peer. It may have lost a vote, a grant or committed
+    /// entries, so this peer has no vote until it has caught up.
     case writesLost(has: UInt64, remembered: UInt64, by: PeerID)
 }
 
@@ -64,7 +65,8 @@ public enum LossReason: Hashable, Sendable {
     case higherTerm(Term)
     /// No quorum answered for the upper bound of the election timeout (6.2).
     case quorumLost
-    /// Commits wait for one peer, although a quorum has the entries: some of that quorum get their vote only in the next term.
+    /// Commits wait for one peer, although a quorum has the entries: some of that quorum get their vote only in the
+    /// next term.
     case stalled
     /// It gave up its lease for a successor, which did not take over.
     case handOverFailed
@@ -138,7 +140,7 @@ public struct RecoveredLog: Sendable {
     public var applied: LogIndex
     /// All entries above `applied`.
     public var tail: [Entry]
-    /// Nil: they have never changed since the group began.
+    /// nil if the members have never changed.
     public var members: Members?
 
     public init(

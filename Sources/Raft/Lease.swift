@@ -2,12 +2,12 @@
 
 /// A follower's side of the lease: for a certain time, it will not help another leader to a lease.
 ///
-/// After a restart nobody knows when the last grant was given, so it counts with the longest one that may still run. That length is
-/// durable.
+/// After a restart nobody knows when the last grant was given, so it counts with the longest one that may still run.
+/// That length is durable.
 struct LeaseGrant {
     private(set) var longest: Duration
     private var end: Instant
-    /// Since then the longest new grant was `recent`. Once all earlier ones have ended, `longest` need not be more.
+    /// `recent` is the longest grant since this time. Once all earlier grants have ended, `longest` can shrink to it.
     private var since: Instant
     private var recent = Duration.zero
 
@@ -61,10 +61,10 @@ extension RaftCore {
         return now < end ? .held(remaining: end - now) : .expired
     }
 
-    /// So many times as long as an answer takes is a lease at least.
+    /// A lease lasts at least this many round trips.
     private static let answersInALease = 8
 
-    /// The lease of a dead leader is what its successor waits for, so it is no longer than the peers' answers demand.
+    /// A successor must wait for a dead leader's lease, so the lease is as short as the peers' answers allow.
     mutating func chooseLease(at now: Instant) {
         leaseLength = settings.leaseLength
         if let shortest = settings.shortestLease {
@@ -75,10 +75,10 @@ extension RaftCore {
 
     var leaseGrant: Duration { leaseLength.stretched(byDrift: settings.maxClockDrift) }
 
-    /// For so long a lease stays long after it had run out once.
+    /// How long the leader keeps the long lease after the short one has expired once.
     private static let caution = Duration.seconds(600)
 
-    /// Answers came more slowly than a short lease allows.
+    /// Switches to the long lease when answers are too slow for the short one, and back after `caution`.
     mutating func fitLease(at now: Instant) {
         if let shorter = shorterLease, now - shorter.until > Self.caution {
             (leaseLength, shorterLease) = (shorter.length, nil)

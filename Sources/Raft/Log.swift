@@ -35,8 +35,8 @@ struct Log {
         return run(at: index).map { runs[$0].term } ?? baseTerm
     }
 
-    /// The highest entry at or below `index` whose term is at most `term`, or else the base. If another log has `term` at `index` and
-    /// this one does not, the two cannot agree above that entry (3.5).
+    /// The highest entry at or below `index` whose term is at most `term`, or else the base. If another log has `term`
+    /// at `index` and this one does not, the two cannot agree above that entry (3.5).
     func highest(atOrBelow index: LogIndex, termAtMost term: Term) -> (index: LogIndex, term: Term) {
         var end = min(index, lastIndex)
         guard end > baseIndex, var at = run(at: end) else { return (baseIndex, baseTerm) }

@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-/// Who belongs to the group. It changes by one voter at a time, and the next change waits until the one before is applied: so every
-/// quorum shares a voter with every quorum of the change before and after it (4.1).
+/// Who belongs to the group. It changes by one voter at a time, and the next change waits until the one before is
+/// applied: so every quorum shares a voter with every quorum of the change before and after it (4.1).
 public struct Members: Hashable, Sendable {
     /// Their votes and acknowledgements count. In ascending order.
     public private(set) var voters: [PeerID]
@@ -26,7 +26,7 @@ public struct Members: Hashable, Sendable {
         (voters + learners + (departing.map { [$0] } ?? [])).filter { $0 != peer }
     }
 
-    /// Whether no quorum of one can act without a voter in each quorum of the other.
+    /// Whether every quorum of these members shares a voter with every quorum of the other ones.
     public func overlaps(_ other: Members) -> Bool {
         quorum + other.quorum > Set(voters).union(other.voters).count
     }
@@ -46,13 +46,13 @@ extension RaftCore {
         for peer in others where progress[peer] == nil {
             progress[peer] = Progress(next: lastIndex + 1, isLinked: links[peer] != nil)
         }
-        // What was waiting for a larger quorum, and whoever is new.
+        // A smaller quorum may commit waiting entries, and new members need a first message.
         commitWhatAQuorumHas(at: now)
         sendHeartbeats(at: now)
     }
 
-    /// A leader may fail before all peers know that a change is committed. They then disagree about who may stand and what a quorum is,
-    /// and might never elect anybody. So pre-votes pass on what is committed.
+    /// A leader may fail before all peers know that a change is committed. They then disagree about who may stand and
+    /// what a quorum is, and might never elect anybody. So pre-votes pass on what is committed.
     func commitHint(through last: LogIndex) -> CommitHint? {
         guard membersHaveChanged else { return nil }
         let index = min(commitIndex, last)

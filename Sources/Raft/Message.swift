@@ -30,8 +30,8 @@ public enum Message: Hashable, Sendable {
     }
 }
 
-/// How many writes a peer's disk has. Votes and acknowledgements carry it. The receiver remembers it, and repeats it when the two
-/// connect again: if the disk then has fewer writes, it has lost some, or an old copy was restored.
+/// How many writes a peer's disk has. Votes and acknowledgements carry it. The receiver remembers it, and repeats it
+/// when the two connect again: if the disk then has fewer writes, it has lost some, or an old copy was restored.
 public struct Watermark: Hashable, Comparable, Sendable {
     /// The first term in which the peer has a vote. It grows when a peer that had lost its data gets a vote again.
     public var voterSince: Term
@@ -106,8 +106,8 @@ public struct PreVoteResponse: Hashable, Sendable {
 public struct VoteResponse: Hashable, Sendable {
     public var term: Term
     public var granted: Bool
-    /// How long the voter's longest grant still lasts, on its own clock. The winner may hold no lease until this time has passed
-    /// since the vote arrived.
+    /// How long the voter's longest grant still lasts, on its own clock. The winner may hold no lease until this time
+    /// has passed since the vote arrived.
     public var grantRemaining: Duration
     public var durable: Watermark
 
@@ -156,7 +156,8 @@ public struct AppendResponse: Hashable, Sendable {
     public enum Result: Hashable, Sendable {
         /// Up to here the follower's log equals the leader's and is durable.
         case matches(through: LogIndex)
-        /// The entry at `previousIndex`, before the sent ones, is missing or differs. Above the hint the logs cannot agree.
+        /// The entry at `previousIndex`, before the sent ones, is missing or differs. Above the hint the logs cannot
+        /// agree.
         case conflict(previousIndex: LogIndex, hintIndex: LogIndex, hintTerm: Term)
     }
 
@@ -192,7 +193,7 @@ public struct InstallSnapshot: Hashable, Sendable {
 public struct TimeoutNow: Hashable, Sendable {
     /// The term of the leader that hands over.
     public var term: Term
-    /// The leader has given up its own lease. One of an earlier leader may still run for this long; nil: that is not known.
+    /// The leader has given up its own lease. An earlier leader's may still run for this long; nil if unknown.
     public var earlierLease: Duration?
 
     public init(term: Term, earlierLease: Duration?) {

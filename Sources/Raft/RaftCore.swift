@@ -2,8 +2,8 @@
 
 /// One peer's part in the consensus. It is told what happened, and answers what to do.
 ///
-/// Each call of `step` gets a reading of this peer's clock that was made after the event. The properties stay valid until the next
-/// call, except for the lease: it must be compared with the clock each time it is needed.
+/// Each call of `step` gets a reading of this peer's clock that was made after the event. The properties stay valid
+/// until the next call, except for the lease: it must be compared with the clock each time it is needed.
 public struct RaftCore: Sendable {
     public enum Role: Hashable, Sendable {
         case follower
@@ -14,7 +14,7 @@ public struct RaftCore: Sendable {
     }
 
     public let settings: Settings
-    /// As the applied entries have them; before the first change of them, as the settings do.
+    /// The members according to the applied entries, or to the settings until the first change.
     public internal(set) var members: Members
     var membersHaveChanged: Bool
     public internal(set) var role = Role.follower
@@ -30,8 +30,8 @@ public struct RaftCore: Sendable {
     public internal(set) var transfer: Transfer?
     /// The disk is full.
     public internal(set) var storageIsBlocked = false
-    /// This peer becomes a candidate only when one that lacks entries asks for its vote, or after several more election timeouts, and
-    /// when it is told to take over. It votes as usual. May be set between steps.
+    /// This peer becomes a candidate only when one that lacks entries asks for its vote, or after several more election
+    /// timeouts, and when it is told to take over. It votes as usual. May be set between steps.
     public var hasLowPriority = false
 
     var log: Log
@@ -45,7 +45,8 @@ public struct RaftCore: Sendable {
     var leaderContact: Instant?
     /// The votes of the current election, and when each voter's lease grant has ended, on this peer's clock.
     var votes: [PeerID: Instant] = [:]
-    /// In this term's election, the lease of the term before is known to be given up, and any earlier one to have ended by then.
+    /// In this term's election, the lease of the term before is known to be given up, and any earlier one to have ended
+    /// by then.
     var released: (term: Term, earlierLeaseEnds: Instant)?
     /// When this peer asked for the votes of the current term.
     var campaigningSince = Instant(nanoseconds: 0)
@@ -66,9 +67,9 @@ public struct RaftCore: Sendable {
     public internal(set) var electionTook = Duration.zero
     var heartbeatDue = Instant(nanoseconds: 0)
     var leaseNotBefore = Instant(nanoseconds: 0)
-    /// In this term.
+    /// The length of the lease in this term.
     public internal(set) var leaseLength: Duration
-    /// The length of before it grew in this term, and the last message that asked for it.
+    /// The lease's length before it was extended in this term, and when the last message with that length was sent.
     var shorterLease: (length: Duration, until: Instant)?
     var leaseReleased = false
     var leaseAnnounced = false
@@ -115,8 +116,8 @@ public struct RaftCore: Sendable {
         log = Log(recovered)
         commitIndex = recovered.applied
         persistedIndex = recovered.lastIndex
-        // The disk of a peer without data may have been replaced. It may have granted a lease of the configured length, and stores
-        // this with its first write.
+        // The disk of a peer without data may have been replaced. It may have granted a lease of the configured length,
+        // and stores this with its first write.
         if recovered.hardState == HardState() { hardState.grant = settings.grant }
         grant = LeaseGrant(longest: hardState.grant, startedAt: now)
         random = SplitMix64(seed: randomSeed)

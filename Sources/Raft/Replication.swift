@@ -18,7 +18,7 @@ extension RaftCore {
         max(leadingSince, quorumRound() ?? leadingSince) + patience
     }
 
-    /// How long a leader waits for answers. Where they need long, its election has shown it.
+    /// How long a leader waits for answers. The duration of its election accounts for distant peers.
     var patience: Duration { settings.electionTimeout.upperBound + electionTook }
 
     mutating func propose(_ proposals: [Proposal], at now: Instant) {
@@ -107,8 +107,8 @@ extension RaftCore {
     /// The leader grants its own lease with each message that it sends.
     private mutating func makeRound(at now: Instant) -> Round {
         giveGrant(leaseGrant, at: now)
-        // An earlier lease may last longer. The peers that granted it may lose their disks before the next election, so all
-        // followers grant the rest of it.
+        // An earlier lease may last longer. The peers that granted it may lose their disks before the next election, so
+        // all followers grant the rest of it.
         return Round(sentAt: now, grant: max(leaseGrant, leaseNotBefore - now))
     }
 
@@ -179,8 +179,8 @@ extension RaftCore {
         replicate(to: peer, at: now, heartbeat: false)
     }
 
-    /// Up to where this peer and such followers could commit: the entries are durable on a quorum, and the last one is of this term
-    /// (3.6.2). nil if there is nothing new.
+    /// The highest index that this peer and the selected followers could commit: it is durable on a quorum, and of this
+    /// term (3.6.2). nil if there is nothing new.
     private func committableIndex(among isMeant: (Progress) -> Bool) -> LogIndex? {
         var matches = [persistedIndex]
         for follower in votingFollowers where isMeant(follower) { matches.append(follower.match) }
@@ -197,8 +197,9 @@ extension RaftCore {
         replicateToAll(at: now, heartbeat: false)
     }
 
-    /// Nothing was committed for about as long as a change of leader takes, although a quorum has the entries: some of that quorum get
-    /// their vote only in the next term. The next leader can then commit without the peer that stalls this one.
+    /// Nothing was committed for about as long as a change of leader takes, although a quorum has the entries: some of
+    /// that quorum get their vote only in the next term. The next leader can then commit without the peer that stalls
+    /// this one.
     func isStalled(at now: Instant) -> Bool {
         let patience = max(settings.electionTimeout.upperBound, settings.grant)
         guard transfer == nil, let waitsSince, now - waitsSince >= patience else { return false }
@@ -315,18 +316,20 @@ extension RaftCore {
         sendWhenPersisted(.appendResponse(response), to: peer)
     }
 
-    /// If another peer remembers more writes than this disk has, the disk has lost some. It is treated like a replaced disk.
+    /// If another peer remembers more writes than this disk has, the disk has lost some. It is treated like a replaced
+    /// disk.
     mutating func noticeLostWrites(remembered: Watermark, by peer: PeerID, at now: Instant) {
         guard let voterSince = hardState.voterSince else {
-            // It may get its vote in the same term as the lost disk did, so the count must go on above the remembered one.
+            // It may get its vote in the same term as the lost disk did, so the count must go on above the remembered
+            // one.
             if remembered.writes > hardState.writes { changeHardState { $0.writes = remembered.writes } }
             return
         }
         guard Watermark(voterSince: voterSince, writes: hardState.writes) < remembered else { return }
         note(.writesLost(has: hardState.writes, remembered: remembered.writes, by: peer))
         if role == .leader { loseLeadership(.writesLost, at: now) } else { stopCampaign() }
-        // The present leader may have committed its entries with this peer's help. Only a later leader's entries show that a quorum
-        // without this peer has them.
+        // The present leader may have committed its entries with this peer's help. Only a later leader's entries show
+        // that a quorum without this peer has them.
         if leadersEnd?.term == term { leadersEnd = (term, .max) }
         changeHardState {
             $0.voterSince = nil
@@ -334,12 +337,14 @@ extension RaftCore {
         }
     }
 
-    /// A peer without a vote gets one for later terms once it has a committed entry of its leader's own term that was made after this
-    /// process started. A quorum without this peer has that entry. So no candidate can win any more by a vote that this peer gave
-    /// before it lost its data, and everything that it acknowledged before stands below the entry.
+    /// A peer without a vote gets one for later terms once it has a committed entry of its leader's own term that was
+    /// made after this process started. A quorum without this peer has that entry. So no candidate can win any more by
+    /// a vote that this peer gave before it lost its data, and everything that it acknowledged before stands below the
+    /// entry.
     ///
-    /// A learner never had a vote that could have been forgotten, so it gets its vote for this term already. That it is one must be
-    /// known from all entries that its leader had at first: it may have become a voter there, and lost its data since.
+    /// A learner never had a vote that could have been forgotten, so it gets its vote for this term already. That it is
+    /// one must be known from all entries that its leader had at first: it may have become a voter there, and lost its
+    /// data since.
     /// - Parameter known: up to here the entries are applied.
     private mutating func gainVoteIfCaughtUp(knowing known: LogIndex) {
         guard hardState.voterSince == nil, let leadersEnd, leadersEnd.term == term, known >= leadersEnd.index,

@@ -1,10 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-// The consensus core: no I/O, no clock, no threads and no random source of its own. Time, messages and finished writes go into
-// `RaftCore.step`, and effects come out, so the daemon and the simulator run the same code.
+// The consensus core: no I/O, no clock, no threads and no random source of its own. Time, messages and finished writes
+// go into `RaftCore.step`, and effects come out, so the daemon and the simulator run the same code.
 //
-// Read in this order: Types, Message, Event, Lease, Log, Progress, Members, RaftCore, Election, Replication, Transfer. Sections are those of
-// Ongaro's thesis ("Consensus: Bridging Theory and Practice", 2014).
+// Read in this order: Types, Message, Event, Lease, Log, Progress, Members, RaftCore, Election, Replication, Transfer.
+// Sections are those of Ongaro's thesis ("Consensus: Bridging Theory and Practice", 2014).
 
 /// The id of a member, as the configuration gives it. Never negative.
 public struct PeerID: Hashable, Comparable, Sendable, CustomStringConvertible {
@@ -40,8 +40,8 @@ public typealias LogIndex = UInt64
 public struct Instant: Hashable, Comparable, Sendable {
     /// Nanoseconds since an origin that is the same for the life of the process.
     public var nanoseconds: Int64
-    /// By how many nanoseconds the time of day was ahead of `nanoseconds`; 0 if it was not read. Not part of the instant: it shows
-    /// whether the monotonic clock stood still between two readings.
+    /// By how many nanoseconds the time of day was ahead of `nanoseconds`; 0 if it was not read. Not part of the
+    /// instant: it shows whether the monotonic clock stood still between two readings.
     public var wallAhead: Int64
 
     public init(nanoseconds: Int64, wallAhead: Int64 = 0) {
@@ -57,7 +57,8 @@ public struct Instant: Hashable, Comparable, Sendable {
     }
     public static func - (a: Instant, b: Instant) -> Duration { .nanoseconds(a.nanoseconds - b.nanoseconds) }
 
-    /// The time since an earlier reading, by the clock that counted more: the other one may have stood still or been set.
+    /// The time since an earlier reading, by the clock that counted more: the other one may have stood still or been
+    /// set.
     public func passed(since earlier: Instant) -> Duration {
         self - earlier + .nanoseconds(max(wallAhead - earlier.wallAhead, 0))
     }
@@ -143,7 +144,7 @@ public struct Settings: Sendable {
     /// An election timer runs for a random time within these bounds.
     public var electionTimeout: Range<Duration>
     public var limits: Limits
-    /// This peer comes to a group that exists, and never begins one.
+    /// This peer joins an existing group, and never bootstraps one.
     public var joins = false
 
     public init(

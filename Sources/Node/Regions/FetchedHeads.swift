@@ -3,19 +3,19 @@
 import Antelope
 import ProducerHA
 
-/// The last block of each region, as its peers gave it. One is no more than what that region says of itself now: it may have
-/// given way since, and come back without its last blocks.
+/// The last block of each other region, fetched from its peers. A block is valid only while it fits that region's
+/// latest report: the region may have been superseded since, and have returned without its last blocks.
 struct FetchedHeads {
     private struct Block {
         var id: BlockID
         var bytes: [UInt8]
-        /// The region's, when it was fetched.
+        /// The region's epoch when the block was fetched.
         var epoch: UInt64
     }
 
     private var blocks: [String: Block] = [:]
 
-    /// Of the region that became active last, what it does not have yet.
+    /// Whether to fetch the report's head: it is new, and of the most recently activated region.
     func wants(_ report: RegionReport, as watch: RegionWatch) -> Bool {
         let latest = watch.heard.values.map(\.report.activatedEpoch).max() ?? 0
         return report.activatedEpoch > 0 && report.activatedEpoch >= latest && isNewer(report)
@@ -31,7 +31,7 @@ struct FetchedHeads {
         if isNewer(report) { blocks[report.name] = Block(id: id, bytes: bytes, epoch: report.epoch) }
     }
 
-    /// nil where the region's last block, as it was heard, is below it, or another one of that height.
+    /// nil if the region now reports a lower head, or another block of the same height.
     func held(of region: String, as watch: RegionWatch) -> BlockID? {
         guard let id = blocks[region]?.id, let head = watch.heard[region]?.report.head,
             head.blockNumber > id.blockNumber || head == id

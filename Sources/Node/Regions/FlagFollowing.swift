@@ -4,10 +4,10 @@ import Configuration
 import ProducerHA
 import Raft
 
-// The flag of the configuration files.
+// Lets the region follow `is_active_raft_cluster` in the configuration files. `FileFlags` has the rules.
 
 extension Node {
-    /// Takes in the flag as the file has it now, at the start and at SIGHUP.
+    /// Call this at the start and at SIGHUP.
     func readFlag(_ isActive: Bool) {
         maintenanceHandOvers.reset()
         noteFlag(isActive)
@@ -34,7 +34,7 @@ extension Node {
         wasForbiddenByFile = replica.isForbidden()
     }
 
-    /// Takes over what can change while the process runs, and says what cannot.
+    /// Applies the flag of a reloaded file, and warns of changes that need a restart.
     func reload(_ configuration: Configuration) {
         if replica.flags.record.lastRead == configuration.isActive {
             logger.notice("is_active_raft_cluster is \(configuration.isActive), as before")
@@ -49,7 +49,7 @@ extension Node {
 
     func followEditedFlags() {
         let now = Clock.now()
-        // What was begun goes on when the lease is back.
+        // A pending activation continues when the lease is back.
         guard replica.raft.lease(at: now).isHeld else { return }
         guard var change = replica.changeByFiles(at: now) else {
             attachment?.withdrawActivationByFiles()
@@ -71,7 +71,7 @@ extension Node {
             return
         }
         if change.activity == .active {
-            // While the other region's last block is on its way here, the next look finds it.
+            // If the other region's last block is still being fetched, the next call finds it.
             guard case .success(let base) = baseWithoutNodeos() else { return }
             change.base = base
         }

@@ -8,12 +8,12 @@ import Raft
 import Transactions
 
 extension Node {
-    /// Blocks that one answer tells, and transactions.
+    /// The limits of one answer.
     static let mostLostBlocks = 1000
     static let mostLostTransactions = 20_000
 
-    /// The blocks that this region committed above the block that another one went on from. Where the log does not have that
-    /// very block: all that it may have gone on without.
+    /// Lists the blocks that this region committed above the one from which another region continued. If the log does
+    /// not have that block, lists all that may be lost.
     func loss() -> EventLoopFuture<LossDocument> {
         guard let superseded = replica.state.region.superseded else {
             return eventLoop.makeSucceededFuture(LossDocument(region: settings.region))
@@ -45,7 +45,7 @@ extension Node {
     ) -> EventLoopFuture<LossDocument> {
         var document = document
         var number = first
-        // Heights that the log has no more; of several producers others are not the group's.
+        // Skip heights that are no longer in the log, or that belong to other producers.
         while number <= last, replica.state.head?.block.number != number, replica.blocks.index(ofHeight: number) == nil
         {
             if settings.replica.producers == .sole { document.truncated = true }

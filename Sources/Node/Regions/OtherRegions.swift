@@ -8,7 +8,7 @@ import Raft
 // What this peer concludes from the reports of the other regions.
 
 extension Node {
-    /// Why this region should not become active on somebody's word alone.
+    /// Why this region must not be activated, except by a switch or by force.
     func objectionToActivation() -> (kind: ErrorKind, why: String)? {
         let now = Clock.now()
         switch replica.regions.objection(toActivating: replica.state.region, at: now) {
@@ -31,8 +31,8 @@ extension Node {
         }
     }
 
-    /// Where no nodeos tells where the chain is: this region's own head, or the last block of the region that was active since. Fails
-    /// when that block is not here.
+    /// The base of an activation without nodeos: the last block of the region that was active since, or nil for this
+    /// region's own head. Fails if that block has not been fetched.
     func baseWithoutNodeos() -> Result<[UInt8]?, NoBase> {
         switch replica.regions.continuation(of: replica.state) {
         case .ownHead: .success(nil)
@@ -61,7 +61,7 @@ extension Node {
         replica.regions.heard.values.count { $0.currentAt.map { now - $0 <= RegionWatch.reportAge } ?? false }
     }
 
-    /// Two regions are active: told when it begins and when it is over.
+    /// Announces the beginning and the end of a conflict between two active regions.
     func tellConflict() {
         let isContested = replica.regions.isContested(replica.state.region)
         guard isContested != isInConflict else { return }

@@ -5,36 +5,32 @@ import NIOCore
 import ProducerHA
 import Raft
 
-/// What each peer tells the others once a second, beside the consensus.
+/// What each peer reports to the others once a second, outside the Raft protocol.
 struct PeerReport {
     var edit: FlagRecord.Edit?
-    /// nil when no nodeos is attached, or its prodha is of a version that does not say.
+    /// nil without an attached nodeos, and from older versions.
     var nodeos: Nodeos?
-    /// What it heard of other regions.
     var regions: [Hearsay] = []
 
-    /// A peer's nodeos, as the others need to know it.
     struct Nodeos: Hashable, Sendable {
         /// It could take over at once.
         var isWell: Bool
         var chainID: Checksum256
         /// The number of its last irreversible block.
         var irreversible: UInt32
-        /// Where it was lately: at most `RecentPlaces.most`.
+        /// Its recent heads.
         var places: [BlockID]
     }
 
-    /// What a region said of itself, and who said it, how long ago in milliseconds: two peers that tell each other must not
-    /// make it young again.
+    /// A second-hand report of another region. It carries its age, so that passing it on does not make it fresh again.
     struct Hearsay: Hashable, Sendable {
         var report: RegionReport
         var teller: PeerID
         var ageMS: UInt32
     }
 
-    /// Version 1 said nothing of who told it, and when.
+    /// Version 1 had no source and age of second-hand reports.
     private static let version: UInt8 = 2
-    /// Reports of regions that are told, and taken.
     static let mostRegions = 16
 
     func encoded() -> [UInt8] {
@@ -92,7 +88,7 @@ extension PeerReport.Nodeos {
     init?(_ attachment: NodeosAttachment) {
         guard let status = attachment.driver?.status, let chainID = status.chainID else { return nil }
         self.init(
-            // Leadership is not for a peer that may not produce.
+            // A peer whose file forbids it to produce must not be chosen as a successor.
             isWell: attachment.isWell && status.isReachable && !attachment.node.replica.isForbidden(),
             chainID: chainID,
             irreversible: status.irreversible?.number ?? 0, places: attachment.places.ids)

@@ -12,10 +12,10 @@ import ProducerHA
 import Raft
 import Transport
 
-/// Asks the peers of the other regions, once a second, how those stand. On the node's loop.
+/// Polls the peers of the other regions for their state, once a second. Runs on the node's event loop.
 final class RegionBeacon {
     static let interval = TimeAmount.seconds(1)
-    /// For one question. The next one waits for it.
+    /// The timeout of a request. Each peer has at most one outstanding.
     static let patience = TimeAmount.milliseconds(900)
     static let maxReportBytes = 64 << 10
 
@@ -30,14 +30,14 @@ final class RegionBeacon {
     private var client: HTTPClient
     private var isStopped = false
     private var asked: Set<Member> = []
-    /// Why each did not answer the last question.
+    /// Why the last request to each peer failed.
     private var trouble: [Member: String] = [:]
-    /// When each answered last.
+    /// When each peer last answered.
     private var contacts: [Member: Instant] = [:]
     /// The last blocks of other regions, where no nodeos is attached that would have them.
     private var heads = FetchedHeads()
     private var fetching: Set<String> = []
-    /// What this peer heard itself, and nobody told it.
+    /// First-hand reports only; the replica also has second-hand ones.
     private(set) var watch: RegionWatch
 
     init(_ regions: [Region], security: ClientSecurity?, node: Node) {
@@ -61,10 +61,10 @@ final class RegionBeacon {
         return client.close()
     }
 
-    /// A call for a peer of another region, that somebody made here.
+    /// Forwards a client's call to a peer of another region.
     func send(_ call: HTTPCall) -> EventLoopFuture<HTTPAnswer> { client.send(call) }
 
-    /// Whom it trusts from now on.
+    /// Replaces the trusted certificate authorities.
     func renew(_ security: ClientSecurity?) {
         let old = client
         client = HTTPClient(eventLoop: eventLoop, security: security)
@@ -74,10 +74,10 @@ final class RegionBeacon {
     /// The last block of another region, in case this one has to go on from there.
     func block(_ id: BlockID) -> [UInt8]? { heads.block(id, as: node.replica.regions) }
 
-    /// The last block of that region that it holds.
+    /// The id of that region's last block, if it was fetched.
     func held(of region: String) -> BlockID? { heads.held(of: region, as: node.replica.regions) }
 
-    /// Of each peer of that region: when it answered last, and why it does not.
+    /// For each peer of that region: when it last answered, and why the last request failed.
     func contacts(with region: String) -> [(id: Int, at: Instant?, trouble: String?)] {
         (regions.first { $0.name == region }?.peers ?? []).map { peer in
             let member = Member(region: region, id: peer.id)
@@ -136,7 +136,7 @@ final class RegionBeacon {
         fetchHead(of: report, at: api)
     }
 
-    /// A line for each change, not for each second.
+    /// Logs a failure or a recovery once, not every second.
     private func note(_ why: String?, _ member: Member) {
         guard trouble[member] != why else { return }
         trouble[member] = why
@@ -200,6 +200,5 @@ extension ClientSecurity {
 }
 
 extension Configuration {
-    /// All but this peer's own.
     var otherRegions: [Region] { regions.filter { $0.name != regionName } }
 }

@@ -4,15 +4,13 @@ import Antelope
 import Raft
 import Vocabulary
 
-// Several regions, each with a group of its own: what they tell each other, and the switch from one to another.
-
-/// What a peer says of its region to those of others.
+/// A peer's report about its region, for the peers of other regions.
 public struct RegionReport: Hashable, Sendable {
     public var name: String
     public var epoch: UInt64
     public var activity: RegionActivity
     public var activatedEpoch: UInt64
-    /// The peer that says so leads with a lease, or heard its leader a moment ago, and has caught up: so it stands.
+    /// The report is up to date: its peer holds the lease, or has heard its leader recently and has caught up.
     public var isCurrent: Bool
     public var head: BlockID?
     /// The last block that the region has of others; nil where that is not known.
@@ -31,7 +29,7 @@ public struct RegionReport: Hashable, Sendable {
         self.inherited = inherited
     }
 
-    /// As one peer tells another what it heard: an answer to nobody's question.
+    /// The report as a peer passes it on within its group. It does not count as an answer of the other region.
     public var asHearsay: RegionReport {
         var report = self
         report.isCurrent = false
