@@ -56,9 +56,9 @@ public struct SwitchEndRequest: Codable, Hashable, Sendable {
     /// How it ended, in a few words, up to 512 bytes.
     public var words: String
     /// From the old region's last block to the new one's first, by the blocks' times, in milliseconds.
-    @Nullable public var gapMS: Int?
+    @Nullable public var gapMS: Int64?
 
-    public init(id: String, result: SwitchResult, words: String, gapMS: Int? = nil) {
+    public init(id: String, result: SwitchResult, words: String, gapMS: Int64? = nil) {
         self.id = id
         self.result = result
         self.words = words

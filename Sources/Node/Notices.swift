@@ -130,35 +130,6 @@ extension Node {
             ]) { $1 })
         followMembers(change)
     }
-
-    private func note(_ record: Record) {
-        switch record {
-        case .maintenance(let peer, let isOn, let act):
-            if peer == replica.raft.id { maintenanceHandOvers.reset() }
-            announce(
-                .maintenance, "maintenance of peer \(peer) \(isOn ? "begins" : "ends")",
-                act.details.merging(["peer": JSONValue(peer), "on": .bool(isOn)]) { $1 })
-        case .transfer(let peer, let act):
-            announce(
-                .transfer, "leadership is to go to peer \(peer)",
-                act.details.merging(["peer": JSONValue(peer)]) { $1 })
-        case .confirm(_, let act):
-            announce(.region, "an operator confirms that no other region is active", act.details)
-        case .switchBegins(let note):
-            announce(
-                .region, "a switch begins: \(note.summary)",
-                note.act.details.merging(["switch": .string(note.id)]) { $1 })
-        case .switchEnds(let end):
-            announce(
-                .region, "the switch is \(end.isDone ? "done" : "rolled back"): \(end.words)",
-                ["switch": .string(end.id)])
-        case .leftBehind(let report, _, _):
-            announce(
-                .region, "region \(settings.region) was left behind: \(report.forkWords)",
-                ["by": .string(report.name), "their_epoch": JSONValue(report.activatedEpoch)])
-        case .leads, .transferFailed: break
-        }
-    }
 }
 
 extension OperatorAct {

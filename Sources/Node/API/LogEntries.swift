@@ -2,6 +2,8 @@
 
 import API
 import Antelope
+import HTTP
+import NIOCore
 import ProducerHA
 import Raft
 import Storage
@@ -104,77 +106,96 @@ extension HistoryEvent {
     }
 }
 
-/// The log of a peer that does not run, from its data. The data is copied first, and the copy is read: nothing is changed,
-/// not even what a start would mend.
-public struct OfflineLog {
-    /// Why it cannot be read, or not further.
-    public struct Failure: Error, Sendable {
-        /// What happened, in a sentence or two.
-        public var words: String
-        /// 75 while its process runs, else 1.
-        public var exitCode: Int32
-
-        init(_ error: StoreError) {
-            switch error {
-            case .inUse(let directory):
-                words = "\(directory) is in use: the peer runs, so ask its API, with --config or --peer"
-                exitCode = 75
-            case .damaged(let path, let reason):
-                words = "\(path) is damaged: \(reason)"
-                exitCode = 1
-            default:
-                words = "\(error)"
-                exitCode = 1
-            }
-        }
+extension HistoryEntry {
+    /// How something ended that takes its time.
+    private mutating func end(_ item: History.Item) {
+        result = item.ending.map { $0.isDone ? .done : .failed } ?? .open
+        outcome = item.ending?.words
+        if let end = item.ending?.at, let at = item.at, end >= at { durationMS = Milliseconds(Double(end - at)) }
     }
 
-    private let store: Store
-
-    /// In use: its process runs, and its API should be asked.
-    public init(dataDirectory: String) throws(Failure) {
-        do { store = try Store(copyOf: dataDirectory) } catch { throw Failure(error) }
-    }
-
-    /// What the peer knew to be committed when it last wrote that down; it may have been more.
-    public var commitIndex: UInt64 { store.ownState.commit }
-
-    /// The kept entries in order. Ends with an error where the data is damaged: what came before is sound.
-    public func entries(
-        from first: UInt64, through last: UInt64, _ body: (LogEntryDocument) throws -> Void
-    ) throws {
-        var next = first
-        while next <= last {
-            var page: [LogEntryDocument] = []
-            var failure: StoreError?
-            do {
-                try store.outlines(
-                    from: next, through: min(last, next.addingReportingOverflow(999).partialValue),
-                    prefix: LogEntryDocument.prefixBytes
-                ) { outline in
-                    page.append(LogEntryDocument(outline))
-                    if LogEntryDocument.needsWhole(outline), let whole = whole(outline.entry.index) {
-                        page[page.count - 1] = whole
-                    }
-                    return true
+    static func entries(of history: History) -> [HistoryEntry] {
+        var region: (activity: RegionActivity, isPaused: Bool)?
+        return history.items.map { item in
+            var entry = HistoryEntry(
+                index: item.index, term: item.term, epoch: item.epoch,
+                at: item.at.map { UTCInstant(unixMilliseconds: $0) }, event: .leads, act: item.act
+            )
+            switch item.event {
+            case .leads(let peer): entry.peer = peer.value
+            case .transfer(let peer):
+                entry.event = .transfer
+                entry.peer = peer.value
+                entry.end(item)
+            case .maintenance(let peer, let isOn):
+                entry.event = isOn ? .maintenanceOn : .maintenanceOff
+                entry.peer = peer.value
+            case .region(let activity, let isPaused, let base):
+                entry.base = base
+                entry.givenUp = item.givenUp
+                if isPaused != region?.isPaused ?? false {
+                    entry.event = isPaused ? .pause : .resume
+                } else {
+                    entry.event = HistoryEvent(rawValue: activity.rawValue)
                 }
-            } catch {
-                failure = error
+                region = (activity, isPaused)
+            case .confirm: entry.event = .confirm
+            case .switches(let note):
+                entry.event = .failover
+                entry.about = note.summary
+                entry.end(item)
+            case .member(let peer, let step):
+                entry.event = HistoryEvent(step)
+                entry.peer = peer.value
+            case .leftBehind(let name, let epoch, let fork):
+                entry.event = .leftBehind
+                entry.about = History.Event.forkWords(name, from: fork, epoch: epoch)
             }
-            for entry in page { try body(entry) }
-            if let failure { throw Failure(failure) }
-            guard let end = page.last?.index else { return }
-            next = end + 1
+            return entry
+        }
+    }
+}
+
+extension Node {
+    /// Publishes the event for an applied record.
+    func note(_ record: Record) {
+        switch record {
+        case .maintenance(let peer, let isOn, let act):
+            if peer == replica.raft.id { maintenanceHandOvers.reset() }
+            announce(
+                .maintenance, "maintenance of peer \(peer) \(isOn ? "begins" : "ends")",
+                act.details.merging(["peer": JSONValue(peer), "on": .bool(isOn)]) { $1 })
+        case .transfer(let peer, let act):
+            announce(
+                .transfer, "leadership is to go to peer \(peer)",
+                act.details.merging(["peer": JSONValue(peer)]) { $1 })
+        case .confirm(_, let act):
+            announce(.region, "an operator confirms that no other region is active", act.details)
+        case .switchBegins(let note):
+            announce(
+                .region, "a switch begins: \(note.summary)",
+                note.act.details.merging(["switch": .string(note.id)]) { $1 })
+        case .switchEnds(let end):
+            announce(
+                .region, "the switch is \(end.isDone ? "done" : "rolled back"): \(end.words)",
+                ["switch": .string(end.id)])
+        case .leftBehind(let report, _, _):
+            announce(
+                .region, "region \(settings.region) was left behind: \(report.forkWords)",
+                ["by": .string(report.name), "their_epoch": JSONValue(report.activatedEpoch)])
+        case .leads, .transferFailed: break
         }
     }
 
-    private func whole(_ index: LogIndex) -> LogEntryDocument? {
-        guard let entry = try? store.entries(from: index, through: index).first else { return nil }
-        return LogEntryDocument(entry, size: entry.payload.count)
-    }
-
-    /// The oldest and the newest entry that are kept; nil when there is none.
-    public func bounds() throws(Failure) -> ClosedRange<UInt64>? {
-        do { return try store.keptRange() } catch { throw Failure(error) }
+    /// The page with the entries that need their whole payloads. They are few.
+    func fill(_ page: LogDocument, with outlines: [EntryOutline]) -> EventLoopFuture<Response> {
+        guard let outline = outlines.first, let at = page.entries.firstIndex(where: { $0.index == outline.entry.index })
+        else { return eventLoop.makeSucceededFuture(.document(page)) }
+        let node = NIOLoopBound(self, eventLoop: eventLoop)
+        return readEntry(outline.entry.index).flatMap { entry in
+            var page = page
+            if let entry { page.entries[at] = LogEntryDocument(entry, size: entry.payload.count) }
+            return node.value.fill(page, with: Array(outlines.dropFirst()))
+        }
     }
 }

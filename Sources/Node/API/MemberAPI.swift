@@ -12,68 +12,50 @@ import Transport
 
 extension NodeAPI {
     func routeMembers(_ router: inout Router) {
-        let api = self
-        router.on(
-            [.GET, .POST], "/v1/prodha/members",
-            guarded(.reading) { _ in api.answer(.document(api.node.membersDocument)) })
-        router.on([.POST], "/v1/prodha/member/add", guarded(.operating, api.addMember))
-        router.on([.POST], "/v1/prodha/member/remove", guarded(.operating, api.removeMember))
+        router.on([.GET, .POST], "/v1/prodha/members", guarded(.reading) { _ in answer(members) })
+        router.on([.POST], "/v1/prodha/member/add", operation(addMember))
+        router.on([.POST], "/v1/prodha/member/remove", operation(removeMember))
     }
 
-    private func addMember(_ request: Request, _ caller: Access.Caller) -> EventLoopFuture<Response> {
-        let body: MemberAddRequest
-        let act: OperatorAct
-        var peer = Peer()
-        do {
-            (body, act) = try read(request, caller, as: MemberAddRequest.self)
-            peer = try Peer(body, hasTLS: node.configuration.apiTLS != nil)
-        } catch {
-            return malformed("\(error)")
+    private var members: Response { .document(node.membersDocument) }
+
+    private func addMember(_ body: MemberAddRequest, _ act: OperatorAct) throws -> Answer {
+        let peer = try Peer(body, hasTLS: node.configuration.apiTLS != nil)
+        try requireCurrentVersions(except: nil)
+        if let other = node.replica.groupMembers.members.first(where: { $0.address == peer.address.description }) {
+            throw memberRefused("peer \(other.id) has the address \(peer.address)")
         }
-        if let old = node.peerWithOldVersion {
-            return answer(refused("peer \(old) runs a version that knows no change of members: update it first"))
-        }
-        let members = node.replica.groupMembers.members
-        if let other = members.first(where: { $0.address == peer.address.description }) {
-            return answer(refused("peer \(other.id) has the address \(peer.address)"))
-        }
-        return change(.add(.init(peer)), act)
+        return try change(.add(.init(peer)), act)
     }
 
-    private func removeMember(_ request: Request, _ caller: Access.Caller) -> EventLoopFuture<Response> {
-        let body: MemberRemoveRequest
-        let act: OperatorAct
-        do { (body, act) = try read(request, caller, as: MemberRemoveRequest.self) } catch {
-            return malformed("\(error)")
-        }
-        if let old = node.peerWithOldVersion, old.value != body.id {
-            return answer(refused("peer \(old) runs a version that knows no change of members: update it first"))
-        }
-        return change(.remove(PeerID(body.id), isForced: body.force == true), act)
+    private func removeMember(_ body: MemberRemoveRequest, _ act: OperatorAct) throws -> Answer {
+        try requireCurrentVersions(except: body.id)
+        return try change(.remove(PeerID(body.id), isForced: body.force == true), act)
     }
 
-    private func change(_ request: MemberRequest, _ act: OperatorAct) -> EventLoopFuture<Response> {
-        if let notReady { return answer(notReady) }
-        if earlier(act) != nil { return answer(.document(node.membersDocument)) }
-        let bound = NIOLoopBound(self, eventLoop: node.eventLoop)
-        return node.change(.member(request, act)).map { answer in
-            let api = bound.value
-            return switch answer {
-            case .applied: .document(api.node.membersDocument)
-            case .refused(.member(let why)): api.refused(why.words(request.peer))
-            case .refused(let refusal): api.refused(refusal)
-            case .leadershipLost: api.unknown(act)
+    private func requireCurrentVersions(except leaving: Int?) throws {
+        guard let old = node.peersWithOldVersion.first, old.value != leaving else { return }
+        throw memberRefused("peer \(old) runs a version that knows no change of members: update it first")
+    }
+
+    private func change(_ request: MemberRequest, _ act: OperatorAct) throws -> Answer {
+        try requireLeadership()
+        if earlier(act) != nil { return answer(members) }
+        return node.change(.member(request, act)).assumeIsolated().map { result in
+            switch result {
+            case .applied: members
+            case .refused(.member(let why)): memberRefused(why.message(about: request.peer)).response
+            case .refused(let refusal): rejection(for: refusal).response
+            case .leadershipLost: outcomeUnknown(act)
             }
-        }
+        }.nonisolated()
     }
 
-    func refused(_ why: String) -> Response {
-        .error(.memberRefused, message: "\(why); nothing was done", details: leader)
-    }
+    private func memberRefused(_ why: String) -> Rejection { rejection(.memberRefused, "\(why); nothing was done") }
 }
 
 extension MemberRefusal {
-    func words(_ peer: PeerID) -> String {
+    func message(about peer: PeerID) -> String {
         switch self {
         case .idTooLow(let highest):
             "the id of a new peer must be above \(highest), the highest that the group ever had, so that no former peer is taken for it"
@@ -93,20 +75,14 @@ extension Peer {
     fileprivate init(_ request: MemberAddRequest, hasTLS: Bool) throws {
         self.init()
         guard (0...Int(Int32.max)).contains(request.id) else {
-            throw MalformedDocument(what: "id is not 0 to 2147483647")
+            throw Rejection.malformed("id is not 0 to 2147483647")
         }
         id = request.id
-        do {
-            address = try HostPort(parsing: request.address)
-            let text = request.api ?? HostPort(host: address.host, port: address.port + 1000).description
-            api = try ServiceURL(parsing: text.contains("://") ? text : "\(hasTLS ? "https" : "http")://\(text)")
-        } catch {
-            throw MalformedDocument(what: "\(error)")
-        }
-        if let site = request.site,
-            site.isEmpty || site.utf8.count > 255 || site.unicodeScalars.contains(where: \.breaksLines)
-        {
-            throw MalformedDocument(what: "site is not 1 to 255 bytes of one line")
+        address = try HostPort(parsing: request.address)
+        let text = request.api ?? HostPort(host: address.host, port: address.port + 1000).description
+        api = try ServiceURL(parsing: text.contains("://") ? text : "\(hasTLS ? "https" : "http")://\(text)")
+        if let site = request.site, site.isEmpty || !site.isLine(ofAtMost: 255) {
+            throw Rejection.malformed("site is not 1 to 255 bytes of one line")
         }
         site = request.site
         isWitness = request.witness ?? false
@@ -115,9 +91,9 @@ extension Peer {
 
 extension Node {
     /// One that is linked, and would not understand a change of the members.
-    var peerWithOldVersion: PeerID? {
+    var peersWithOldVersion: [PeerID] {
         links?.links.filter { $0.value.connectedSince != nil && $0.value.wireVersion < LinkSettings.firstWithMembers }
-            .keys.min()
+            .keys.sorted() ?? []
     }
 
     var membersDocument: MembersDocument {

@@ -8,17 +8,29 @@ import ProducerHA
 import Raft
 import Vocabulary
 
-// The calls about whole regions: what other regions and the switch between them ask for.
+// The routes below /v1/prodha/region: what other regions read, and the changes that operators and switches request.
 
 extension NodeAPI {
     func routeRegions(_ router: inout Router) {
-        let api = self
-        // The peers of other regions ask once a second, and have no token of this one.
-        router.on([.GET, .POST], "/v1/prodha/region", guarded(.nothing) { _ in api.answer(api.regionReport()) })
-        // What it tells is on its way to everybody, or the region has given way and tells nothing.
-        router.on([.GET], "/v1/prodha/region/head", guarded(.nothing, api.lateBlock))
-        router.on([.GET, .POST], "/v1/prodha/loss", guarded(.reading) { _ in api.node.loss().map { .document($0) } })
+        // Peers of other regions poll this once a second, and have no token for this region.
+        router.on([.GET, .POST], "/v1/prodha/region", guarded(.nothing) { _ in answer(regionReport()) })
+        // These blocks are broadcast to the chain anyway, and a superseded region serves none.
+        router.on([.GET], "/v1/prodha/region/head", guarded(.nothing, lateBlock))
+        router.on([.GET, .POST], "/v1/prodha/loss", guarded(.reading) { _ in node.loss().map { .document($0) } })
+        let changes: KeyValuePairs = [
+            "pause": once { try setPaused(true, $0, $1) },
+            "resume": once { try setPaused(false, $0, $1) },
+            "deactivate": once(deactivate),
+            "activate": once(activate),
+            "rebase": once(rebase),
+            "confirm": once(confirm),
+            "switch/begin": operation(beginSwitch),
+            "switch/end": operation(endSwitch),
+        ]
+        for (path, handler) in changes { router.on([.POST], "/v1/prodha/region/" + path, handler) }
     }
+
+    private var region: RegionState { node.replica.state.region }
 
     private func regionReport() -> Response {
         guard var report = node.regionReportDocument() else {
@@ -31,7 +43,7 @@ extension NodeAPI {
         return .document(report)
     }
 
-    private func lateBlock(_ request: Request) -> EventLoopFuture<Response> {
+    private func lateBlock(_ request: Request) -> Answer {
         guard let id = request.query["id"].flatMap({ BlockID(hex: $0) }) else {
             return malformed("give id=, 64 hex digits")
         }
@@ -44,215 +56,210 @@ extension NodeAPI {
 
     // MARK: - Changes of the region's state
 
-    func deactivate(_ request: Request, _ caller: Access.Caller) -> EventLoopFuture<Response> {
-        change(request, caller) { api, body, change, act throws(Objection) in
-            switch body.state {
-            case nil, .standby?: change.activity = .standby
-            case .activating?: change.activity = .activating
-            case .active?, .some: throw .malformed("state is standby or activating")
-            }
-            return api.answer(to: act, api.node.changeRegion(change))
-        }
+    private func setPaused(_ isPaused: Bool, _ body: RegionRequest, _ act: OperatorAct) throws -> Answer {
+        try requireEpoch(body.expects)
+        if region.isPaused == isPaused { return answer(regionResponse(changedAt: nil)) }
+        try requireBootstrap()
+        let change = RegionChange(
+            expects: region.epoch, epoch: region.epoch + 1, activity: region.activity, isPaused: isPaused, act: act)
+        return answer(to: act, node.changeRegion(change))
     }
 
-    func activate(_ request: Request, _ caller: Access.Caller) -> EventLoopFuture<Response> {
-        change(request, caller) { api, body, change, act throws(Objection) in
-            let isForced = body.force ?? false
-            change.activity = .active
-            change.isForced = isForced
-            if isForced { change.givenUp = try api.givenUp(body.givenUp) }
-            if body.epoch == nil {
-                change.epoch = api.node.replica.regions.epochOfActivation(api.node.replica.state.region)
-            }
-            // A step of a switch comes after the other region has stopped: what was heard of that may be a second old.
-            if body.switch == nil, !isForced, let refusal = api.node.objectionToActivation() {
-                throw .refused(refusal.kind, refusal.why)
-            }
-            try api.takeBase(body, into: &change, isForced: isForced)
-            if let base = change.base, !isForced, let attachment = api.node.attachment,
-                let header = try? BlockHeader(parsingPrefixOf: base), !attachment.places.ids.contains(header.id)
-            {
-                throw .refused(
-                    .baseRefused,
-                    "the nodeos of peer \(api.node.settings.raft.id) has not come to block \(header.number), "
-                        + "\(header.id.hex)")
-            }
-            // A switch back goes on from the region's own head. Else, beside nodeos, it begins where the chain is.
-            if change.base == nil, body.switch == nil || isForced, let attachment = api.node.attachment {
-                return api.answer(to: act, attachment.begin(with: change, isForced: isForced))
-            }
-            if change.base == nil, body.switch == nil {
-                switch api.node.baseWithoutNodeos() {
-                case .success(let base): change.base = base
-                case .failure(let missing): if !isForced { throw .refused(.baseRefused, "\(missing)") }
-                }
-            }
-            return api.answer(to: act, api.node.changeRegion(change))
+    private func deactivate(_ body: RegionRequest, _ act: OperatorAct) throws -> Answer {
+        var change = try prepareChange(body, act)
+        change.activity = body.state ?? .standby
+        guard [.standby, .activating].contains(change.activity) else {
+            throw Rejection.malformed("state is standby or activating")
         }
+        return answer(to: act, node.changeRegion(change))
     }
 
-    /// Another block becomes the head, whatever was committed.
-    func rebase(_ request: Request, _ caller: Access.Caller) -> EventLoopFuture<Response> {
-        change(request, caller) { api, body, change, act throws(Objection) in
-            try api.takeBase(body, into: &change, isForced: true)
-            guard change.base != nil else { throw .malformed("base is missing: the block that is to be the head") }
-            // It raises the epoch, and a switch that has stopped this region could then go neither on nor back.
-            if body.switch == nil, let open = api.node.openSwitchWords { throw .refused(.switchRunning, open) }
-            return api.answer(to: act, api.node.changeRegion(change))
+    private func activate(_ body: RegionRequest, _ act: OperatorAct) throws -> Answer {
+        var change = try prepareChange(body, act)
+        let isForced = body.force ?? false
+        change.activity = .active
+        change.isForced = isForced
+        if isForced { change.givenUp = try givenUp(body.givenUp) }
+        if body.epoch == nil { change.epoch = node.replica.regions.epochOfActivation(region) }
+        // A switch skips this check: it has stopped the other region, whose last report may be a second old.
+        if body.switch == nil, !isForced, let refusal = node.objectionToActivation() {
+            throw rejection(refusal.kind, refusal.why)
         }
-    }
-
-    /// The region that a forced activation gives up: what the caller knows of it, and what is known here.
-    private func givenUp(_ told: GivenUpDocument?) throws(Objection) -> GivenUpRegion? {
-        let regions = node.replica.regions
-        guard let told else {
-            guard !regions.others.isEmpty else { return nil }
-            let from = node.replica.state.region.openSwitch?.from
-            return regions.givenUp(from.flatMap { regions.others.contains($0) ? $0 : nil }, at: Clock.now())
-        }
-        guard told.isValid else {
-            throw .malformed(
-                "given_up is a region, in one line of at most \(OperatorAct.longestName) bytes, and of what is known the "
-                    + "block, told_by, source (beacon or command) and age_ms")
-        }
-        // None of those that it knows.
-        guard told.region.isEmpty || regions.others.contains(told.region) else {
-            return regions.givenUp(nil, at: Clock.now())
-        }
-        return told.knowing(regions.givenUp(told.region, at: Clock.now()))
-    }
-
-    /// Why a change was refused before it was proposed.
-    private enum Objection: Error {
-        case malformed(String)
-        case refused(ErrorKind, String)
-    }
-
-    /// Reads what every change of the region's state says, and carries it out: `make` gets a change that asks for what stands,
-    /// with the next epoch.
-    private func change(
-        _ request: Request, _ caller: Access.Caller,
-        _ make: (NodeAPI, RegionRequest, inout RegionChange, OperatorAct) throws(Objection) -> EventLoopFuture<Response>
-    ) -> EventLoopFuture<Response> {
-        let body: RegionRequest
-        let act: OperatorAct
-        do { (body, act) = try read(request, caller, as: RegionRequest.self) } catch { return malformed("\(error)") }
-        let region = node.replica.state.region
-        if let settled = settled(act) { return answer(settled) }
-        if let id = body.switch, id != region.openSwitch?.id {
-            return answer(refused(.doesNotFit(.noSuchSwitch)))
-        }
-        if let expects = body.expects, expects != region.epoch {
-            return answer(refused(.doesNotFit(.epochChanged(region.epoch))))
-        }
-        guard region.epoch > 0 else {
-            return answer(.error(.busy, message: "the group has not begun yet", details: leader))
-        }
-        // Until it has the lease an earlier leader may still produce, whatever the log says.
-        guard case .held = node.replica.raft.lease(at: Clock.now()) else {
-            return answer(.error(.busy, message: "this peer does not hold the lease yet", details: leader))
-        }
-        let epoch = body.epoch ?? region.epoch + 1
-        guard epoch > region.epoch, epoch <= RegionState.largestEpoch else {
-            return malformed(
-                "epoch is not above \(region.epoch), which stands, and at most \(RegionState.largestEpoch)")
-        }
-        var change = RegionChange(
-            expects: region.epoch, epoch: epoch, activity: region.activity, isPaused: region.isPaused, act: act,
-            switchID: body.switch, renews: body.renew ?? false)
-        do throws(Objection) {
-            return try make(self, body, &change, act)
-        } catch {
-            switch error {
-            case .malformed(let what): return malformed(what)
-            case .refused(let kind, let why): return answer(.error(kind, message: why, details: leader))
+        if let hex = body.base {
+            let (bytes, header) = try parseBase(hex)
+            if !isForced { try requireContinuation(from: header) }
+            change.base = bytes
+        } else if body.switch == nil || isForced, let attachment = node.attachment {
+            // With a nodeos, the region starts at the chain's head. Only a rollback continues from the region's own.
+            return answer(to: act, attachment.begin(with: change, isForced: isForced))
+        } else if body.switch == nil {
+            switch node.baseWithoutNodeos() {
+            case .success(let base): change.base = base
+            case .failure(let missing): if !isForced { throw rejection(.baseRefused, "\(missing)") }
             }
         }
+        return answer(to: act, node.changeRegion(change))
     }
 
-    private func takeBase(
-        _ body: RegionRequest, into change: inout RegionChange, isForced: Bool
-    ) throws(Objection) {
-        guard let hex = body.base else { return }
-        guard let bytes = try? Hex.decode(hex), bytes.count <= Self.maxBlockBytes else {
-            throw .malformed("base is not a block in hex of at most \(Self.maxBlockBytes) bytes")
+    /// Makes the given block the head, regardless of what was committed.
+    private func rebase(_ body: RegionRequest, _ act: OperatorAct) throws -> Answer {
+        var change = try prepareChange(body, act)
+        guard let hex = body.base else {
+            throw Rejection.malformed("base is missing: the block that is to be the head")
         }
-        let block: SignedBlock
-        do { block = try SignedBlock(parsing: bytes) } catch {
-            throw .refused(.malformedBlock, "base is no packed block: \(error)")
-        }
-        let header = block.header
-        // The id covers the header alone.
-        guard block.transactionRoot == header.transactionRoot else {
-            throw .refused(.malformedBlock, "the transactions of base are not those of its transaction_mroot")
-        }
-        if let head = node.replica.state.head?.block, !isForced,
-            header.number < head.number || header.number == head.number && header.id != head.id
-        {
-            throw .refused(
-                .baseRefused,
-                "block \(header.number), \(header.id.hex), is not on top of this region's last block, \(head.number), "
-                    + "\(head.id.hex): see which of the two is the chain's; only a forced switch or a rebase goes back")
-        }
-        change.base = bytes
+        change.base = try parseBase(hex).bytes
+        // A rebase raises the epoch. A switch that has stopped this region could then neither continue nor roll back.
+        if body.switch == nil, let open = node.openSwitchWords { throw rejection(.switchRunning, open) }
+        return answer(to: act, node.changeRegion(change))
     }
 
-    // MARK: - An operator's word, and the switch
-
-    func confirm(_ request: Request, _ caller: Access.Caller) -> EventLoopFuture<Response> {
-        let body: RegionRequest
-        let act: OperatorAct
-        do { (body, act) = try read(request, caller, as: RegionRequest.self) } catch { return malformed("\(error)") }
-        if let settled = settled(act) { return answer(settled) }
-        let epoch = body.expects ?? node.replica.state.region.epoch
-        return answer(to: act, node.change(.record(.confirm(expects: epoch, act))))
+    private func confirm(_ body: RegionRequest, _ act: OperatorAct) -> Answer {
+        answer(to: act, node.change(.record(.confirm(expects: body.expects ?? region.epoch, act))))
     }
 
-    func beginSwitch(_ request: Request, _ caller: Access.Caller) -> EventLoopFuture<Response> {
-        let body: SwitchRecord
-        let act: OperatorAct
-        do { (body, act) = try read(request, caller, as: SwitchRecord.self) } catch {
-            return malformed("\(error)")
+    // MARK: - The switch record
+
+    private func beginSwitch(_ body: SwitchRecord, _ act: OperatorAct) throws -> Answer {
+        for (name, text) in [("id", body.id), ("from", body.from), ("to", body.to)]
+        where !text.isLine(ofAtMost: OperatorAct.longestName) {
+            throw Rejection.malformed("\(name) is one line of at most \(OperatorAct.longestName) bytes")
         }
-        let names = [("id", body.id), ("from", body.from), ("to", body.to)]
-        for (name, text) in names
-        where text.utf8.count > OperatorAct.longestName || text.unicodeScalars.contains(where: \.breaksLines) {
-            return malformed("\(name) is one line of at most \(OperatorAct.longestName) bytes")
+        guard !body.id.isEmpty, !body.to.isEmpty else { throw Rejection.malformed("id and to must not be empty") }
+        guard SwitchKind.known.contains(body.kind) else {
+            throw Rejection.malformed("kind is planned, forced or drill")
         }
-        guard !body.id.isEmpty, !body.to.isEmpty else { return malformed("id and to must not be empty") }
-        guard SwitchKind.known.contains(body.kind) else { return malformed("kind is planned, forced or drill") }
-        if let notReady { return answer(notReady) }
-        let region = node.replica.state.region
-        if region.openSwitch?.id == body.id { return answer(.document(node.region(changed: false, index: nil))) }
-        // One that has ended does not begin again.
-        if let item = earlier(act) { return answer(.document(node.region(changed: true, index: item.index))) }
-        let own = node.settings.region == body.from ? body.fromExpects : body.toExpects
-        guard own == region.epoch else { return answer(refused(.doesNotFit(.epochChanged(region.epoch)))) }
+        try requireLeadership()
+        if region.openSwitch?.id == body.id { return answer(regionResponse(changedAt: nil)) }
+        // A switch that has ended does not begin again.
+        if let item = earlier(act) { return answer(regionResponse(changedAt: item.index)) }
+        try requireEpoch(node.settings.region == body.from ? body.fromExpects : body.toExpects)
         return answer(to: act, node.change(.record(.switchBegins(OpenSwitch(body, act: act)))))
     }
 
-    func endSwitch(_ request: Request, _ caller: Access.Caller) -> EventLoopFuture<Response> {
-        let body: SwitchEndRequest
-        let act: OperatorAct
-        do { (body, act) = try read(request, caller, as: SwitchEndRequest.self) } catch { return malformed("\(error)") }
-        guard body.words.utf8.count <= OperatorAct.longestReason,
-            !body.words.unicodeScalars.contains(where: \.breaksLines)
-        else { return malformed("words are one line of at most \(OperatorAct.longestReason) bytes") }
-        let isDone: Bool
-        switch body.result {
-        case .done: isDone = true
-        case .rolledBack: isDone = false
-        default: return malformed("result is done or rolled_back")
+    private func endSwitch(_ body: SwitchEndRequest, _ act: OperatorAct) throws -> Answer {
+        guard body.words.isLine(ofAtMost: OperatorAct.longestReason) else {
+            throw Rejection.malformed("words are one line of at most \(OperatorAct.longestReason) bytes")
         }
-        if let notReady { return answer(notReady) }
-        // It may have been ended before.
-        guard node.replica.state.region.openSwitch?.id == body.id else {
-            return answer(.document(node.region(changed: false, index: nil)))
+        guard [.done, .rolledBack].contains(body.result) else {
+            throw Rejection.malformed("result is done or rolled_back")
         }
+        try requireLeadership()
+        // The switch may have ended already.
+        guard region.openSwitch?.id == body.id else { return answer(regionResponse(changedAt: nil)) }
         let end = SwitchEnd(
-            id: body.id, isDone: isDone, words: body.words, gapMS: body.gapMS.map { Int64($0) },
-            at: act.at.unixMilliseconds)
+            id: body.id, isDone: body.result == .done, words: body.words, gapMS: body.gapMS, at: act.at.unixMilliseconds
+        )
         return answer(to: act, node.change(.record(.switchEnds(end))))
+    }
+
+    // MARK: - Checks
+
+    /// Runs `handler` on the leader, unless the history shows that the request was carried out before.
+    private func once(_ handler: @escaping (RegionRequest, OperatorAct) throws -> Answer) -> Router.Handler {
+        operation { (body: RegionRequest, act) in
+            try requireLeadership()
+            if let item = earlier(act) { return answer(regionResponse(changedAt: item.index)) }
+            return try handler(body, act)
+        }
+    }
+
+    private func requireEpoch(_ expected: UInt64?) throws {
+        if let expected, expected != region.epoch { throw rejection(for: .doesNotFit(.epochChanged(region.epoch))) }
+    }
+
+    /// A region's first state determines where its chain begins, so no operator may set it.
+    private func requireBootstrap() throws {
+        guard region.epoch > 0 else { throw rejection(.busy, "the group has not begun yet") }
+    }
+
+    /// Checks the request's preconditions. Returns a change to the new epoch that keeps the current state.
+    private func prepareChange(_ body: RegionRequest, _ act: OperatorAct) throws -> RegionChange {
+        if let id = body.switch, id != region.openSwitch?.id { throw rejection(for: .doesNotFit(.noSuchSwitch)) }
+        try requireEpoch(body.expects)
+        try requireBootstrap()
+        // Until this peer holds the lease, an earlier leader may still produce, whatever the log says.
+        guard case .held = node.replica.raft.lease(at: Clock.now()) else {
+            throw rejection(.busy, "this peer does not hold the lease yet")
+        }
+        let epoch = body.epoch ?? region.epoch + 1
+        guard epoch > region.epoch, epoch <= RegionState.largestEpoch else {
+            throw Rejection.malformed("epoch must be above \(region.epoch) and at most \(RegionState.largestEpoch)")
+        }
+        return RegionChange(
+            expects: region.epoch, epoch: epoch, activity: region.activity, isPaused: region.isPaused, act: act,
+            switchID: body.switch, renews: body.renew ?? false)
+    }
+
+    private func parseBase(_ hex: String) throws -> (bytes: [UInt8], header: BlockHeader) {
+        guard let bytes = try? Hex.decode(hex), bytes.count <= Self.maxBlockBytes else {
+            throw Rejection.malformed("base is not a block in hex of at most \(Self.maxBlockBytes) bytes")
+        }
+        let block: SignedBlock
+        do { block = try SignedBlock(parsing: bytes) } catch {
+            throw rejection(.malformedBlock, "base is no packed block: \(error)")
+        }
+        // The id covers only the header.
+        guard block.transactionRoot == block.header.transactionRoot else {
+            throw rejection(.malformedBlock, "the transactions of base are not those of its transaction_mroot")
+        }
+        return (bytes, block.header)
+    }
+
+    /// Throws if continuing from `base` would discard a committed block, or if the local nodeos lacks `base`.
+    private func requireContinuation(from base: BlockHeader) throws {
+        let block = "block \(base.number), \(base.id.hex)"
+        if let head = node.replica.state.head?.block,
+            base.number < head.number || base.number == head.number && base.id != head.id
+        {
+            throw rejection(
+                .baseRefused,
+                "\(block), is not on top of this region's last block, \(head.number), \(head.id.hex): "
+                    + "see which of the two is the chain's; only a forced switch or a rebase goes back")
+        }
+        if let attachment = node.attachment, !attachment.places.ids.contains(base.id) {
+            throw rejection(.baseRefused, "the nodeos of peer \(node.replica.raft.id) has not come to \(block)")
+        }
+    }
+
+    /// The region that a forced activation gives up, with what the caller and this peer know about it.
+    private func givenUp(_ reported: GivenUpRegion?) throws -> GivenUpRegion? {
+        let regions = node.replica.regions
+        guard let reported else {
+            guard !regions.others.isEmpty else { return nil }
+            return regions.givenUp(regions.others.first { $0 == region.openSwitch?.from }, at: Clock.now())
+        }
+        guard reported.isValid else {
+            throw Rejection.malformed(
+                "given_up is a region, in one line of at most \(OperatorAct.longestName) bytes, and of what is known the "
+                    + "block, told_by, source (beacon or command) and age_ms")
+        }
+        guard reported.region.isEmpty || regions.others.contains(reported.region) else {
+            return regions.givenUp(nil, at: Clock.now())
+        }
+        return reported.knowing(regions.givenUp(reported.region, at: Clock.now()))
+    }
+
+    // MARK: - Responses
+
+    /// Responds with the region's state once the change is applied.
+    private func answer(to act: OperatorAct, _ result: EventLoopFuture<ChangeAnswer>) -> Answer {
+        result.assumeIsolated().map { result in
+            switch result {
+            case .applied(let index, _): regionResponse(changedAt: index)
+            case .refused(.doesNotFit(.changesNothing)): regionResponse(changedAt: nil)
+            case .refused(let refusal): rejection(for: refusal).response
+            case .leadershipLost: outcomeUnknown(act)
+            }
+        }.nonisolated()
+    }
+
+    /// - Parameter index: the entry that carried the request out, or nil if nothing had to change.
+    private func regionResponse(changedAt index: LogIndex?) -> Response {
+        .document(
+            RegionDocument(
+                changed: index != nil, epoch: region.epoch, regionActive: region.activity == .active,
+                state: region.activity, paused: region.isPaused, activatedEpoch: region.activatedEpoch, index: index,
+                head: node.replica.state.head.map { BlockReference($0.block.id) }, switch: region.openSwitch))
     }
 }
 
@@ -272,15 +279,6 @@ extension Node {
         replica.state.region.openSwitch.map { "the switch \($0.id), \($0.summary), has begun and not ended" }
     }
 
-    var openSwitchDetails: [String: JSONValue] {
-        guard let note = replica.state.region.openSwitch else { return [:] }
-        return [
-            "switch": .string(note.id), "from": .string(note.from), "to": .string(note.to),
-            "who": .string(note.act.who),
-            "began_at": .string(note.act.at.description),
-        ]
-    }
-
     func regionReportDocument() -> RegionReportDocument? {
         replica.regionReport(named: settings.region, at: Clock.now()).map { report in
             var document = RegionReportDocument(report, peer: settings.raft.id)
@@ -293,5 +291,4 @@ extension Node {
             return document
         }
     }
-
 }

@@ -37,10 +37,6 @@ extension GivenUpRegion {
     }
 }
 
-extension String {
-    func isLine(ofAtMost bytes: Int) -> Bool { utf8.count <= bytes && !unicodeScalars.contains(where: \.breaksLines) }
-}
-
 extension LossDocument.Superseded {
     init(_ superseded: RegionState.Superseded) {
         self.init(
@@ -74,22 +70,17 @@ extension RegionReport {
         guard RegionActivity.known.contains(document.state), document.schemaVersion == .current,
             document.region.utf8.count <= OperatorAct.longestName
         else { return nil }
-        var ids: [BlockID?] = []
-        for reference in [document.head, document.base, document.inherited] {
-            guard let reference else {
-                ids.append(nil)
-                continue
-            }
-            guard let id = BlockID(hex: reference.blockID) else { return nil }
-            ids.append(id)
-        }
-        let (base, told) = (ids[1], ids[2])
+        let blocks = [document.head, document.base, document.inherited].compactMap { $0 }
+        guard blocks.allSatisfy({ BlockID(hex: $0.blockID) != nil }) else { return nil }
+        func id(_ block: BlockReference?) -> BlockID? { block.flatMap { BlockID(hex: $0.blockID) } }
+        let base = id(document.base)
         // One that goes on from its own last block made what is below itself, and this region may have that all the same: it has
         // what they both were given, and its own last block, if that was given to the other one. A version that does not tell what it has of others says nothing better than its base.
         let isShared = base != nil && (base == own.inherited || base == head)
         self.init(
             name: document.region, epoch: document.epoch, activity: document.state,
             activatedEpoch: document.activatedEpoch,
-            isCurrent: document.current, head: ids[0], inherited: isShared ? base : told ?? base)
+            isCurrent: document.current, head: id(document.head),
+            inherited: isShared ? base : id(document.inherited) ?? base)
     }
 }

@@ -305,7 +305,7 @@ struct SwitchRun {
                 "switch/end",
                 SwitchEndRequest(
                     id: id, result: SwitchResult(rawValue: result.rawValue), words: Self.cut(words),
-                    gapMS: gapMS.flatMap { Int(exactly: $0) }))
+                    gapMS: gapMS))
         }
     }
 

@@ -1,0 +1,116 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import API
+import HTTP
+import NIOCore
+import ProducerHA
+import Raft
+
+// What all routes that change the replicated state have in common: they parse the body, record who is asking, and
+// translate a refusal into an error document.
+
+/// The error response with which a handler rejects a request.
+struct Rejection: Error {
+    let response: Response
+
+    init(_ kind: ErrorKind, _ message: String? = nil, details: [String: JSONValue] = [:]) {
+        response = .error(kind, message: message, details: details)
+    }
+
+    static func malformed(_ message: String) -> Rejection { Rejection(.malformedRequest, message) }
+}
+
+extension NodeAPI {
+    typealias Answer = EventLoopFuture<Response>
+
+    /// Makes the handler of a route that needs an operator's permission and takes an `OperatorRequest<Body>`.
+    func operation<Body: Codable & Hashable & Sendable>(
+        _ handler: @escaping (Body, OperatorAct) throws -> Answer
+    ) -> Router.Handler {
+        guarded(.operating) { request, caller in
+            do {
+                let bytes = Array(request.body.readableBytesView)
+                let body = try OperatorRequest<Body>(json: bytes.isEmpty ? Array("{}".utf8) : bytes)
+                try body.metadata.validate()
+                return try handler(body.change, act(request, caller, body.metadata))
+            } catch let rejection as Rejection {
+                return answer(rejection.response)
+            } catch {
+                // The body, or a value in it, could not be parsed.
+                return answer(.error(.malformedRequest, message: "\(error)"))
+            }
+        }
+    }
+
+    /// Records who makes a request, and from where.
+    func act(_ request: Request, _ caller: Access.Caller, _ metadata: RequestMetadata = .init()) -> OperatorAct {
+        OperatorAct(
+            operation: metadata.operation ?? String(UInt64.random(in: .min ... .max), radix: 16),
+            who: metadata.who ?? "",
+            from: request.originText + (caller.proof.map { " (\($0))" } ?? ""), reason: metadata.reason ?? "",
+            at: Clock.unixMilliseconds())
+    }
+
+    /// Throws unless this peer leads and has applied everything that was committed before its term.
+    func requireLeadership() throws {
+        guard node.replica.raft.role == .leader else { throw rejection(for: .notLeader) }
+        guard node.replica.hasCaughtUp else { throw rejection(for: .termNotApplied) }
+    }
+
+    /// The history's record of an earlier request with the same operation id. Such a request is not repeated.
+    func earlier(_ act: OperatorAct) -> History.Item? { node.replica.state.history.item(of: act.operation) }
+
+    /// A rejection that also tells the caller which peer leads.
+    func rejection(_ kind: ErrorKind, _ message: String? = nil) -> Rejection {
+        Rejection(kind, message, details: ["leader_id": .integer(node.leaderID)])
+    }
+
+    func rejection(for refusal: ChangeRefusal) -> Rejection {
+        switch refusal {
+        case .notLeader: rejection(.notLeader)
+        case .termNotApplied: rejection(CommitBlockReason(.termNotApplied).error)
+        case .busy: rejection(.busy)
+        case .doesNotFit(.epochChanged(let epoch)): Rejection(.epochChanged, details: ["epoch": JSONValue(epoch)])
+        case .doesNotFit(.switchRunning): Rejection(.switchRunning, details: openSwitchDetails)
+        case .doesNotFit(.noSuchSwitch): Rejection(.noSuchSwitch, details: openSwitchDetails)
+        case .member(let why): rejection(.memberRefused, "\(why)")
+        case .doesNotFit(let refusal): Rejection(.busy, "it does not fit any more (\(refusal)); look again")
+        }
+    }
+
+    /// The response when leadership was lost before the change was known to be committed.
+    func outcomeUnknown(_ act: OperatorAct) -> Response {
+        .error(
+            .outcomeUnknown,
+            message: "whether it was done is unknown; the history tells, under the operation \(act.operation)",
+            details: ["leader_id": .integer(node.leaderID), "operation": .string(act.operation)])
+    }
+
+    private var openSwitchDetails: [String: JSONValue] {
+        guard let open = node.replica.state.region.openSwitch else { return [:] }
+        return [
+            "switch": .string(open.id), "from": .string(open.from), "to": .string(open.to),
+            "who": .string(open.act.who), "began_at": .string(open.act.at.description),
+        ]
+    }
+}
+
+extension RequestMetadata {
+    fileprivate func validate() throws {
+        let fields = [
+            ("operation", operation, OperatorAct.longestName), ("who", who, OperatorAct.longestName),
+            ("reason", reason, OperatorAct.longestReason),
+        ]
+        for case (let name, let text?, let limit) in fields {
+            guard text.utf8.count <= limit else { throw Rejection.malformed("\(name) is over \(limit) bytes") }
+            guard text.isLine(ofAtMost: limit) else {
+                throw Rejection.malformed("operation, who and reason are each one line of text")
+            }
+        }
+        if operation == "" { throw Rejection.malformed("operation is empty") }
+    }
+}
+
+extension String {
+    func isLine(ofAtMost bytes: Int) -> Bool { utf8.count <= bytes && !unicodeScalars.contains(where: \.breaksLines) }
+}
