@@ -194,11 +194,12 @@ private func checkInfo(_ body: [UInt8]) {
     } catch {
         return checkSentence(error.description)
     }
-    check(info.irreversible.number <= info.head.number, "irreversible \(info.irreversible), head \(info.head)")
+    check(
+        info.irreversible.blockNumber <= info.head.blockNumber, "irreversible \(info.irreversible), head \(info.head)")
     let written = """
-        {"chain_id":"\(info.chainID.description)","head_block_num":\(info.head.number),"head_block_id":"\(info.head.id.hex)",\
-        "head_block_time":"\(info.headTime)","last_irreversible_block_num":\(info.irreversible.number),\
-        "last_irreversible_block_id":"\(info.irreversible.id.hex)"}
+        {"chain_id":"\(info.chainID.description)","head_block_num":\(info.head.blockNumber),"head_block_id":"\(info.head.hex)",\
+        "head_block_time":"\(info.headTime)","last_irreversible_block_num":\(info.irreversible.blockNumber),\
+        "last_irreversible_block_id":"\(info.irreversible.hex)"}
         """
     check((try? NodeosDocuments.info(Array(written.utf8))) == info, "written, it is another: \(written)")
 }

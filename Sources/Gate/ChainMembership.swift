@@ -37,39 +37,40 @@ extension NodeosControl {
     /// nodeos's chain is as it should be: its next block would follow the group's head.
     var isInStep: Bool {
         guard let head, let committed = orders.committed else { return false }
-        if head.id == committed.id { return true }
-        guard case .only = producers, !headIsOurs, membership?.committed == committed.id else { return false }
+        if head == committed { return true }
+        guard case .only = producers, !headIsOurs, membership?.committed == committed else { return false }
         return membership?.answer != .lacks
     }
 
     /// nodeos's head, if it is a guarded producer's block above the group's head, which can be proposed.
-    var ownHead: BlockPosition? {
+    var ownHead: BlockID? {
         guard let head, let committed = orders.committed else { return nil }
         switch producers {
-        case .all: return head.number == committed.number + 1 ? head : nil
-        case .only: return headIsOurs && head.number > committed.number ? head : nil
+        case .all: return head.blockNumber == committed.blockNumber + 1 ? head : nil
+        case .only: return headIsOurs && head.blockNumber > committed.blockNumber ? head : nil
         }
     }
 
     /// The call that shows whether the chain contains the group's head, if that is unknown or may have changed.
     func membershipQuestion() -> NodeosRequest? {
-        guard case .only = producers, let head, let committed = orders.committed, head.id != committed.id, !headIsOurs,
-            head.number >= committed.number
+        guard case .only = producers, let head, let committed = orders.committed, head != committed, !headIsOurs,
+            head.blockNumber >= committed.blockNumber
         else { return nil }
-        guard let membership, membership.committed == committed.id else { return .blockID(committed.number) }
-        if membership.head == head.id { return nil }
-        let isSettled = membership.answer != .lacks && info.map { $0.irreversible.number >= committed.number } ?? false
-        return isSettled ? nil : .blockID(committed.number)
+        guard let membership, membership.committed == committed else { return .blockID(committed.blockNumber) }
+        if membership.head == head { return nil }
+        let isSettled =
+            membership.answer != .lacks && info.map { $0.irreversible.blockNumber >= committed.blockNumber } ?? false
+        return isSettled ? nil : .blockID(committed.blockNumber)
     }
 
     mutating func membershipCame(_ number: UInt32, _ found: BlockID?, _ now: Instant) {
-        guard case .only = producers, let head, let committed = orders.committed, committed.number == number else {
+        guard case .only = producers, let head, let committed = orders.committed, committed.blockNumber == number else {
             return
         }
-        let isIrreversible = info.map { $0.irreversible.number >= number } ?? false
+        let isIrreversible = info.map { $0.irreversible.blockNumber >= number } ?? false
         let answer: Membership.Answer =
-            if found == committed.id { .has } else if found != nil && isIrreversible { .passed } else { .lacks }
-        membership = Membership(committed: committed.id, head: head.id, answer: answer)
+            if found == committed { .has } else if found != nil && isIrreversible { .passed } else { .lacks }
+        membership = Membership(committed: committed, head: head, answer: answer)
         noteProgress(headChanged: false, now)
     }
 
@@ -77,10 +78,10 @@ extension NodeosControl {
     /// count.
     func headForConfirmation(_ info: NodeosInfo) -> BlockID {
         guard case .only = producers, let committed = orders.committed, !isOurs(info),
-            membership?.committed == committed.id,
+            membership?.committed == committed,
             membership?.answer != .lacks
-        else { return info.head.id }
-        return committed.id
+        else { return info.head }
+        return committed
     }
 
     func isOurs(_ info: NodeosInfo) -> Bool { info.headProducer.map(producers.contains) ?? false }

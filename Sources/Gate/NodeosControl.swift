@@ -14,7 +14,7 @@ import Raft
 /// - If nodeos receives a block while it produces or finishes a block, Leap drops it, and Spring applies it after the
 ///   next pause. Neither reports this. So blocks are sent only while nodeos is known to be paused, one at a time, and
 ///   nodeos's id at that height shows whether it accepted the block.
-/// - After a pause was confirmed, nodeos may send one more signing request: see `Bounds.settleTime`.
+/// - After a pause was confirmed, nodeos may send one more signing request: see `NodeosTiming.settleTime`.
 /// - A block beside nodeos's own head becomes visible only when its child has arrived, too.
 ///
 /// None of this is needed for safety, which the signature gate ensures. A wrong assumption here costs time.
@@ -36,11 +36,10 @@ public struct NodeosControl: Sendable {
         case load(UInt32)
     }
 
-    public let bounds: Bounds
-    public let producers: GuardedProducers
-    public private(set) var status = NodeosStatus(condition: .unreachable("not asked yet"))
+    let producers: GuardedProducers
+    private(set) var status = NodeosStatus(condition: .unreachable("not asked yet"))
     /// When `step(.tick)` must be called, if no other event comes before.
-    public private(set) var nextWake: Instant
+    private(set) var nextWake: Instant
 
     var orders = NodeosOrders()
     var production = Production.unknown
@@ -56,7 +55,7 @@ public struct NodeosControl: Sendable {
 
     // nodeos's latest report. `knownBy` is the call that returned it; results of earlier calls are out of date.
     var info: NodeosInfo?
-    var head: BlockPosition?
+    var head: BlockID?
     var headAskedAt: Instant
     private var knownBy: CallID = 0
     /// Results of calls up to this one do not show nodeos's state after it was paused.
@@ -104,28 +103,27 @@ public struct NodeosControl: Sendable {
     private var unwellSince: Instant?
     private var actions: [Action] = []
 
-    public init(bounds: Bounds = Bounds(), producers: GuardedProducers = .all, at now: Instant) {
-        self.bounds = bounds
+    init(producers: GuardedProducers = .all, at now: Instant) {
         self.producers = producers
         (nextWake, headAskedAt, nextCallDue, lastFailure) = (now, now, now, now)
         (checkDue, infoDue, confirmDue, progressAt) = (now, now, now, now)
         unwellSince = now
     }
 
-    public var isKnownPaused: Bool { production == .paused }
+    var isKnownPaused: Bool { production == .paused }
 
     /// False if nodeos has been down, hung, behind or on another chain for so long that another peer should lead.
-    public func isWell(at now: Instant) -> Bool {
+    func isWell(at now: Instant) -> Bool {
         // nodeos should produce all blocks of the chain, but there is no new one, whatever the reason.
-        if producers == .all, production == .resumed, orders.mayProduce, now - progressAt > bounds.idleTime {
+        if producers == .all, production == .resumed, orders.mayProduce, now - progressAt > NodeosTiming.idleTime {
             return false
         }
-        if let hungSince, now - hungSince > bounds.unwellTime { return false }
+        if let hungSince, now - hungSince > NodeosTiming.unwellTime { return false }
         if silentSince?.isDead == true { return false }
-        return unwellSince.map { now - $0 <= bounds.unwellTime } ?? true
+        return unwellSince.map { now - $0 <= NodeosTiming.unwellTime } ?? true
     }
 
-    public mutating func step(_ event: Event, at now: Instant) -> [Action] {
+    mutating func step(_ event: Event, at now: Instant) -> [Action] {
         actions = []
         switch event {
         case .tick: break
@@ -137,7 +135,7 @@ public struct NodeosControl: Sendable {
             infoDue = now
         case .notCommitted(let id):
             if let proposed, proposed.id == id, proposed.again != nil {
-                self.proposed?.again = now + bounds.proposePause
+                self.proposed?.again = now + NodeosTiming.proposePause
             }
         case .answered(let id, let answer, let wallClock): answered(id, answer, wallClock, now)
         case .failed(let id, let failure): failed(id, failure, now)
@@ -146,7 +144,7 @@ public struct NodeosControl: Sendable {
             self.pendingCall = nil
             loadEnded(height, block, now)
         }
-        nextWake = now + bounds.greatestBackoff
+        nextWake = now + NodeosTiming.maxBackoff
         sendQuestions(now)
         sendNextCall(now)
         renewStatus(now)
@@ -179,7 +177,8 @@ public struct NodeosControl: Sendable {
             becomeUnknown()
         case (.settling(let until, let requests, let isSlow), .signed),
             (.settling(let until, let requests, let isSlow), .refused):
-            let next = isSlow || requests > 0 ? now + bounds.settleTime : min(until, now + bounds.afterLastRequest)
+            let next =
+                isSlow || requests > 0 ? now + NodeosTiming.settleTime : min(until, now + NodeosTiming.afterLastRequest)
             production = .settling(until: next, requests: requests + 1, isSlow: isSlow)
         case (.paused, .newConnection): production = .unchecked
         case (.paused, _), (.unchecked, .signed), (.unchecked, .refused):
@@ -202,24 +201,24 @@ public struct NodeosControl: Sendable {
         switch (request, answer) {
         case (.pause, .done):
             let isSlow =
-                now - pendingCall.since > bounds.slowPause || now - lastFailure <= bounds.settleTime
+                now - pendingCall.since > NodeosTiming.slowPause || now - lastFailure <= NodeosTiming.settleTime
                 || hasUnansweredPause
             hasUnansweredPause = false
-            production = .settling(until: now + bounds.settleTime, requests: 0, isSlow: isSlow)
+            production = .settling(until: now + NodeosTiming.settleTime, requests: 0, isSlow: isSlow)
         case (.resume, .done):
             production = .resumed
             progressAt = now
-            checkDue = now + bounds.checkInterval
+            checkDue = now + NodeosTiming.checkInterval
             stuckSince = nil
             noteProgress(headChanged: false, now)
         case (.isPaused, .isPaused(let isPaused)): checked(isPaused, id, pendingCall.since, now)
         case (.rawBlock, .rawBlock(let block)):
-            let fits = producers == .all ? block.previous == orders.committed?.id : ownHead?.id == block.id
+            let fits = producers == .all ? block.previous == orders.committed : ownHead == block.id
             guard fits, orders.mayProduce else {
                 proposed = (block.id, nil)
                 break
             }
-            proposed = (block.id, now + bounds.stuckTime)
+            proposed = (block.id, now + NodeosTiming.stuckTime)
             actions.append(.propose(block))
         case (.push(let block), .done): pushed(block, now)
         case (.blockID(let number), .blockID(let found)):
@@ -239,7 +238,7 @@ public struct NodeosControl: Sendable {
             infoFailures += 1
             let isDead = if case .unreachable = failure { true } else { false }
             silentSince = (silentSince?.at ?? sentAt, isDead)
-            infoDue = now + max(bounds.backoff(infoFailures), questionInterval(now))
+            infoDue = now + max(NodeosTiming.backoff(infoFailures), questionInterval(now))
             unreachable = failure.description + hint(failure)
             lostSight()
             return
@@ -302,14 +301,14 @@ public struct NodeosControl: Sendable {
     }
 
     private mutating func checked(_ isPaused: Bool, _ id: CallID, _ since: Instant, _ now: Instant) {
-        checkDue = now + bounds.checkInterval
+        checkDue = now + NodeosTiming.checkInterval
         isWithoutVotes = production == .resumed && isPaused && orders.lacksVotes
         switch (production, isPaused) {
         case (.resumed, true) where isWithoutVotes: break
         case (.settling(let until, _, _), true) where now < until: break
-        case (.settling, true) where now - since > bounds.slowPause:
+        case (.settling, true) where now - since > NodeosTiming.slowPause:
             // nodeos was stalled. Its remaining signing requests are still to come.
-            production = .settling(until: now + bounds.settleTime, requests: 0, isSlow: true)
+            production = .settling(until: now + NodeosTiming.settleTime, requests: 0, isSlow: true)
         case (.settling, true), (.unchecked, true):
             production = .paused
             feed = nil
@@ -333,9 +332,9 @@ public struct NodeosControl: Sendable {
         }
         guard id > knownBy else { return }
         let isNewBlock =
-            production == .resumed && info.map { $0.head.number < new.head.number } ?? false
+            production == .resumed && info.map { $0.head.blockNumber < new.head.blockNumber } ?? false
             && (producers == .all || isOurs(new))
-        clock.saw(head: new.headTime, isNewBlock: isNewBlock, wallClock: wallClock, bounds: bounds, at: now)
+        clock.observe(head: new.headTime, isNewBlock: isNewBlock, wallClock: wallClock, at: now)
         knownBy = id
         headAskedAt = sentAt
         info = new
@@ -347,10 +346,10 @@ public struct NodeosControl: Sendable {
     }
 
     /// nodeos has the group's block `position` in its chain.
-    mutating func found(_ position: BlockPosition, by id: CallID, _ sentAt: Instant, _ now: Instant) {
+    mutating func found(_ position: BlockID, by id: CallID, _ sentAt: Instant, _ now: Instant) {
         isForked = false
         feedProblem = nil
-        guard id > knownBy, let head, position.number >= head.number else { return }
+        guard id > knownBy, let head, position.blockNumber >= head.blockNumber else { return }
         (self.head, knownBy, headAskedAt) = (position, id, sentAt)
         headIsOurs = true
         noteProgress(headChanged: true, now)
@@ -380,7 +379,7 @@ public struct NodeosControl: Sendable {
 
     mutating func retryLater(_ now: Instant) {
         failures += 1
-        nextCallDue = now + bounds.backoff(failures)
+        nextCallDue = now + NodeosTiming.backoff(failures)
     }
 
     mutating func succeeded() {
@@ -409,15 +408,15 @@ public struct NodeosControl: Sendable {
     }
 
     private func questionInterval(_ now: Instant) -> Duration {
-        if let linksLostAt, now - linksLostAt < bounds.dyingTime { return bounds.dyingInterval }
-        return bounds.infoInterval
+        if let linksLostAt, now - linksLostAt < NodeosTiming.dyingTime { return NodeosTiming.dyingInterval }
+        return NodeosTiming.infoInterval
     }
 
     private mutating func sendQuestions(_ now: Instant) {
         if let question = confirmWaiting, confirmCall == nil {
             if now >= confirmDue {
                 confirmWaiting = nil
-                confirmDue = now + bounds.confirmInterval
+                confirmDue = now + NodeosTiming.confirmInterval
                 confirmCall = (call(.info), question, now)
             } else {
                 wake(at: confirmDue)
@@ -451,22 +450,22 @@ public struct NodeosControl: Sendable {
         if production == .resumed {
             guard orders.mayProduce else { return .call(.pause) }
             if let own = ownBlock(now) { return own }
-            guard let since = stuckSince, now - since >= bounds.stuckTime else {
-                if let stuckSince { wake(at: stuckSince + bounds.stuckTime) }
+            guard let since = stuckSince, now - since >= NodeosTiming.stuckTime else {
+                if let stuckSince { wake(at: stuckSince + NodeosTiming.stuckTime) }
                 return check(now)
             }
             becomeUnknown()
         }
         if orders.mayProduce, unreachable == nil, clock.offset == nil {
             if isInStep, !orders.lacksVotes {
-                if now - headAskedAt <= bounds.freshHead { return .call(.resume) }
+                if now - headAskedAt <= NodeosTiming.freshHead { return .call(.resume) }
                 ask(now)
                 return nil
             }
             if let head = ownHead {
-                guard let proposed, proposed.id == head.id else { return .call(.rawBlock(head.id)) }
+                guard let proposed, proposed.id == head else { return .call(.rawBlock(head)) }
                 if let again = proposed.again {
-                    if now >= again { return .call(.rawBlock(head.id)) }
+                    if now >= again { return .call(.rawBlock(head)) }
                     wake(at: again)
                     return nil
                 }
@@ -492,20 +491,20 @@ public struct NodeosControl: Sendable {
     /// A block was signed but did not arrive over p2p: there may be no link.
     private mutating func ownBlock(_ now: Instant) -> PendingCall? {
         guard let signedAt else { return nil }
-        let due = signedAt + bounds.ownBlockTime
+        let due = signedAt + NodeosTiming.ownBlockTime
         guard now >= due else {
             wake(at: due)
             return nil
         }
-        guard let head = ownHead, proposed.map({ $0.id != head.id || $0.again.map { now >= $0 } ?? false }) ?? true
+        guard let head = ownHead, proposed.map({ $0.id != head || $0.again.map { now >= $0 } ?? false }) ?? true
         else {
-            if headAskedAt < due || now - headAskedAt >= bounds.confirmInterval, infoCall == nil {
+            if headAskedAt < due || now - headAskedAt >= NodeosTiming.confirmInterval, infoCall == nil {
                 infoCall = (call(.info), now)
             }
-            wake(at: now + bounds.confirmInterval)
+            wake(at: now + NodeosTiming.confirmInterval)
             return nil
         }
-        return .call(.rawBlock(head.id))
+        return .call(.rawBlock(head))
     }
 
     private mutating func check(_ now: Instant) -> PendingCall? {
@@ -517,7 +516,7 @@ public struct NodeosControl: Sendable {
     /// Calls `get_info` now instead of later.
     private mutating func ask(_ now: Instant) {
         guard infoCall == nil else { return }
-        let due = headAskedAt + bounds.firstVerifyWait
+        let due = headAskedAt + NodeosTiming.firstVerifyWait
         if now >= due { infoCall = (call(.info), now) } else { wake(at: due) }
     }
 
@@ -538,19 +537,19 @@ public struct NodeosControl: Sendable {
         guard let info, let head else { return status.condition }
         if let why = info.unsupported { return .unsupported(why) }
         if isWrong(info) { return .wrongChain(info.chainID) }
-        guard let committed = orders.committed, head.id != committed.id else { return .well }
+        guard let committed = orders.committed, head != committed else { return .well }
         // Another region produces the chain.
-        if orders.isStandby, head.number >= committed.number { return .well }
-        if production == .resumed, let stuckSince, now - stuckSince < bounds.stuckTime { return .well }
+        if orders.isStandby, head.blockNumber >= committed.blockNumber { return .well }
+        if production == .resumed, let stuckSince, now - stuckSince < NodeosTiming.stuckTime { return .well }
         if case .only = producers {
             if isInStep { return .well }
             // Keep the last status until the new one is known.
-            if !headIsOurs, head.number >= committed.number, membership?.committed != committed.id {
+            if !headIsOurs, head.blockNumber >= committed.blockNumber, membership?.committed != committed {
                 return status.condition
             }
         }
-        if isForked || head.number >= committed.number { return .diverged(head) }
-        return .behind(by: committed.number - head.number)
+        if isForked || head.blockNumber >= committed.blockNumber { return .diverged(head) }
+        return .behind(by: committed.blockNumber - head.blockNumber)
     }
 
     private mutating func renewStatus(_ now: Instant) {
@@ -565,15 +564,17 @@ public struct NodeosControl: Sendable {
         new.headTime = info?.headTime
         new.irreversible = info?.irreversible
         new.chainID = info?.chainID
-        if let head, let committed = orders.committed { new.distance = Int64(committed.number) - Int64(head.number) }
+        if let head, let committed = orders.committed {
+            new.distance = Int64(committed.blockNumber) - Int64(head.blockNumber)
+        }
         new.clockOffset = clock.offset
         new.isWithoutVotes = isWithoutVotes && production == .resumed || orders.lacksVotes && production == .paused
         if case .only = producers, isInStep, membership?.answer == .passed, let committed = orders.committed {
-            problem = "the chain has gone on without the group's block \(committed.number), \(committed.id.hex)"
+            problem = "the chain has gone on without the group's block \(committed.blockNumber), \(committed.hex)"
         }
         new.problem = isInStep ? problem : feedProblem ?? problem
         let isSound = new.condition == .well && clock.offset == nil
-        if production == .paused, knownBy > pausedBy, isInStep { new.pausedAt = orders.committed?.id }
+        if production == .paused, knownBy > pausedBy, isInStep { new.pausedAt = orders.committed }
         new.isReadyToProduce = isSound && production == .resumed && orders.mayProduce && !isWithoutVotes
         let isWell = isSound && (!orders.mayProduce || production == .resumed || orders.committed == nil)
         unwellSince = isWell ? nil : unwellSince ?? silentSince?.at ?? now

@@ -6,23 +6,14 @@ import HTTP
 /// nodeos's report about itself (`/v1/chain/get_info`), as far as it is needed.
 public struct NodeosInfo: Hashable, Sendable {
     public var chainID: Checksum256
-    public var head: BlockPosition
+    public var head: BlockID
     /// The slot and producer of the head. The first block of a chain has no producer.
     public var headTime: BlockTimestamp
     public var headProducer: Name?
     /// The last irreversible block, which nodeos never undoes.
-    public var irreversible: BlockPosition
+    public var irreversible: BlockID
     /// Why this version of nodeos cannot be guarded, and which to use instead; nil if it can.
     public var unsupported: String?
-}
-
-public struct BlockPosition: Hashable, Sendable, CustomStringConvertible {
-    public var id: BlockID
-    public var number: UInt32 { id.blockNumber }
-
-    public init(_ id: BlockID) { self.id = id }
-
-    public var description: String { "\(number) (\(id.hex.prefix(16)))" }
 }
 
 /// Why a call to nodeos has no result.
@@ -100,11 +91,11 @@ enum NodeosDocuments {
             let irreversible = ids["last_irreversible_block_id"]
         else { throw scanner.invalid("a member of get_info") }
         let info = NodeosInfo(
-            chainID: chain, head: BlockPosition(BlockID(head)), headTime: time, headProducer: producer,
-            irreversible: BlockPosition(BlockID(irreversible)), unsupported: version.unsupported)
-        guard numbers["head_block_num"] == info.head.number,
-            numbers["last_irreversible_block_num"] == info.irreversible.number,
-            info.irreversible.number <= info.head.number
+            chainID: chain, head: BlockID(head), headTime: time, headProducer: producer,
+            irreversible: BlockID(irreversible), unsupported: version.unsupported)
+        guard numbers["head_block_num"] == info.head.blockNumber,
+            numbers["last_irreversible_block_num"] == info.irreversible.blockNumber,
+            info.irreversible.blockNumber <= info.head.blockNumber
         else { throw scanner.invalid("numbers that fit their ids") }
         return info
     }

@@ -15,7 +15,7 @@ struct Feed: Sendable {
         /// Only with several producers: does nodeos have the block before the group's block of this height? Spring
         /// closes a session over which it receives a block that does not link to its chain.
         case link(UInt32)
-        /// Did nodeos accept this block? Asked again until `bounds.verifyTime` after `since`.
+        /// Did nodeos accept this block? Asked again until `NodeosTiming.verifyTime` after `since`.
         case verify(FeedBlock, since: Instant, next: Instant, wait: Duration)
         /// The block lies beside nodeos's own, and its child does not exist yet. nodeos may have accepted it
         /// nevertheless.
@@ -46,7 +46,8 @@ extension NodeosControl {
 
     /// The next call or read, while nodeos is known to be paused.
     mutating func nextOfFeed(_ now: Instant) -> PendingCall? {
-        guard let committed = orders.committed, let head, !isInStep, !orders.isStandby || head.number < committed.number
+        guard let committed = orders.committed, let head, !isInStep,
+            !orders.isStandby || head.blockNumber < committed.blockNumber
         else {
             feed = nil
             isForked = false
@@ -64,38 +65,40 @@ extension NodeosControl {
             let step: Feed.Step
             if case .only = producers {
                 // The blocks between come over p2p. The log lacks the heights of other producers.
-                let isFar = head.number < committed.number && committed.number - head.number > Self.farBehind
+                let isFar =
+                    head.blockNumber < committed.blockNumber
+                    && committed.blockNumber - head.blockNumber > Self.farBehind
                 // nodeos's own head may have been abandoned. Then the group's block of that height comes first.
-                let first = headIsOurs ? head.number : head.number + 1
-                step = isFar ? .rest(until: now + Self.rest) : .push(min(first, committed.number))
-            } else if head.number > committed.number {
+                let first = headIsOurs ? head.blockNumber : head.blockNumber + 1
+                step = isFar ? .rest(until: now + Self.rest) : .push(min(first, committed.blockNumber))
+            } else if head.blockNumber > committed.blockNumber {
                 step = .compare
             } else {
-                isForked = isForked || head.number == committed.number
-                step = .locate(min(head.number + 1, committed.number))
+                isForked = isForked || head.blockNumber == committed.blockNumber
+                step = .locate(min(head.blockNumber + 1, committed.blockNumber))
             }
-            feed = Feed(step: step, ownHead: head.number)
+            feed = Feed(step: step, ownHead: head.blockNumber)
         }
         while let step = feed?.step {
             switch step {
-            case .compare: return .call(.blockID(committed.number))
+            case .compare: return .call(.blockID(committed.blockNumber))
             case .locate(let height):
                 guard let block = loaded, block.number == height else { return .load(height) }
-                guard height - 1 == head.number else { return .call(.blockID(height - 1)) }
-                located(height, head.id == block.previous, now)
+                guard height - 1 == head.blockNumber else { return .call(.blockID(height - 1)) }
+                located(height, head == block.previous, now)
             case .push(let height):
-                guard height <= committed.number else {
+                guard height <= committed.blockNumber else {
                     feed = nil
                     return nil
                 }
                 guard let block = loaded, block.number == height else { return .load(height) }
                 if producers != .all {
-                    if block.id == head.id {
+                    if block.id == head {
                         feed?.step = .push(height + 1)
                         continue
                     }
-                    isForked = isForked || height <= head.number
-                    if ![head.id, feed?.given].contains(block.previous), feed?.linked != height {
+                    isForked = isForked || height <= head.blockNumber
+                    if ![head, feed?.given].contains(block.previous), feed?.linked != height {
                         feed?.step = .link(height)
                         continue
                     }
@@ -108,7 +111,7 @@ extension NodeosControl {
                 return nil
             case .lookBeside(let block): return .call(.blockID(block.number))
             case .waitForChild(let height):
-                guard height < committed.number else { return nil }
+                guard height < committed.blockNumber else { return nil }
                 feed?.step = .push(height + 1)
             case .rest: return nil
             }
@@ -120,7 +123,7 @@ extension NodeosControl {
     mutating func committedChanged() {
         switch feed?.step {
         case .compare, .rest: feed = nil
-        case .waitForChild(let height) where orders.committed.map({ $0.number <= height }) ?? true: feed = nil
+        case .waitForChild(let height) where orders.committed.map({ $0.blockNumber <= height }) ?? true: feed = nil
         case .locate, .push, .link, .verify, .lookBeside, .waitForChild, nil: break
         }
     }
@@ -129,7 +132,7 @@ extension NodeosControl {
     mutating func headChangedByItself() {
         guard let head, let feed else { return }
         switch feed.step {
-        case .push(let height) where head.number >= height && !isForked: self.feed = nil
+        case .push(let height) where head.blockNumber >= height && !isForked: self.feed = nil
         case .compare, .locate, .link, .rest, .waitForChild: self.feed = nil
         case .push, .verify, .lookBeside: break
         }
@@ -156,10 +159,10 @@ extension NodeosControl {
         feed?.given = block.id
         guard let feed else { return }
         guard isForked && block.number <= feed.ownHead else {
-            self.feed?.step = .verify(block, since: now, next: now, wait: bounds.firstVerifyWait)
+            self.feed?.step = .verify(block, since: now, next: now, wait: NodeosTiming.firstVerifyWait)
             return
         }
-        self.feed?.step = block.number < committed.number ? .push(block.number + 1) : .lookBeside(block)
+        self.feed?.step = block.number < committed.blockNumber ? .push(block.number + 1) : .lookBeside(block)
     }
 
     /// nodeos reported its block at a height, in response to call `id`, sent at `sentAt`.
@@ -167,8 +170,8 @@ extension NodeosControl {
         succeeded()
         switch feed?.step {
         case .compare:
-            guard let committed = orders.committed, committed.number == number else { break }
-            if found == committed.id {
+            guard let committed = orders.committed, committed.blockNumber == number else { break }
+            if found == committed {
                 isForked = false
                 feed?.step = .rest(until: now + Self.rest)
             } else {
@@ -194,9 +197,9 @@ extension NodeosControl {
             feed?.step = .push(height)
         case .verify(let block, let since, _, let wait) where block.number == number:
             if found == block.id {
-                self.found(BlockPosition(block.id), by: id, sentAt, now)
+                self.found(block.id, by: id, sentAt, now)
                 feed?.step = .push(number + 1)
-            } else if now - since < bounds.verifyTime {
+            } else if now - since < NodeosTiming.verifyTime {
                 feed?.step = .verify(block, since: since, next: now + wait, wait: min(wait * 2, .milliseconds(50)))
                 return
             } else if producers != .all {
@@ -211,7 +214,7 @@ extension NodeosControl {
             }
         case .lookBeside(let block) where block.number == number:
             if found == block.id {
-                self.found(BlockPosition(block.id), by: id, sentAt, now)
+                self.found(block.id, by: id, sentAt, now)
                 feed?.step = .push(number + 1)
             } else {
                 feed?.step = .waitForChild(of: number)
@@ -230,7 +233,7 @@ extension NodeosControl {
             return
         }
         isForked = true
-        guard let info, height > 1, height - 1 > info.irreversible.number else {
+        guard let info, height > 1, height - 1 > info.irreversible.blockNumber else {
             feedProblem = """
                 nodeos's chain has left the group's at or below its last irreversible block, which it never undoes: start \
                 it anew, from a snapshot of a well one

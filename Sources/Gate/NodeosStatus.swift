@@ -1,16 +1,14 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
-import ProducerHA
-import Raft
 
 /// What the group wants from the local nodeos, and which block it committed last.
 public struct NodeosOrders: Hashable, Sendable {
     /// Everything except nodeos itself allows production: this peer holds the lease, its region is active and not
     /// paused, and so on.
     public var mayProduce: Bool
-    /// Nil until the group has a head.
-    public var committed: Committed?
+    /// The group's head; nil until it has one.
+    public var committed: BlockID?
     /// Another region produces the chain, so nodeos may be ahead of the group.
     public var isStandby = false
     /// The chain that nodeos must follow; nil if unknown.
@@ -19,26 +17,10 @@ public struct NodeosOrders: Hashable, Sendable {
     /// may be cut off from the chain. Resuming nodeos would override that protection.
     public var lacksVotes = false
 
-    public struct Committed: Hashable, Sendable {
-        public var id: BlockID
-        public var previous: BlockID
-        public var number: UInt32 { id.blockNumber }
-
-        public init(id: BlockID, previous: BlockID) {
-            self.id = id
-            self.previous = previous
-        }
-
-        public init(_ block: BlockRef) { self.init(id: block.id, previous: block.previous) }
-    }
-
-    public init(mayProduce: Bool = false, committed: Committed? = nil, chainID: Checksum256? = nil) {
-        self.mayProduce = mayProduce
-        self.committed = committed
-        self.chainID = chainID
-    }
+    public init(mayProduce: Bool = false) { self.mayProduce = mayProduce }
 }
 
+/// What `NodeosControl` knows about the local nodeos.
 public struct NodeosStatus: Hashable, Sendable {
     public enum Condition: Hashable, Sendable {
         /// nodeos does not answer, for this reason.
@@ -49,15 +31,17 @@ public struct NodeosStatus: Hashable, Sendable {
         /// nodeos lacks this many of the group's blocks.
         case behind(by: UInt32)
         /// nodeos's head is a block that the group has not committed.
-        case diverged(BlockPosition)
+        case diverged(BlockID)
         case well
     }
 
-    /// nodeos will never undo its block of this height, and that block belongs to the chain. If nodeos cannot accept
-    /// the group's blocks, even an irreversible block may be one that another region abandoned.
+    public var isReachable: Bool { if case .unreachable = condition { false } else { true } }
+
+    /// Whether nodeos's block of this height is irreversible and belongs to the chain. If nodeos has diverged from the
+    /// group, even an irreversible block may be one that another region abandoned.
     public func hasMadeIrreversible(_ number: UInt32) -> Bool {
         if case .diverged = condition { return false }
-        return number <= irreversible?.number ?? 0
+        return number <= irreversible?.blockNumber ?? 0
     }
 
     /// The raw value is the name in the status document.
@@ -74,10 +58,10 @@ public struct NodeosStatus: Hashable, Sendable {
 
     public var condition: Condition
     public var production: Production = .unknown
-    public var head: BlockPosition?
+    public var head: BlockID?
     /// The slot of the head, as of the last `get_info`.
     public var headTime: BlockTimestamp?
-    public var irreversible: BlockPosition?
+    public var irreversible: BlockID?
     public var chainID: Checksum256?
     /// The group's head minus nodeos's, in blocks; negative when nodeos is ahead.
     public var distance: Int64?
@@ -104,6 +88,7 @@ extension NodeosControl {
     public enum Event: Sendable {
         case tick
         case orders(NodeosOrders)
+        /// The signature gate answered a request, or received one on an unexpected connection.
         case signing(Signing)
         /// Read nodeos's head after this moment and report it with this number. If two questions wait, only the later
         /// one counts.
@@ -119,7 +104,7 @@ extension NodeosControl {
         case loaded(UInt32, FeedBlock?)
     }
 
-    public enum Action: Hashable, Sendable {
+    enum Action: Hashable, Sendable {
         /// Call nodeos. Report the result by the call's deadline, with `answered` or `failed`.
         case call(CallID, NodeosRequest)
         /// Read a block from the group's log. Report it with `loaded` within seconds.
@@ -131,49 +116,51 @@ extension NodeosControl {
         case statusChanged(NodeosStatus)
     }
 
-    public struct Bounds: Sendable {
-        /// Time between two reports of nodeos, and between two answers to `confirm`.
-        public var infoInterval = Duration.milliseconds(250)
-        public var confirmInterval = Duration.milliseconds(20)
-        /// A paused nodeos finishes the current block: one signing request follows within `settleTime`, or none
-        /// (measured: at most 458 ms). `afterLastRequest` after its response nodeos accepts blocks (measured: 20 to 30
-        /// ms).
-        public var settleTime = Duration.milliseconds(600)
-        public var afterLastRequest = Duration.milliseconds(30)
-        /// A pause that took longer (measured: at most 8.5 ms) means that nodeos was stalled. Then two requests may
-        /// follow.
-        public var slowPause = Duration.milliseconds(30)
-        /// How often nodeos's production state is checked.
-        public var checkInterval = Duration.seconds(1)
-        /// An older head is read again before production is resumed.
-        public var freshHead = Duration.milliseconds(500)
-        /// How long nodeos's head may differ from the group's while it produces, or while its own block is proposed.
-        public var stuckTime = Duration.seconds(1)
-        /// Time before a refused block is proposed again, and before a late clock is trusted again.
-        public var proposePause = Duration.milliseconds(100)
-        public var clockRest = Duration.seconds(60)
-        /// How long an accepted block may take to become visible, and the time before the second check.
-        public var verifyTime = Duration.milliseconds(500)
-        public var firstVerifyWait = Duration.milliseconds(5)
-        /// Time before a failed call is repeated. It doubles each time.
-        public var firstBackoff = Duration.milliseconds(20)
-        public var greatestBackoff = Duration.seconds(1)
-        /// How long nodeos may have a problem before this peer should hand over leadership. If its port is closed, it has ended.
-        public var unwellTime = Duration.seconds(2)
-        /// A nodeos that was killed closes its port up to 100 ms after its links. Until then it is asked so often, and for so long.
-        public var dyingInterval = Duration.milliseconds(10)
-        public var dyingTime = Duration.milliseconds(500)
-        /// The same for a nodeos that reports no problem but produces no block: six slots.
-        public var idleTime = Duration.seconds(3)
-        /// How long a signed block may take to arrive over p2p. After that it is read from nodeos.
-        public var ownBlockTime = Duration.milliseconds(15)
-        /// The largest accepted difference between two clocks, in milliseconds.
-        public var clockOffset: Int64 = 5000
+}
 
-        public init() {}
+/// The intervals and time limits of `NodeosControl`.
+public enum NodeosTiming {
+    /// The interval between routine `get_info` calls.
+    static let infoInterval = Duration.milliseconds(250)
+    /// The shortest interval between `get_info` calls that confirm the head.
+    static let confirmInterval = Duration.milliseconds(20)
+    /// A paused nodeos finishes the current block: one signing request follows within this time, or none (measured: at
+    /// most 458 ms).
+    static let settleTime = Duration.milliseconds(600)
+    /// nodeos accepts blocks this long after the response to that request (measured: 20 to 30 ms).
+    static let afterLastRequest = Duration.milliseconds(30)
+    /// If a pause takes longer (measured: at most 8.5 ms), nodeos was stalled, and two requests may follow.
+    static let slowPause = Duration.milliseconds(30)
+    /// How often nodeos's production state is checked.
+    static let checkInterval = Duration.seconds(1)
+    /// An older head is read again before production is resumed.
+    static let freshHead = Duration.milliseconds(500)
+    /// How long nodeos's head may differ from the group's while it produces, or while its own block is proposed.
+    static let stuckTime = Duration.seconds(1)
+    /// The delay before a refused block is proposed again.
+    static let proposePause = Duration.milliseconds(100)
+    /// The delay before a late clock is trusted again.
+    static let clockRetry = Duration.seconds(60)
+    /// How long an accepted block may take to become visible, and the delay before the second check.
+    static let verifyTime = Duration.milliseconds(500)
+    static let firstVerifyWait = Duration.milliseconds(5)
+    /// The delay before a failed call is repeated. It doubles each time.
+    static let firstBackoff = Duration.milliseconds(20)
+    static let maxBackoff = Duration.seconds(1)
+    /// How long nodeos may have a problem before this peer should hand over leadership. A closed port counts at once.
+    static let unwellTime = Duration.seconds(2)
+    /// The same for a nodeos that reports no problem but produces no block: six slots.
+    static let idleTime = Duration.seconds(3)
+    /// A killed nodeos closes its HTTP port up to 100 ms after its links. So after the links are lost, it is polled at
+    /// `dyingInterval` for `dyingTime`.
+    static let dyingInterval = Duration.milliseconds(10)
+    static let dyingTime = Duration.milliseconds(500)
+    /// How long a signed block may take to arrive over p2p. After that it is read over HTTP.
+    static let ownBlockTime = Duration.milliseconds(15)
+    /// The largest accepted difference between two clocks, in milliseconds.
+    public static let maxClockOffset: Int64 = 5000
 
-        func backoff(_ failures: Int) -> Duration {
-            min(firstBackoff * (1 << min(max(failures, 1) - 1, 16)), greatestBackoff)
-        }
+    static func backoff(_ failures: Int) -> Duration {
+        min(firstBackoff * (1 << min(max(failures, 1) - 1, 16)), maxBackoff)
     }
 }

@@ -16,7 +16,7 @@ extension NodeosAttachment {
     func drainAfterNextBlock() -> EventLoopFuture<Void> {
         let now = Clock.now()
         let isFresh = lastBlockAt.map { now - $0 < Self.recently } ?? true
-        guard !isFresh, node.obstacle(at: now) == nil, driver?.status.isReadyToProduce == true else { return drain() }
+        guard !isFresh, node.obstacle(at: now) == nil, driver.status.isReadyToProduce else { return drain() }
         let promise = node.eventLoop.makePromise(of: Void.self)
         blockPromises.append(promise)
         node.eventLoop.assumeIsolated().scheduleTask(in: Self.longestSlot) { [weak self] in self?.endWaitForBlock() }
@@ -27,7 +27,7 @@ extension NodeosAttachment {
         guard node.replica.raft.commitIndex == node.replica.raft.lastIndex, node.replica.obstacle(at: now) == nil,
             let own = node.replica.state.head?.block.slot
         else { return false }
-        let head = settings.producers == .all ? own : max(own, driver?.status.headTime ?? own)
+        let head = settings.producers == .all ? own : max(own, driver.status.headTime ?? own)
         return overdue.isOverdue(after: head, schedule: turns.schedule, at: now, wallClock: Clock.unixMilliseconds())
     }
 
@@ -43,7 +43,7 @@ extension NodeosAttachment {
         drains += 1
         follow(Clock.now())
         // Of a nodeos that has ended nothing comes any more.
-        guard signatures?.permit.outstanding != nil, !hangs, driver?.status.isReachable == true else {
+        guard signatures?.permit.outstanding != nil, !hangs, driver.status.isReachable else {
             return node.eventLoop.makeSucceededVoidFuture()
         }
         let promise = node.eventLoop.makePromise(of: Void.self)

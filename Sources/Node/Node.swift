@@ -326,7 +326,7 @@ final class Node {
         if let attachment {
             attachment.agreedClock.look(wall: Clock.unixMilliseconds(), isOff: attachment.isClockOff, at: now)
             attachment.bootstrapGroup(now)
-            if let status = attachment.driver?.status, !attachment.isWell { tellNodeos(status) }
+            if !attachment.isWell { tellNodeos(attachment.driver.status) }
         }
         transactions.follow()
         let late = leadershipWaiters.filter { $0.deadline <= now }

@@ -19,7 +19,8 @@ extension Node {
     /// The same for people and programs that ask: nodeos may not have been resumed yet, or not have confirmed it.
     func visibleObstacle(at now: Instant) -> CanProduceReason? {
         if let obstacle = obstacle(at: now) { return obstacle }
-        guard let attachment, let status = attachment.driver?.status else { return nil }
+        guard let attachment else { return nil }
+        let status = attachment.driver.status
         if attachment.hasSignerTrouble(now) { return .nodeosSignerFailed }
         return status.isReadyToProduce ? nil : .nodeosPaused
     }

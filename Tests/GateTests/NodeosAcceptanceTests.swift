@@ -13,7 +13,7 @@ import Testing
 @testable import Gate
 
 /// A driver beside a nodeos, and a group that is just a list of blocks. Used on the nodeos's loop.
-final class Guarded: @unchecked Sendable {
+final class Guarded: NodeosDriverOwner, @unchecked Sendable {
     let nodeos: NodeosProcess
     private(set) var driver: NodeosDriver?
     private(set) var proposals: [FeedBlock] = []
@@ -27,20 +27,21 @@ final class Guarded: @unchecked Sendable {
         try await nodeos.loop.submit { [self] in
             let loop = nodeos.loop
             let driver = NodeosDriver(
-                eventLoop: loop, client: nodeos.client,
-                hooks: .init(
-                    now: { Instant(nanoseconds: Int64(DispatchTime.now().uptimeNanoseconds)) },
-                    wallClock: { Int64(Date().timeIntervalSince1970 * 1000) },
-                    load: { [unowned self] in loop.makeSucceededFuture(blocks[$0]) },
-                    propose: { [unowned self] in proposals.append($0) },
-                    confirmed: { [unowned self] in confirmed[$0] = $1 }, statusChanged: { _ in }))
+                eventLoop: loop, client: nodeos.client, producers: .all, owner: self,
+                now: { Instant(nanoseconds: Int64(DispatchTime.now().uptimeNanoseconds)) },
+                wallClock: { Int64(Date().timeIntervalSince1970 * 1000) })
             self.driver = driver
-            nodeos.saw = { driver.saw($0) }
+            nodeos.saw = { driver.handle(.signing($0)) }
             // Else it might act before it knows the chain.
-            driver.follow(orders)
+            driver.handle(.orders(orders))
             driver.start()
         }.get()
     }
+
+    func loadBlock(_ number: UInt32) -> EventLoopFuture<[UInt8]?> { nodeos.loop.makeSucceededFuture(blocks[number]) }
+    func proposeOwn(_ block: FeedBlock) { proposals.append(block) }
+    func confirmed(_ question: UInt64, head: BlockID?) { confirmed[question] = head }
+    func statusChanged(_ status: NodeosStatus) {}
 
     /// The group commits these; the last one becomes its head.
     func commit(_ packed: [[UInt8]]) async throws {
@@ -48,21 +49,21 @@ final class Guarded: @unchecked Sendable {
             for bytes in packed {
                 let block = try FeedBlock(bytes)
                 blocks[block.number] = bytes
-                orders.committed = .init(id: block.id, previous: block.previous)
+                orders.committed = block.id
             }
-            driver?.follow(orders)
+            driver?.handle(.orders(orders))
         }.get()
     }
 
     func mayProduce(_ may: Bool) async throws {
         try await nodeos.loop.submit { [self] in
             orders.mayProduce = may
-            driver?.follow(orders)
+            driver?.handle(.orders(orders))
         }.get()
     }
 
     func confirm(_ question: UInt64) async throws {
-        try await nodeos.loop.submit { self.driver?.confirm(question) }.get()
+        try await nodeos.loop.submit { self.driver?.handle(.confirm(question)) }.get()
     }
 
     func answer(to question: UInt64) async throws -> BlockID?? {
@@ -156,7 +157,7 @@ struct NodeosAcceptanceTests {
             try await second.until("b has the common blocks") { $0.condition == .well && $0.production == .paused }
             await second.stop()
             // a makes one that is never committed, b makes the group's.
-            let height = try await a.info().head.number
+            let height = try await a.info().head.blockNumber
             try await a.loop.submit {
                 var left = 1
                 a.maySign = {
@@ -165,7 +166,7 @@ struct NodeosAcceptanceTests {
                 }
             }.get()
             _ = try await a.call(.resume)
-            try await eventually("a's own block") { try await a.info().head.number == height + 1 }
+            try await eventually("a's own block") { try await a.info().head.blockNumber == height + 1 }
             let own = try await a.info().head
             // Two empty blocks of one slot are the same block.
             try await Task.sleep(for: .seconds(1))
@@ -197,12 +198,12 @@ struct NodeosAcceptanceTests {
             let head = try await nodeos.info().head
             try await guarded.commit(Array(blocks.dropLast()))
             try await guarded.mayProduce(true)
-            try await eventually("its own block is proposed") { try await guarded.proposed().map(\.id) == [head.id] }
+            try await eventually("its own block is proposed") { try await guarded.proposed().map(\.id) == [head] }
             #expect(try await guarded.proposed().first?.bytes == blocks.last)
             #expect(try await guarded.status().production != .resumed)
             try await guarded.commit(Array(blocks.suffix(1)))
             try await guarded.until("it produces") { $0.isReadyToProduce }
-            try await eventually("a block") { try await nodeos.info().head.number > head.number }
+            try await eventually("a block") { try await nodeos.info().head.blockNumber > head.blockNumber }
             try await guarded.confirm(7)
             try await eventually("the head is told") { try await guarded.answer(to: 7) != nil }
             // The lease is lost: signatures are refused, then it pauses.

@@ -22,11 +22,11 @@ private struct Hand {
 
     init(head: BlockID, committed: BlockID) {
         info = NodeosInfo(
-            chainID: Self.chain, head: BlockPosition(head), headTime: BlockTimestamp(slot: 1),
+            chainID: Self.chain, head: head, headTime: BlockTimestamp(slot: 1),
             headProducer: Name(rawValue: 1),
-            irreversible: BlockPosition(Self.block(1)))
+            irreversible: Self.block(1))
         orders.chainID = Self.chain
-        orders.committed = .init(id: committed, previous: Self.block(committed.blockNumber - 1))
+        orders.committed = committed
         step(.orders(orders))
     }
 
@@ -89,11 +89,11 @@ private struct Hand {
         hand.step(.confirm(1))
         #expect(hand.calls.count == 2)
         hand.calls.swapAt(0, 1)
-        hand.info.head = BlockPosition(six)
+        hand.info.head = six
         try hand.answerInfo()
-        hand.info.head = BlockPosition(five)
+        hand.info.head = five
         try hand.answerInfo()
-        #expect(hand.control.status.head == BlockPosition(six))
+        #expect(hand.control.status.head == six)
     }
 
     /// It may have made one more block before it stopped.
@@ -151,9 +151,9 @@ private struct Hand {
 
     /// Another region may have gone on without it.
     @Test func aNodeosBesideTheChainHasMadeNothingIrreversible() {
-        var status = NodeosStatus(condition: .well, irreversible: BlockPosition(five))
+        var status = NodeosStatus(condition: .well, irreversible: five)
         #expect(status.hasMadeIrreversible(5) && !status.hasMadeIrreversible(6))
-        status.condition = .diverged(BlockPosition(six))
+        status.condition = .diverged(six)
         #expect(!status.hasMadeIrreversible(5))
     }
 }

@@ -38,7 +38,7 @@ private struct NodeosOfMany {
 
     mutating func commit(_ blocks: [FeedBlock]) {
         for block in blocks { log[block.number] = block }
-        if let last = blocks.last { orders.committed = .init(id: last.id, previous: last.previous) }
+        if let last = blocks.last { orders.committed = last.id }
     }
 
     /// A block comes, from the group or by p2p. The longest branch is nodeos's chain.
@@ -88,11 +88,11 @@ private struct NodeosOfMany {
     private mutating func answer(_ request: NodeosRequest) -> NodeosAnswer {
         switch request {
         case .info:
-            let head = BlockPosition(chain[chain.count - 1].id)
+            let head = chain[chain.count - 1].id
             return .info(
                 NodeosInfo(
                     chainID: .zero, head: head, headTime: BlockTimestamp(slot: 100), headProducer: name,
-                    irreversible: BlockPosition(chain[0].id)))
+                    irreversible: chain[0].id))
         case .isPaused: return .isPaused(isPaused)
         case .blockID(let number): return .blockID(chain.first { $0.number == number }?.id)
         case .previous(let id): return .previous(chain.contains { $0.id == id } ? known[id]?.previous : nil)

@@ -107,9 +107,9 @@ final class NodeosProcess: @unchecked Sendable {
 
     /// Makes at least `count` blocks of its own, and is paused then.
     func makeBlocks(_ count: UInt32) async throws -> [[UInt8]] {
-        let start = try await info().head.number
+        let start = try await info().head.blockNumber
         _ = try await call(.resume)
-        try await eventually("\(count) blocks") { try await self.info().head.number >= start + count }
+        try await eventually("\(count) blocks") { try await self.info().head.blockNumber >= start + count }
         _ = try await call(.pause)
         let seen = try await loop.submit { self.requests }.get()
         let deadline = ContinuousClock.now + .milliseconds(700)
@@ -117,7 +117,7 @@ final class NodeosProcess: @unchecked Sendable {
             let now = try await self.loop.submit { self.requests }.get()
             return now > seen + 1 || ContinuousClock.now > deadline
         }
-        let end = try await info().head.number
+        let end = try await info().head.blockNumber
         var blocks: [[UInt8]] = []
         for number in start + 1...end { blocks.append(try await block(try #require(try await id(at: number)))) }
         return blocks

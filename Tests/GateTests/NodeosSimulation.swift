@@ -78,8 +78,7 @@ struct NodeosSimulation {
         for _ in 0..<Int.random(in: 0...20, using: &numbers) {
             committed.append(child(of: committed[committed.count - 1]))
         }
-        orders.committed = .init(
-            id: committed[committed.count - 1].id, previous: committed[committed.count - 1].previous)
+        orders.committed = committed[committed.count - 1].id
         at(.zero, .groupMoves)
         at(.milliseconds(100), .slot)
         at(.milliseconds(500), .fault)
@@ -210,7 +209,7 @@ extension NodeosSimulation {
         switch request {
         case .resume:
             if !orders.mayProduce { failures.append("resumes without the right to") }
-            if control.status.head?.id != committed.last?.id {
+            if control.status.head != committed.last?.id {
                 failures.append("resumes on another head than the group's")
             }
             if !mayMakeBlocks, !isDown, chain.last?.id != committed.last?.id {
@@ -258,8 +257,8 @@ extension NodeosSimulation {
             let irreversible = chain[max(chain.count - 2, 0)]
             return .info(
                 NodeosInfo(
-                    chainID: .zero, head: BlockPosition(head.id), headTime: BlockTimestamp(slot: 100),
-                    irreversible: BlockPosition(irreversible.id)))
+                    chainID: .zero, head: head.id, headTime: BlockTimestamp(slot: 100),
+                    irreversible: irreversible.id))
         case .isPaused: return .isPaused(isPaused)
         case .pause:
             note("carries out pause\(isLate ? ", late" : "")")
@@ -333,7 +332,7 @@ extension NodeosSimulation {
 
     private mutating func commit(_ block: Block) {
         committed.append(block)
-        orders.committed = .init(id: block.id, previous: block.previous)
+        orders.committed = block.id
         feedControl(.orders(orders))
     }
 

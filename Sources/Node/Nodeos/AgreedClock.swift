@@ -16,7 +16,7 @@ struct AgreedClock {
     /// Call this about once a second.
     mutating func look(wall: Int64, isOff: Bool, at now: Instant) {
         let new = wall - now.nanoseconds / 1_000_000
-        guard let base, abs(new - base) > NodeosControl.Bounds().clockOffset else {
+        guard let base, abs(new - base) > NodeosTiming.maxClockOffset else {
             if !isOff { self.base = new }
             jumpedAt = nil
             return

@@ -30,7 +30,8 @@ extension NodeosStatus {
         case .wrongChain(let chain): return "is on another chain than the group, \(chain)"
         case .unsupported(let why): return "is not supported: \(why)"
         case .behind: return "is behind the group"
-        case .diverged(let head): return "has a head that the group did not commit: \(head)"
+        case .diverged(let head):
+            return "has a head that the group did not commit: \(head.blockNumber) (\(head.hex.prefix(16)))"
         case .well: break
         }
         if clockOffset != nil { return "has a clock that differs by seconds from this machine's" }
@@ -44,14 +45,14 @@ extension NodeosStatus {
 }
 
 extension NodeosAttachment {
-    var document: StatusDocument.Nodeos? {
-        guard let status = driver?.status else { return nil }
+    var document: StatusDocument.Nodeos {
+        let status = driver.status
         var document = StatusDocument.Nodeos(
             http: "\(settings.http.scheme.rawValue)://\(settings.http.hostAndPort)", reachable: status.isReachable,
             condition: status.condition.word, production: status.production.rawValue)
         document.chainID = status.chainID.map { "\($0)" }
-        document.head = status.head.map { BlockReference(blockNum: $0.number, blockID: $0.id.hex) }
-        document.lastIrreversibleBlockNum = status.irreversible?.number
+        document.head = status.head.map { BlockReference(blockNum: $0.blockNumber, blockID: $0.hex) }
+        document.lastIrreversibleBlockNum = status.irreversible?.blockNumber
         document.distance = status.distance
         let p2pStatus = p2p?.status
         let clockOffset = status.clockOffset ?? p2pStatus?.nodeosClockOffset
@@ -88,7 +89,7 @@ extension NodeosAttachment {
                 "its last block is stamped ahead of this machine's clock by more than 5 s: set nodeos's clock"
         } else if isClockOff {
             document.problem = "this machine's clock differs from those of the other peers by more than 5 s: set it"
-        } else if let clockOffset, abs(clockOffset) > NodeosControl.Bounds().clockOffset, status.condition != .well {
+        } else if let clockOffset, abs(clockOffset) > NodeosTiming.maxClockOffset, status.condition != .well {
             let direction = clockOffset > 0 ? "ahead of" : "behind"
             document.problem =
                 "nodeos's clock is \(abs(clockOffset) / 1000) s \(direction) this machine's: set it, or restart nodeos"
@@ -117,12 +118,13 @@ extension NodeosAttachment {
     }
 
     func addMetrics(to page: inout MetricsPage) {
-        guard let status = driver?.status else { return }
+        let status = driver.status
         page.gauge("prodha_nodeos_reachable", "1 when nodeos answers.", status.isReachable ? 1 : 0)
         page.gauge("prodha_nodeos_well", "1 when nodeos could produce or follow.", isWell ? 1 : 0)
         page.gauge(
             "prodha_nodeos_producing", "1 when nodeos was told to produce.", status.production == .resumed ? 1 : 0)
-        page.gauge("prodha_nodeos_head_block_num", "The number of nodeos's head.", Double(status.head?.number ?? 0))
+        page.gauge(
+            "prodha_nodeos_head_block_num", "The number of nodeos's head.", Double(status.head?.blockNumber ?? 0))
         page.gauge(
             "prodha_nodeos_distance_blocks", "The group's head minus nodeos's, in blocks.", Double(status.distance ?? 0)
         )

@@ -16,10 +16,10 @@ extension NodeosAttachment: SignatureGateOwner {
         }
     }
 
-    func askForHead(_ question: SignaturePermit.Question) { driver?.confirm(question) }
+    func askForHead(_ question: SignaturePermit.Question) { driver.handle(.confirm(question)) }
 
     func sawRequest(isRefused: Bool) {
-        driver?.saw(isRefused ? .refused : .signed)
+        driver.handle(.signing(isRefused ? .refused : .signed))
         let now = Clock.now()
         overdue.sawSigningRequest(at: now)
         if signatures?.trouble == nil { troubleSeen = nil } else { troubleSeen = (troubleSeen?.first ?? now, now) }
@@ -28,11 +28,10 @@ extension NodeosAttachment: SignatureGateOwner {
 }
 
 extension NodeosAttachment: P2PGateOwner {
-    var chainID: Checksum256? { driver?.status.chainID }
+    var chainID: Checksum256? { driver.status.chainID }
 
     var isNodeosReady: Bool {
-        guard let driver else { return true }
-        return (driver.isKnownPaused || driver.status.production == .resumed) && !publicBlocks.isUnderWay
+        (driver.isKnownPaused || driver.status.production == .resumed) && !publicBlocks.isUnderWay
     }
 
     private func producer(of block: SignedBlockView) -> P2PProducer {
@@ -45,13 +44,13 @@ extension NodeosAttachment: P2PGateOwner {
 
     /// Another region continued without a block that is irreversible for nodeos, so nodeos cannot return to the chain
     /// by itself.
-    var isOrphaned: Bool { driver?.status.irreversible.map { height(of: $0.id) == .orphaned } ?? false }
+    var isOrphaned: Bool { driver.status.irreversible.map { height(of: $0) == .orphaned } ?? false }
 
     func outgoing(block: SignedBlockView) -> P2POutgoingVerdict {
         P2POutgoingFacts(
             producer: producer(of: block), height: height(of: block.id),
             isSignedHere: block.signature.map { signatures?.gave($0) ?? false } ?? false,
-            isIrreversible: driver?.status.hasMadeIrreversible(block.number) ?? false,
+            isIrreversible: driver.status.hasMadeIrreversible(block.number),
             isPublic: publicBlocks.contains(block.id)
         ).verdict(on: block.id)
     }
@@ -71,9 +70,9 @@ extension NodeosAttachment: P2PGateOwner {
         let state = node.replica.state
         let isActive = state.head != nil && state.region.activity != .standby
         let production: P2PIncomingFacts.Production =
-            if driver?.isKnownPaused == true {
+            if driver.isKnownPaused {
                 .paused
-            } else if driver?.status.head == nil {
+            } else if driver.status.head == nil {
                 .unknown
             } else {
                 .possible
@@ -87,10 +86,10 @@ extension NodeosAttachment: P2PGateOwner {
     }
 
     private func presence(of block: SignedBlockView) -> P2PIncomingFacts.Presence {
-        guard let status = driver?.status, let head = status.head, case .well = status.condition else {
+        guard let head = driver.status.head, case .well = driver.status.condition else {
             return .lacksOrUnknown
         }
-        return block.number <= head.number && committedIDs[block.number] == block.id ? .has : .lacksOrUnknown
+        return block.number <= head.blockNumber && committedIDs[block.number] == block.id ? .has : .lacksOrUnknown
     }
 
     var mayWithholdTransactions: Bool { node.transactions.queue != nil }
@@ -99,7 +98,7 @@ extension NodeosAttachment: P2PGateOwner {
 
     func nodeosLeft() {
         signatures?.nodeosMayHaveRestarted()
-        driver?.lostLinks()
+        driver.handle(.linksLost)
     }
 
     func held(block: SignedBlockView) {

@@ -58,7 +58,7 @@ extension NodeosAttachment {
                 end(.refused(.doesNotFit(.epochChanged(state.region.epoch))))
             }
         }
-        guard isBootstrapping, let driver, case .well = driver.status.condition,
+        guard isBootstrapping, case .well = driver.status.condition,
             let chainID = driver.status.chainID
         else {
             bootstrap = BootstrapProgress()
@@ -66,8 +66,8 @@ extension NodeosAttachment {
         }
         if node.replica.need == .chain { return node.bootstrap(.init(chainID: chainID, base: nil)) }
         let others = node.nodeosReports.values.filter { $0.chainID == chainID }
-        let irreversible = (others.map(\.irreversible) + [driver.status.irreversible?.number ?? 0]).max() ?? 0
-        let heads = others.compactMap(\.places.first) + [driver.status.head?.id].compactMap { $0 }
+        let irreversible = (others.map(\.irreversible) + [driver.status.irreversible?.blockNumber ?? 0]).max() ?? 0
+        let heads = others.compactMap(\.places.first) + [driver.status.head].compactMap { $0 }
         bootstrap.look(Set(heads), at: now)
         guard driver.isKnownPaused else { return }
         // All nodeos of the group are paused. If heads still move, somebody else makes blocks.

@@ -14,7 +14,7 @@ import Vocabulary
 
 /// The nodeos beside this peer and the gates around it. Passes the group's decisions to them, and their questions to
 /// the group. Runs on the node's event loop.
-final class NodeosAttachment {
+final class NodeosAttachment: NodeosDriverOwner {
     let settings: AttachmentSettings
     unowned let node: Node
     let http: HTTPClient
@@ -22,7 +22,9 @@ final class NodeosAttachment {
     private let feed: BlockFeedSession
     private let lock: NodeosLock
     let halt: DebugHalt?
-    private(set) var driver: NodeosDriver?
+    private(set) lazy var driver = NodeosDriver(
+        eventLoop: node.eventLoop, client: client, producers: settings.producers, owner: self, now: Clock.now,
+        wallClock: Clock.unixMilliseconds)
     private(set) var signatures: SignatureGate?
     private(set) var p2p: P2PGate?
     private var signingServer: HTTPServer?
@@ -98,24 +100,13 @@ final class NodeosAttachment {
                 wallClock: Clock.unixMilliseconds)
         }
         finalizerActivation = settings.finalizer.map { FinalizerActivation($0, self) }
-        let node = NIOLoopBound(node, eventLoop: node.eventLoop)
-        driver = NodeosDriver(
-            eventLoop: node.value.eventLoop, client: client, producers: settings.producers,
-            hooks: .init(
-                now: Clock.now, wallClock: Clock.unixMilliseconds,
-                load: { number in node.value.committedBlock(number).map { $0?.bytes } },
-                propose: { [unowned self] in proposeOwn($0) },
-                confirmed: { [unowned self] question, head in
-                    signatures?.answered(question, head: head, committed: self.node.replica.state.head?.block.id)
-                },
-                statusChanged: { [unowned self] in statusChanged($0) }))
     }
 
     // MARK: - Start and end
 
     /// Fails if a port is not available.
     func start() -> EventLoopFuture<Void> {
-        driver?.start()
+        driver.start()
         follow(Clock.now())
         var started = node.eventLoop.makeSucceededVoidFuture()
         if let p2p { started = p2p.start() }
@@ -132,7 +123,7 @@ final class NodeosAttachment {
         finalizerActivation?.stop()
         let loop = node.eventLoop
         return pauseAtEnd().assumeIsolated().flatMap { [self] in
-            driver?.stop()
+            driver.stop()
             feed.stop()
             return signingServer?.stop() ?? loop.makeSucceededVoidFuture()
         }.flatMap { [self] in p2p?.stop() ?? loop.makeSucceededVoidFuture() }
@@ -144,7 +135,7 @@ final class NodeosAttachment {
         let promise = loop.makePromise(of: Void.self)
         let deadline = NIODeadline.now() + .seconds(1)
         func look() {
-            guard let driver, !driver.isKnownPaused, driver.status.isReachable, NIODeadline.now() < deadline else {
+            guard !driver.isKnownPaused, driver.status.isReachable, NIODeadline.now() < deadline else {
                 return promise.succeed()
             }
             loop.assumeIsolated().scheduleTask(in: .milliseconds(10)) { look() }
@@ -165,7 +156,7 @@ final class NodeosAttachment {
             }
             if request.connection != lastSigningConnection {
                 lastSigningConnection = request.connection
-                if !signatures.permit.expectsNewConnection { driver?.saw(.newConnection) }
+                if !signatures.permit.expectsNewConnection { driver.handle(.signing(.newConnection)) }
             }
             let started = Clock.now()
             let answer = signatures.answer(request)
@@ -198,8 +189,7 @@ final class NodeosAttachment {
         default: break
         }
         // The last blocks of a superseded region are not part of the chain.
-        new.committed =
-            node.replica.state.region.superseded == nil ? node.replica.state.head.map { .init($0.block) } : nil
+        if node.replica.state.region.superseded == nil { new.committed = node.replica.state.head?.block.id }
         new.chainID = node.replica.state.chainID
         let region = node.replica.state.region
         new.isStandby = region.epoch > 0 && region.activity == .standby
@@ -207,7 +197,7 @@ final class NodeosAttachment {
         if !new.mayProduce || new.lacksVotes { overdue.stop() }
         if new != orders {
             orders = new
-            driver?.follow(new)
+            driver.handle(.orders(new))
         }
         publicBlocks.follow()
         checkWhenLeaseEnds(now)
@@ -258,6 +248,12 @@ final class NodeosAttachment {
         if let head = node.replica.state.head { committedIDs.insert(head.block.id) }
     }
 
+    func loadBlock(_ number: UInt32) -> EventLoopFuture<[UInt8]?> { node.committedBlock(number).map { $0?.bytes } }
+
+    func confirmed(_ question: UInt64, head: BlockID?) {
+        signatures?.answered(question, head: head, committed: node.replica.state.head?.block.id)
+    }
+
     // MARK: - Proposals
 
     /// The driver found nodeos's own block on top of the group's head.
@@ -285,7 +281,7 @@ final class NodeosAttachment {
         node.commit(block, bytes: bytes).assumeIsolated().whenSuccess { [unowned self] answer in
             node.counters.note(answer, above: lastIndex, took: Clock.now() - started)
             guard case .refused(let refusal) = answer else { return }
-            driver?.notCommitted(block.id)
+            driver.handle(.notCommitted(block.id))
             guard lastRefused != block.id else { return }
             lastRefused = block.id
             node.events.emit(
@@ -313,14 +309,14 @@ final class NodeosAttachment {
         // This machine's clock may just have jumped.
         let wall = min(Clock.unixMilliseconds(), agreedClock.time(at: Clock.now()) ?? .max)
         let ahead = slot.unixMilliseconds - wall
-        return ahead > NodeosControl.Bounds().clockOffset ? ahead / 1000 : nil
+        return ahead > NodeosTiming.maxClockOffset ? ahead / 1000 : nil
     }
 
-    private func statusChanged(_ status: NodeosStatus) {
+    func statusChanged(_ status: NodeosStatus) {
         // The block was replaced, or the clock was set.
-        if let head = status.head, head.id != stampedAhead { stampedAhead = nil }
-        if let head = status.head { places.insert(head.id) }
-        if let irreversible = status.irreversible { places.insert(irreversible.id) }
+        if let head = status.head, head != stampedAhead { stampedAhead = nil }
+        if let head = status.head { places.insert(head) }
+        if let irreversible = status.irreversible { places.insert(irreversible) }
         if let head = status.pausedAt, head == node.replica.state.head?.block.id {
             signatures?.confirmedPaused()
         }
@@ -333,7 +329,7 @@ final class NodeosAttachment {
 
     /// Most peers' clocks differ from this machine's, whose time nodeos writes into blocks.
     var isClockOff: Bool {
-        let bound = Duration.milliseconds(NodeosControl.Bounds().clockOffset)
+        let bound = Duration.milliseconds(NodeosTiming.maxClockOffset)
         let offsets = node.links?.links.values.compactMap { $0.connectedSince == nil ? nil : $0.clockOffset } ?? []
         let agreeing = offsets.count { $0 <= bound && $0 >= .zero - bound } + 1
         return agreeing * 2 < offsets.count + 1
@@ -352,12 +348,12 @@ final class NodeosAttachment {
 
     /// nodeos could produce or follow at once.
     var isWell: Bool {
-        !hasClockTrouble && !hasSignerTrouble(Clock.now()) && !isOrphaned && !lacksVotes && driver?.isWell ?? false
+        !hasClockTrouble && !hasSignerTrouble(Clock.now()) && !isOrphaned && !lacksVotes && driver.isWell
     }
 
     /// Why this peer may not produce although the group would let it.
     var obstacle: CanProduceReason? {
-        guard let status = driver?.status else { return .nodeosUnreachable }
+        let status = driver.status
         switch status.condition {
         case .unreachable: return .nodeosUnreachable
         case .wrongChain: return .nodeosWrongChain
@@ -377,8 +373,4 @@ extension AttachmentSettings {
 
     /// The p2p address at which nodeos receives the group's blocks.
     var p2pAddress: HostPort { p2p?.node ?? HostPort(host: http.host, port: Self.defaultP2PPort) }
-}
-
-extension NodeosStatus {
-    var isReachable: Bool { if case .unreachable = condition { false } else { true } }
 }

@@ -66,7 +66,7 @@ final class PublicBlockSearch {
 
     func contains(_ id: BlockID) -> Bool { blocks.contains(id) }
 
-    private var floor: UInt32? { attachment.driver?.status.irreversible?.number }
+    private var floor: UInt32? { attachment.driver.status.irreversible?.blockNumber }
 
     /// A block that arrived on standby. Another region made it and had published it before.
     func cameIn(_ block: SignedBlockView) {
@@ -100,7 +100,7 @@ final class PublicBlockSearch {
     }
 
     private func goOn() {
-        guard !isAsking, !isStuck, let floor, attachment.driver?.status.isReachable == true else { return }
+        guard !isAsking, !isStuck, let floor, attachment.driver.status.isReachable else { return }
         blocks.drop(orphansUpTo: floor)
         guard let id = blocks.orphans.last else { return }
         isAsking = true

@@ -86,12 +86,13 @@ extension PeerReport {
 extension PeerReport.Nodeos {
     /// nil before nodeos has answered.
     init?(_ attachment: NodeosAttachment) {
-        guard let status = attachment.driver?.status, let chainID = status.chainID else { return nil }
+        let status = attachment.driver.status
+        guard let chainID = status.chainID else { return nil }
         self.init(
             // A peer whose file forbids it to produce must not be chosen as a successor.
             isWell: attachment.isWell && status.isReachable && !attachment.node.replica.isForbidden(),
             chainID: chainID,
-            irreversible: status.irreversible?.number ?? 0, places: attachment.places.ids)
+            irreversible: status.irreversible?.blockNumber ?? 0, places: attachment.places.ids)
     }
 }
 
