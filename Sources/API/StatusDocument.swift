@@ -315,6 +315,51 @@ public struct StatusDocument: Document {
     }
 }
 
+extension StatusDocument {
+    /// The members that `prodha status` shows. Add new ones at the end, because scripts count the fields of the TSV.
+    public static let columns: [StatusColumn<Self>] = [
+        .init("term", title: "term", isNumber: true, dropOrder: 9) { $0.raft.term },
+        .init("leader_id") { $0.raft.leaderID },
+        .init("lease_held") { $0.raft.lease.held },
+        .init(
+            "lease_remaining_ms", title: "lease", isNumber: true, dropOrder: 4,
+            cell: { $0.raft.lease.held ? $0.raft.lease.remainingMS : nil }, value: { $0.raft.lease.remainingMS }),
+        .init("commit_index", title: "commit", isNumber: true, dropOrder: 5) { $0.raft.commitIndex },
+        .init("applied_index") { $0.raft.appliedIndex },
+        .init("head_block_num", title: "head", isNumber: true, dropOrder: 6) { $0.production.head?.blockNum },
+        .init("head_block_id") { $0.production.head?.blockID },
+        .init("can_produce", title: "produce", cell: { $0.produceText }, value: { $0.production.canProduce }),
+        .init("reason") { $0.production.reason },
+        .init("region_active") { $0.production.regionActive },
+        .init("epoch") { $0.production.epoch },
+        .init("paused") { $0.production.paused },
+        .init(
+            "version", title: "version", dropOrder: 1, cell: { printable($0.peer.version, limit: 24) },
+            value: { $0.peer.version }),
+        .init("uptime_ms", title: "uptime", isNumber: true, dropOrder: 2) { $0.peer.uptimeMS },
+        .init("nodeos", title: "nodeos", dropOrder: 8, cell: { $0.nodeosText }, value: { $0.nodeos?.condition }),
+        .init("nodeos_head_block_num") { $0.nodeos?.head?.blockNum },
+        .init("region_state") { $0.production.state },
+        .init("activated_epoch") { $0.production.activatedEpoch },
+        .init("switch") { $0.production.switch?.id },
+    ]
+
+    public var produceText: String {
+        production.canProduce ? "yes" : production.reason.map { printable($0.rawValue, limit: 40) } ?? "no"
+    }
+
+    /// Empty without an attached nodeos.
+    private var nodeosText: String {
+        guard let nodeos else { return "" }
+        switch nodeos.condition {
+        case "unreachable": return "down"
+        case "behind": return "behind \(nodeos.distance.map(String.init) ?? "?")"
+        case "well": return nodeos.production == "resumed" ? "produces" : printable(nodeos.production, limit: 16)
+        default: return printable(nodeos.condition, limit: 16)
+        }
+    }
+}
+
 /// What stops the block producer while its peer may not produce.
 public struct ProducerControl: Word {
     public let rawValue: String

@@ -11,7 +11,7 @@ struct StatusTable {
         // The mark of the row comes first, and has no title.
         let columns = Array(StatusColumn.shown.enumerated())
         let numbers = columns.filter { $0.element.isNumber }.map { $0.offset + 1 }
-        let expendable = columns.compactMap { place, column in column.goes.map { (order: $0, place: place + 1) } }
+        let expendable = columns.compactMap { place, column in column.dropOrder.map { (order: $0, place: place + 1) } }
         listing = Listing(
             titles: [""] + columns.map { $0.element.title ?? "" }, numbers: Set(numbers),
             expendable: expendable.sorted { $0.order < $1.order }.map(\.place), rows: rows, width: width, gaps: 1...2)
