@@ -76,7 +76,6 @@ private struct Reading: Equatable {
     var passed: [UInt8] = []
     var blocks: [BlockID] = []
     var error: P2PLinkError?
-    var frames: UInt64 = 0
     /// Of a frame that is not whole; nothing is known of it after an error.
     var buffered = 0
 
@@ -86,13 +85,11 @@ private struct Reading: Equatable {
         var (kinds, passed, blocks): ([UInt32], [UInt8], [BlockID]) = ([], [], [])
         for piece in pieces {
             do throws(P2PLinkError) {
-                try reader.read(ByteBuffer(bytes: piece)) { type, frame throws(P2PLinkError) in
-                    kinds.append(type.code)
-                    if let frame {
-                        if type == .handshake { try P2PSessionOpening.check(frame) }
-                        if type == .signedBlock { blocks.append(try checkedView(frame).id) }
-                    }
-                    return isKept(type, kept) ? .swallow : .pass
+                try reader.read(ByteBuffer(bytes: piece)) { frame throws(P2PLinkError) in
+                    kinds.append(frame.type.code)
+                    if frame.type == .handshake { try P2PSessionOpening.check(frame) }
+                    if frame.type == .signedBlock { blocks.append(try checkedView(frame).id) }
+                    return isKept(frame.type, kept) ? .swallow : .pass
                 } pass: {
                     passed += $0.readableBytesView
                 }
@@ -102,27 +99,26 @@ private struct Reading: Equatable {
                 break
             }
             check(reader.bufferedBytes < P2PFrameReader.lengthBytes + messageLimit, "\(reader.bufferedBytes) are held")
-            check(reader.isAtBoundary == (reader.bufferedBytes == 0), "\(reader.bufferedBytes) bytes at a boundary")
         }
-        (self.kinds, self.passed, self.blocks, frames) = (kinds, passed, blocks, reader.frames)
+        (self.kinds, self.passed, self.blocks) = (kinds, passed, blocks)
         if error == nil { buffered = reader.bufferedBytes }
     }
 }
 
 private func isKept(_ type: P2PMessageType, _ kept: UInt8) -> Bool { kept >> UInt8(type.code % 8) & 1 == 1 }
 
-private func checkedView(_ frame: P2PWholeFrame) throws(P2PLinkError) -> SignedBlockView {
-    let packed = Array(frame.bytes.readableBytesView.dropFirst(frame.contentStart))
+private func checkedView(_ frame: P2PFrame) throws(P2PLinkError) -> SignedBlockView {
+    let packed = Array(frame.content.readableBytesView)
     let header = try? BlockHeader(parsingPrefixOf: packed)
     let view: SignedBlockView
     do {
         view = try SignedBlockView(frame)
     } catch {
         check(header == nil, "the view finds no header where there is one: \(error)")
-        throw .badBlock(error)
+        throw error
     }
     check(view.header == header && view.id == header?.id, "the view sees another header: \(view.header)")
-    check(view.packed == packed && view.packedSize == packed.count, "the view is of \(view.packedSize) bytes")
+    check(view.packed == packed, "the view is of \(view.packed.count) bytes")
     if let block = try? SignedBlock(parsing: packed) {
         check(
             view.signature == (block.signature.kind == .k1 ? block.signature : nil),

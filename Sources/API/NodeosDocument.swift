@@ -10,9 +10,9 @@ extension StatusDocument {
         public var reachable: Bool
         /// `well`, `unreachable`, `wrong_chain`, `unsupported`, `behind` or `diverged`.
         public var condition: String
-        /// `unknown`, `pausing`, `paused` or `resumed`: what it was told, and is known to do.
+        /// `unknown`, `pausing`, `paused` or `resumed`: nodeos's production state, as far as it is known.
         public var production: String
-        /// Null before its first answer, like all below.
+        /// This member and the following ones are null until nodeos has answered.
         @Nullable public var chainID: String?
         @Nullable public var head: BlockReference?
         @Nullable public var lastIrreversibleBlockNum: UInt32?
@@ -20,13 +20,13 @@ extension StatusDocument {
         @Nullable public var distance: Int64?
         /// By how much nodeos's time of day is ahead of this machine's, as far as it is known.
         @Nullable public var clockOffsetMS: Milliseconds?
-        /// What it refused or did not do last, in words.
+        /// A description of the latest problem.
         @Nullable public var problem: String?
         /// Null when no signature gate is configured.
         @Nullable public var signer: Signer?
         /// Null when no p2p gate is configured.
         @Nullable public var p2p: P2P?
-        /// The keys that it votes with, once it has. Null from peers of version 0.1.0.
+        /// The keys that nodeos has voted with. Null from peers of version 0.1.0.
         @Nullable public var finalizers: [Finalizer]?
         /// Null unless `nodeos.finalizer` is configured.
         @Nullable public var finalizerActivation: FinalizerActivation?
@@ -39,7 +39,7 @@ extension StatusDocument {
         }
     }
 
-    /// What has become of the finalizer key that is to count on the chain while this peer leads.
+    /// The activation of the finalizer key that must be active on the chain while this peer leads.
     public struct FinalizerActivation: Codable, Hashable, Sendable {
         public struct State: Word {
             public let rawValue: String
@@ -54,9 +54,9 @@ extension StatusDocument {
 
         public var finalizerKey: String
         public var state: State
-        /// Of the last one that is in a committed block.
+        /// The latest activation transaction that was committed.
         @Nullable public var transactionID: String?
-        /// Why the last try came to nothing.
+        /// Why the last attempt failed.
         @Nullable public var problem: String?
 
         public init(finalizerKey: String, state: State) {
@@ -72,7 +72,7 @@ extension StatusDocument {
         /// The block that it voted for last, and how long ago.
         public var lastVoteBlockNum: UInt32
         public var lastVoteMS: Milliseconds
-        /// Another nodeos was heard voting with the same key within a minute.
+        /// Another nodeos voted with the same key within the last minute.
         public var shared: Bool
 
         public init(publicKey: String, lastVoteBlockNum: UInt32, lastVoteMS: Milliseconds, shared: Bool) {
@@ -83,102 +83,74 @@ extension StatusDocument {
         }
     }
 
-    /// The signature gate, since the process started.
+    /// The signature gate. Its counters start with the process.
     public struct Signer: Codable, Hashable, Sendable {
         /// The first one of `publicKeys`.
         public var publicKey: String
-        /// All that the gate signs for. Null from peers of version 0.1.0.
+        /// All keys that the gate signs for. Null from peers of version 0.1.0.
         @Nullable public var publicKeys: [String]?
         public var keys: [String] { publicKeys ?? [publicKey] }
-        public var signed: UInt64
+        public var signed: UInt64 = 0
         /// Requests for a digest that was signed just before.
-        public var repeated: UInt64
-        /// By reason.
-        public var refused: [String: UInt64]
-        public var malformed: UInt64
-        /// A signature is out whose block is not committed.
-        public var outstanding: Bool
+        public var repeated: UInt64 = 0
+        /// Refused requests, by reason.
+        public var refused: [String: UInt64] = [:]
+        public var malformed: UInt64 = 0
+        /// The gate has signed a block that is not committed yet.
+        public var outstanding = false
 
-        public init(
-            publicKeys: [String], signed: UInt64, repeated: UInt64, refused: [String: UInt64], malformed: UInt64,
-            outstanding: Bool
-        ) {
+        public init(publicKeys: [String]) {
             publicKey = publicKeys.first ?? ""
             self.publicKeys = publicKeys
-            self.signed = signed
-            self.repeated = repeated
-            self.refused = refused
-            self.malformed = malformed
-            self.outstanding = outstanding
         }
     }
 
-    /// The p2p gate; counts are since the process started.
+    /// The p2p gate. Its counters start with the process.
     public struct P2P: Codable, Hashable, Sendable {
-        public var links: [Link]
-        public var peers: [Peer]
-        /// Blocks kept back, by id, and blocks released.
-        public var held: UInt64
-        public var released: UInt64
-        public var duplicates: UInt64
+        public var links: [Link] = []
+        public var peers: [Peer] = []
+        /// Blocks that were held back, each id once, and blocks that were released.
+        public var held: UInt64 = 0
+        public var released: UInt64 = 0
+        /// Blocks from nodeos that were dropped because the gate had already sent them over the link.
+        public var duplicates: UInt64 = 0
         /// Blocks from outside that were dropped, by reason.
-        public var dropped: [String: UInt64]
+        public var dropped: [String: UInt64] = [:]
 
-        public init(
-            links: [Link], peers: [Peer], held: UInt64, released: UInt64, duplicates: UInt64, dropped: [String: UInt64]
-        ) {
-            self.links = links
-            self.peers = peers
-            self.held = held
-            self.released = released
-            self.duplicates = duplicates
-            self.dropped = dropped
-        }
+        public init() {}
 
         public struct Link: Codable, Hashable, Sendable {
+            /// Links are numbered from 1 in the order of their creation.
             public var number: UInt64
-            /// The outside node's address.
+            /// The other node's address.
             public var outside: String
-            /// `in`: it dialled; `out`: the gate dialled; `nodeos`: the local nodeos dialled its gate.
+            /// Who connected: the other node (`in`), the gate (`out`) or the local nodeos (`nodeos`).
             public var direction: String
-            /// Both handshakes have gone through.
-            public var up: Bool
-            public var bytesIn: UInt64
-            public var bytesOut: UInt64
-            public var held: UInt64
-            public var released: UInt64
-            public var queuedBytes: Int
+            /// Both handshakes have passed.
+            public var up = false
+            /// The traffic includes released blocks, but no frames that were held back or dropped.
+            public var bytesIn: UInt64 = 0
+            public var bytesOut: UInt64 = 0
+            public var held: UInt64 = 0
+            public var released: UInt64 = 0
+            public var queuedBytes = 0
 
-            public init(
-                number: UInt64, outside: String, direction: String, up: Bool, bytesIn: UInt64, bytesOut: UInt64,
-                held: UInt64, released: UInt64, queuedBytes: Int
-            ) {
+            public init(number: UInt64, outside: String, direction: String) {
                 self.number = number
                 self.outside = outside
                 self.direction = direction
-                self.up = up
-                self.bytesIn = bytesIn
-                self.bytesOut = bytesOut
-                self.held = held
-                self.released = released
-                self.queuedBytes = queuedBytes
             }
         }
 
         /// One of `nodeos.p2p.peers`.
         public struct Peer: Codable, Hashable, Sendable {
             public var address: String
-            public var linked: Bool
+            public var linked = false
             /// Attempts that failed in a row.
-            public var failures: Int
+            public var failures = 0
             @Nullable public var lastFailure: String?
 
-            public init(address: String, linked: Bool, failures: Int, lastFailure: String?) {
-                self.address = address
-                self.linked = linked
-                self.failures = failures
-                self.lastFailure = lastFailure
-            }
+            public init(address: String) { self.address = address }
         }
     }
 }

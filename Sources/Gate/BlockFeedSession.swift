@@ -19,21 +19,14 @@ public final class BlockFeedSession {
     /// nodeos closes a session that is silent for 10 s.
     static let keepalive = TimeAmount.seconds(5)
 
-    private enum State {
-        case closed
-        case opening(EventLoopFuture<any Channel>)
-        case open(any Channel)
-    }
-
     private let eventLoop: any EventLoop
     private let node: HostPort
     private let wallClock: () -> Int64
-    private var state = State.closed
+    /// The latest session. `channel` is nil while it is being opened.
+    private var session: (opened: EventLoopFuture<any Channel>, channel: (any Channel)?)?
     private var isStopped = false
 
-    /// - Parameters:
-    ///   - node: where the local nodeos listens for p2p.
-    ///   - wallClock: milliseconds since 1970.
+    /// `node` is where the local nodeos listens for p2p. `wallClock` returns milliseconds since 1970.
     public init(eventLoop: any EventLoop, node: HostPort, wallClock: @escaping () -> Int64) {
         self.eventLoop = eventLoop
         self.node = node
@@ -41,7 +34,7 @@ public final class BlockFeedSession {
     }
 
     /// Completes when the block is sent, which does not mean that nodeos accepted it. Fails only with `NodeosFailure`.
-    func give(_ block: FeedBlock, chainID: Checksum256) -> EventLoopFuture<Void> {
+    func send(_ block: FeedBlock, chainID: Checksum256) -> EventLoopFuture<Void> {
         eventLoop.preconditionInEventLoop()
         let frame = P2PSessionOpening.frame(.signedBlock, ByteBuffer(bytes: block.bytes))
         return channel(chainID).flatMap { channel in
@@ -54,22 +47,15 @@ public final class BlockFeedSession {
     /// Closes the session for good.
     public func stop() {
         isStopped = true
-        if case .open(let channel) = state { channel.close(promise: nil) }
-        state = .closed
+        session?.opened.whenSuccess { $0.close(promise: nil) }
     }
 
     private func channel(_ chainID: Checksum256) -> EventLoopFuture<any Channel> {
-        switch state {
-        case .open(let channel) where channel.isActive: return eventLoop.makeSucceededFuture(channel)
-        case .opening(let future): return future
-        case .open, .closed: break
-        }
         guard !isStopped else { return eventLoop.makeFailedFuture(NodeosFailure.unreachable("shutting down")) }
+        if let session, session.channel?.isActive ?? true { return session.opened }
         let opened = eventLoop.makePromise(of: (any Channel).self)
-        state = .opening(opened.futureResult)
-        let hello = P2PSessionOpening.handshake(
-            chainID: chainID, nodeID: (0..<32).map { _ in UInt8.random(in: .min ... .max) },
-            unixMilliseconds: wallClock(), wants: .blocks)
+        session = (opened.futureResult, nil)
+        let hello = P2PSessionOpening.handshake(chainID: chainID, unixMilliseconds: wallClock(), blocksOnly: true)
         let handler = NIOLoopBound(
             BlockFeedHandler(hello: hello, opened: opened, wallClock: wallClock), eventLoop: eventLoop)
         ClientBootstrap(group: eventLoop)
@@ -87,11 +73,8 @@ public final class BlockFeedSession {
             }
         opened.futureResult.assumeIsolated().whenComplete { [self] result in
             switch result {
-            case .success(let channel) where !isStopped: state = .open(channel)
-            case .success(let channel):
-                channel.close(promise: nil)
-                state = .closed
-            case .failure: state = .closed
+            case .success(let channel): session?.channel = channel
+            case .failure: session = nil
             }
         }
         return opened.futureResult
@@ -121,7 +104,7 @@ private final class BlockFeedHandler: ChannelInboundHandler {
         let loop = context.eventLoop.assumeIsolated()
         loop.scheduleTask(in: BlockFeedSession.openingTime) {
             guard self.opened != nil else { return }
-            self.fail(.noAnswer("nodeos's p2p port takes connections and says nothing"), context)
+            self.fail(.noAnswer("nodeos's p2p port accepts connections but sends no handshake"), context)
         }
         let channel = context.channel
         timer = context.eventLoop.scheduleRepeatedTask(
@@ -133,16 +116,12 @@ private final class BlockFeedHandler: ChannelInboundHandler {
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         do throws(P2PLinkError) {
-            try reader.read(unwrapInboundIn(data)) { type, frame throws(P2PLinkError) in
-                switch type {
-                case .handshake:
-                    if let frame { try P2PSessionOpening.check(frame) }
+            try reader.read(unwrapInboundIn(data)) { frame throws(P2PLinkError) in
+                if frame.type == .goAway { throw .openingRefused(frame.goAwayReason) }
+                if frame.type == .handshake {
+                    try P2PSessionOpening.check(frame)
                     opened?.succeed(context.channel)
                     opened = nil
-                case .goAway: throw .openingRefused(frame.flatMap(\.goAwayReason))
-                case .chainSize, .time, .notice, .request, .syncRequest, .signedBlock, .packedTransaction, .vote,
-                    .unknown:
-                    break
                 }
                 return .swallow
             } pass: { _ in

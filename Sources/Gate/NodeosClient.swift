@@ -124,7 +124,7 @@ public final class NodeosClient {
             guard let chainID else {
                 return loop.makeFailedFuture(NodeosFailure.unreachable("it has not told its chain yet"))
             }
-            return feed.give(block, chainID: chainID).map { .done }
+            return feed.send(block, chainID: chainID).map { .done }
         case .blockID(let number): (target, body, limit) = blockInfo(number)
         case .previous(let id): (target, body, limit) = blockInfo(id.blockNumber)
         case .rawBlock(let id):

@@ -2,229 +2,123 @@
 import Antelope
 import NIOCore
 
-/// Splits one direction of a p2p stream into frames and passes on those that are permitted. Consecutive frames are
-/// passed on together, without copying them or reading more than their kind. Only complete frames are passed on, so
-/// other data can be sent between any two of them. If a frame with a block arrives in several pieces, they are joined,
-/// which is its only copy.
-///
-/// Holds at most the beginning of one frame, and little more memory than was received.
+/// Splits one direction of a p2p stream into frames and passes on those that are permitted. Only complete frames are
+/// passed on, so other data can be sent between any two of them. Consecutive frames are passed on together, and only a
+/// frame that arrives in several pieces is copied. The reader holds at most the beginning of one frame.
 struct P2PFrameReader {
     /// Size of the length field before each message.
     static let lengthBytes = 4
-    /// Size of the length field and the longest kind.
-    private static let headBytes = lengthBytes + 5
-    /// Smaller pieces are appended to the piece before, so that single bytes do not need a buffer each.
-    private static let keptPieceBytes = 4096
 
     enum Verdict { case pass, swallow }
+    typealias Judge = (P2PFrame) throws(P2PLinkError) -> Verdict
 
-    /// The longest message including its kind, in bytes.
+    /// The longest message including its type, in bytes.
     let maxFrameBytes: Int
-    /// The same before the handshake.
-    var maxEarlyFrameBytes: Int
-    /// `judge` also receives transactions.
-    let showsTransactions: Bool
-    /// Complete frames so far.
-    private(set) var frames: UInt64 = 0
-    private var sawHandshake = false
+    /// A lower limit that applies until the handshake arrives.
+    var maxEarlyFrameBytes: Int?
+    /// The beginning of an incomplete frame.
+    private var partial = ByteBuffer()
 
-    /// An incomplete frame: its pieces, their size, and its first bytes up to `headBytes`.
-    private var pieces: [ByteBuffer] = []
-    private var pendingBytes = 0
-    private var head: [UInt8] = []
+    init(maxFrameBytes: Int) { self.maxFrameBytes = maxFrameBytes }
 
-    init(maxFrameBytes: Int, showsTransactions: Bool = false) {
-        self.maxFrameBytes = maxFrameBytes
-        self.showsTransactions = showsTransactions
-        maxEarlyFrameBytes = maxFrameBytes
-    }
+    var bufferedBytes: Int { partial.readableBytes }
 
-    /// There is no incomplete frame.
-    var isAtBoundary: Bool { pendingBytes == 0 }
-
-    /// Bytes of the incomplete frame.
-    var bufferedBytes: Int { pendingBytes }
-
-    /// Reads the next part of the stream. `judge` is called for each complete frame, and receives the frame itself if
-    /// `isShown` says so. Everything before that frame has already been given to `pass`. After an error the link must
-    /// be closed.
-    mutating func read(
-        _ chunk: ByteBuffer,
-        judge: (P2PMessageType, P2PWholeFrame?) throws(P2PLinkError) -> Verdict,
-        pass: (ByteBuffer) -> Void
-    ) throws(P2PLinkError) {
+    /// Reads the next part of the stream, and calls `judge` for each complete frame. Before a block or vote is judged,
+    /// all earlier frames are given to `pass`. After an error the link must be closed.
+    mutating func read(_ chunk: ByteBuffer, judge: Judge, pass: (ByteBuffer) -> Void) throws(P2PLinkError) {
         var chunk = chunk
-        if pendingBytes > 0 {
-            try complete(&chunk, judge: judge, pass: pass)
-            guard pendingBytes == 0 else { return }
-        }
-        // Complete frames in this chunk that may pass.
-        var runStart = chunk.readerIndex
-        var position = runStart
-        let end = chunk.writerIndex
-        func run(upTo position: Int) {
-            guard position > runStart, let run = chunk.getSlice(at: runStart, length: position - runStart) else {
+        while bufferedBytes > 0 {
+            let missing = try (frameSize(partial) ?? Self.lengthBytes) - bufferedBytes
+            guard let piece = chunk.readSlice(length: missing) else {
+                partial.writeBuffer(&chunk)
                 return
             }
-            pass(run)
+            partial.writeImmutableBuffer(piece)
+            partial = try readFrames(partial, judge, pass)
         }
-        do throws(P2PLinkError) {
-            while end - position >= Self.lengthBytes {
-                let size = try frameSize(chunk.getInteger(at: position, endianness: .little, as: UInt32.self) ?? 0)
-                guard size <= end - position else { break }
-                let (type, contentStart) = try Self.kind(
-                    (position..<min(position + size, position + Self.headBytes)).lazy.map {
-                        chunk.getInteger(at: $0, as: UInt8.self) ?? 0
-                    })
-                count(type)
-                var frame: P2PWholeFrame?
-                if isShown(type) {
-                    run(upTo: position)
-                    runStart = position
-                    frame = chunk.getSlice(at: position, length: size).map {
-                        P2PWholeFrame($0, contentStart: contentStart)
-                    }
-                }
-                let verdict = try judge(type, frame)
-                if verdict == .swallow {
-                    run(upTo: position)
-                    runStart = position + size
-                }
-                position += size
+        partial = try readFrames(chunk, judge, pass)
+    }
+
+    /// Handles the complete frames in `buffer`, and returns a copy of the rest.
+    private mutating func readFrames(
+        _ buffer: ByteBuffer, _ judge: Judge, _ pass: (ByteBuffer) -> Void
+    ) throws(P2PLinkError) -> ByteBuffer {
+        var unread = buffer
+        var unsent = buffer
+        var permittedBytes = 0
+        func passPermitted() {
+            if permittedBytes > 0, let frames = unsent.readSlice(length: permittedBytes) { pass(frames) }
+            permittedBytes = 0
+        }
+        // The frames before an error are valid, too.
+        defer { passPermitted() }
+        while let size = try frameSize(unread), let bytes = unread.readSlice(length: size) {
+            let frame = try P2PFrame(bytes)
+            if frame.type == .handshake { maxEarlyFrameBytes = nil }
+            if frame.type == .signedBlock || frame.type == .vote { passPermitted() }
+            switch try judge(frame) {
+            case .pass: permittedBytes += size
+            case .swallow:
+                passPermitted()
+                unsent = unread
             }
-        } catch {
-            // The frames before the error are valid.
-            run(upTo: position)
-            throw error
         }
-        run(upTo: position)
-        if position < end, let rest = chunk.getSlice(at: position, length: end - position) { try keep(rest) }
+        return ByteBuffer(buffer: unread)
     }
 
-    /// Continues the incomplete frame, and passes it on when it is complete.
-    private mutating func complete(
-        _ chunk: inout ByteBuffer,
-        judge: (P2PMessageType, P2PWholeFrame?) throws(P2PLinkError) -> Verdict,
-        pass: (ByteBuffer) -> Void
-    ) throws(P2PLinkError) {
-        if head.count < Self.lengthBytes {
-            let missing = min(Self.lengthBytes - head.count, chunk.readableBytes)
-            if let part = chunk.readSlice(length: missing) { try keep(part) }
-            guard head.count >= Self.lengthBytes else { return }
-        }
-        let size = try pendingSize()
-        if let part = chunk.readSlice(length: min(size - pendingBytes, chunk.readableBytes)) { try keep(part) }
-        guard pendingBytes == size else { return }
-        let (type, contentStart) = try Self.kind(head.prefix(size))
-        count(type)
-        var whole = pieces
-        forget()
-        var frame: P2PWholeFrame?
-        if isShown(type), var joined = whole.first {
-            if whole.count > 1 {
-                joined.reserveCapacity(size)
-                for piece in whole.dropFirst() { joined.writeImmutableBuffer(piece) }
-                whole = [joined]
-            }
-            frame = P2PWholeFrame(joined, contentStart: contentStart)
-        }
-        if try judge(type, frame) == .pass { for piece in whole { pass(piece) } }
-    }
-
-    private mutating func count(_ type: P2PMessageType) {
-        frames += 1
-        if type == .handshake { sawHandshake = true }
-    }
-
-    private func isShown(_ type: P2PMessageType) -> Bool {
-        switch type {
-        case .signedBlock, .handshake, .goAway, .time, .vote: true
-        case .packedTransaction: showsTransactions
-        case .chainSize, .notice, .request, .syncRequest, .unknown: false
-        }
-    }
-
-    private mutating func keep(_ piece: ByteBuffer) throws(P2PLinkError) {
-        guard piece.readableBytes > 0 else { return }
-        if head.count < Self.headBytes { head += piece.readableBytesView.prefix(Self.headBytes - head.count) }
-        pendingBytes += piece.readableBytes
-        if piece.readableBytes >= Self.keptPieceBytes {
-            pieces.append(piece)
-        } else if !pieces.isEmpty {
-            pieces[pieces.count - 1].writeImmutableBuffer(piece)
-        } else {
-            pieces.append(ByteBuffer(bytes: piece.readableBytesView))
-        }
-        if head.count >= Self.lengthBytes { _ = try pendingSize() }
-    }
-
-    private mutating func forget() {
-        pieces = []
-        pendingBytes = 0
-        head.removeAll(keepingCapacity: true)
-    }
-
-    private func pendingSize() throws(P2PLinkError) -> Int {
-        try frameSize(head.prefix(Self.lengthBytes).reversed().reduce(0) { $0 << 8 | UInt32($1) })
-    }
-
-    /// The size of a frame including its length field.
-    private func frameSize(_ length: UInt32) throws(P2PLinkError) -> Int {
+    /// The size of the first frame in `buffer`, including its length field; nil if that field is incomplete.
+    private func frameSize(_ buffer: ByteBuffer) throws(P2PLinkError) -> Int? {
+        guard let length = buffer.peekInteger(endianness: .little, as: UInt32.self) else { return nil }
         guard length > 0 else { throw .badStream(.empty) }
-        let limit = sawHandshake ? maxFrameBytes : maxEarlyFrameBytes
-        guard length <= UInt32(clamping: limit) else { throw .badStream(.oversized(length: length, limit: limit)) }
+        let limit = maxEarlyFrameBytes ?? maxFrameBytes
+        guard length <= limit else { throw .badStream(.oversized(length: length, limit: limit)) }
         return Self.lengthBytes + Int(length)
-    }
-
-    /// The kind of the frame that starts with `head`, and where its content starts. The kind must be a varuint32 in its
-    /// shortest form. nodeos also reads longer forms, so a block could otherwise hide behind another spelling.
-    private static func kind(_ head: some Collection<UInt8>) throws(P2PLinkError) -> (P2PMessageType, Int) {
-        var code: UInt64 = 0
-        var count = 0
-        for byte in head.dropFirst(lengthBytes) {
-            code |= UInt64(byte & 0x7f) << UInt64(7 * count)
-            count += 1
-            guard byte < 0x80 else { continue }
-            guard code <= UInt32.max, byte != 0 || count == 1 else { break }
-            return (P2PMessageType(code: UInt32(code)), lengthBytes + count)
-        }
-        throw .badStream(.malformedType)
     }
 }
 
-struct P2PWholeFrame {
-    /// Including the length field.
+/// A complete p2p message. The layouts are those of nodeos's `net_plugin/protocol.hpp`.
+struct P2PFrame {
+    let type: P2PMessageType
+    /// The whole frame: length, type and content.
     let bytes: ByteBuffer
-    /// Where its content starts in `bytes`.
-    let contentStart: Int
+    let content: ByteBuffer
 
-    init(_ bytes: ByteBuffer, contentStart: Int) {
-        self.bytes = bytes
-        self.contentStart = contentStart
+    /// The type must be a varuint32 in its shortest form. nodeos also reads longer forms, so a block could otherwise
+    /// hide behind another spelling.
+    init(_ bytes: ByteBuffer) throws(P2PLinkError) {
+        var rest = bytes
+        rest.moveReaderIndex(forwardBy: P2PFrameReader.lengthBytes)
+        var code: UInt64 = 0
+        for index in 0..<5 {
+            guard let byte = rest.readInteger(as: UInt8.self) else { break }
+            code |= UInt64(byte & 0x7f) << (7 * index)
+            guard byte < 0x80 else { continue }
+            guard code <= UInt32.max, byte != 0 || index == 0 else { break }
+            type = P2PMessageType(code: UInt32(code))
+            self.bytes = bytes
+            content = rest.slice()
+            return
+        }
+        throw .badStream(.malformedType)
     }
 
-    /// The sender's time in nanoseconds since 1970, if a message of this type contains it. (`net_plugin/protocol.hpp`:
-    /// `handshake_message::time`, `time_message::xmt`.)
-    func sentAt(_ type: P2PMessageType) -> Int64? {
-        let offset: Int
+    /// The sender's time in nanoseconds since 1970 (`handshake_message::time`, `time_message::xmt`).
+    var sentAt: Int64? {
         switch type {
-        case .handshake: offset = 2 + 32 + 32 + 34  // version, chain, node, key of an elliptic curve
-        case .time: offset = 2 * 8  // org, rec
-        case .chainSize, .goAway, .notice, .request, .syncRequest, .signedBlock, .packedTransaction, .vote, .unknown:
-            return nil
-        }
-        return bytes.getInteger(at: bytes.readerIndex + contentStart + offset, endianness: .little)
-    }
-
-    /// For a go_away: the first of the four bytes of its reason (`net_plugin/protocol.hpp`, `go_away_reason`).
-    var goAwayReason: UInt8? { bytes.getInteger(at: bytes.readerIndex + contentStart) }
-
-    /// For a vote; nil if it cannot be read.
-    var vote: FinalizerVote? {
-        try? bytes.withUnsafeReadableBytes { bytes throws(MalformedBlock) in
-            try FinalizerVote(parsing: UnsafeRawBufferPointer(rebasing: bytes[contentStart...]))
+        case .handshake: content.getInteger(at: 2 + 32 + 32 + 34, endianness: .little)  // version, chain, node, key
+        case .time: content.getInteger(at: 2 * 8, endianness: .little)  // org, rec
+        default: nil
         }
     }
+
+    /// The first of the four bytes of a go_away's `go_away_reason`.
+    var goAwayReason: UInt8? { content.peekInteger() }
+
+    /// Whether a go_away has the reason `duplicate`.
+    var reportsDuplicate: Bool { goAwayReason == 2 }
+
+    /// The content of a vote; nil if it is malformed.
+    var vote: FinalizerVote? { content.withUnsafeReadableBytes { try? FinalizerVote(parsing: $0) } }
 }
 
 /// Why a link must be closed. The reason appears in log and status.
@@ -241,7 +135,7 @@ enum P2PLinkError: Error, Hashable, CustomStringConvertible {
     var description: String {
         switch self {
         case .badStream(let error): error.description
-        case .badBlock(let error): "p2p: a block that is none: \(error)"
+        case .badBlock(let error): "p2p: a malformed block: \(error)"
         case .noHandshake(let count): "p2p: it sent \(count) messages and no handshake"
         case .openingRefused(let reason):
             "p2p: the local nodeos refused the gate's handshake: " + Self.meaning(ofGoAway: reason)

@@ -1,3 +1,4 @@
+import API
 import Antelope
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import Configuration
@@ -7,8 +8,18 @@ import NIOPosix
 
 /// The gate between the local nodeos and other nodes: listeners, links and the release of blocks. Confined to one event
 /// loop.
+///
+/// Depending on the settings (`nodeos.p2p`), the two ends of a link are connected in one of these ways:
+/// - Another node connects to `listen`. After its handshake the gate connects to `node`.
+/// - `node` is given: the gate connects to each of `peers`, and each time also to `node`. A nodeos that accepts a
+///   connection is silent until it receives a handshake, so the gate sends one to the local nodeos: see
+///   `P2PSessionOpening`. This way a lost link is back within tenths of a second, whereas nodeos itself waits for 30 s.
+/// - nodeos connects to `localListen` (its `p2p-peer-address`). The gate then connects to the first of `peers` without
+///   a link. nodeos accepts each address only once, so for n peers it needs n spellings (127.0.0.1, 127.0.0.2, ...). If
+///   `node` is given, this only fills gaps.
 public final class P2PGate {
-    public let settings: P2PGateSettings
+    let settings: NodeosSettings.P2P
+    let limits: P2PLimits
     let eventLoop: any EventLoop
     /// Milliseconds since 1970.
     let wallClock: () -> Int64
@@ -17,18 +28,21 @@ public final class P2PGate {
 
     private enum State { case idle, starting, running, stopped }
     private var state = State.idle
-    private var listeners: [P2PLinkEnd.Side: any Channel] = [:]
+    private(set) var listeners: [P2PLinkEnd.Side: any Channel] = [:]
     private var stopped: EventLoopFuture<Void>?
     private var sweeper: Scheduled<Void>?
 
     /// All open connections, with or without a link.
-    private var ends: [ObjectIdentifier: P2PLinkEnd] = [:]
+    private(set) var ends: [ObjectIdentifier: P2PLinkEnd] = [:]
     private(set) var links: [P2PLink] = []
     private var lastNumber: UInt64 = 0
     private var heldIDs: RecentIDs<BlockID>
     var votes = P2PVotes()
-    private var counters = P2PCounters()
-    private var warnings: [String: (at: NIODeadline, heldBack: Int)] = [:]
+    var counters = StatusDocument.P2P()
+    public private(set) var withheldTransactions: UInt64 = 0
+    /// Connections that were closed before they became a link: above a limit, invalid or too slow.
+    public private(set) var turnedAway: UInt64 = 0
+    private var warnings: [String: (at: NIODeadline, suppressed: Int)] = [:]
     /// By how much nodeos's clock was ahead, and when that was measured.
     private var nodeosClock: (ahead: Int64, at: NIODeadline)?
     /// See P2PGateDialling.swift.
@@ -38,15 +52,15 @@ public final class P2PGate {
     /// `wallClock` returns milliseconds since 1970. The gate does not retain its owner; without an owner it passes no
     /// blocks.
     public init(
-        eventLoop: any EventLoop, settings: P2PGateSettings, owner: any P2PGateOwner, logger: Logger,
-        wallClock: @escaping () -> Int64
+        eventLoop: any EventLoop, settings: NodeosSettings.P2P, limits: P2PLimits = P2PLimits(),
+        owner: any P2PGateOwner, logger: Logger, wallClock: @escaping () -> Int64
     ) {
-        let limits = settings.limits
         precondition((1...ChainLimits.frameSize).contains(limits.maxFrameBytes), "maxFrameBytes")
         precondition(limits.maxQueuedBytes >= limits.maxFrameBytes && limits.pauseBytes > 0, "maxQueuedBytes")
         precondition(limits.redialPause.lowerBound > .zero && limits.probePause.lowerBound > .zero, "pauses")
         self.eventLoop = eventLoop
         self.settings = settings
+        self.limits = limits
         self.owner = owner
         self.logger = logger
         self.wallClock = wallClock
@@ -86,7 +100,7 @@ public final class P2PGate {
             .childChannelOption(.autoRead, value: false)
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
             .childChannelOption(.socketOption(.so_keepalive), value: 1)
-            .childChannelOption(.writeBufferWaterMark, value: Self.waterMark(settings.limits))
+            .childChannelOption(.writeBufferWaterMark, value: waterMark)
             .childChannelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture { try gate.value.accept(channel, side) }
             }
@@ -101,14 +115,9 @@ public final class P2PGate {
             }.nonisolated()
     }
 
-    static func waterMark(_ limits: P2PLimits) -> ChannelOptions.Types.WriteBufferWaterMark {
+    var waterMark: ChannelOptions.Types.WriteBufferWaterMark {
         .init(low: max(1, limits.pauseBytes / 2), high: limits.pauseBytes)
     }
-
-    /// The port of `listen`, while the gate listens.
-    public var listeningPort: Int? { listeners[.outside]?.localAddress?.port }
-    /// The port of `localListen`, while the gate listens.
-    public var localListeningPort: Int? { listeners[.local]?.localAddress?.port }
 
     /// Closes everything. The owner is not called any more. Completes when all connections are closed.
     public func stop() -> EventLoopFuture<Void> {
@@ -121,7 +130,7 @@ public final class P2PGate {
         for listener in listeners.values { listener.close(promise: nil) }
         listeners = [:]
         stopDialling()
-        for link in links { _ = link.shut(by: .gate) }
+        for link in links { _ = link.shut(by: nil) }
         links = []
         for end in ends.values {
             if let closed = end.closeFuture { closing.append(closed) }
@@ -146,14 +155,12 @@ public final class P2PGate {
             eventLoop.assumeIsolated().execute { self.acceptNodeos(end) }
         case .outside:
             let incoming = links.filter { $0.direction == .dialedIn }
-            var host = channel.remoteAddress?.ipAddress ?? ""
-            if host.hasPrefix("::ffff:") { host.removeFirst(7) }
-            let limits = settings.limits
-            guard incoming.count < limits.maxLinks else {
-                return try turnAway("all \(limits.maxLinks) links are taken", host)
+            let host = channel.remoteAddress?.plainHost ?? ""
+            guard incoming.count < settings.maxLinks else {
+                return try turnAway("all \(settings.maxLinks) links are taken", host)
             }
-            guard incoming.count(where: { $0.outside?.host == host }) < limits.maxLinksPerAddress else {
-                return try turnAway("it has \(limits.maxLinksPerAddress) links already", host)
+            guard incoming.count(where: { $0.outside?.host == host }) < settings.maxLinksPerAddress else {
+                return try turnAway("it has \(settings.maxLinksPerAddress) links already", host)
             }
             guard settings.node != nil else { return try turnAway("nodeos.p2p.node is not given", host) }
             try channel.pipeline.syncOperations.addHandler(end)
@@ -162,39 +169,39 @@ public final class P2PGate {
     }
 
     private func turnAway(_ reason: String, _ host: String) throws {
-        counters.turnedAway += 1
+        turnedAway += 1
         warn(kind: reason, "p2p: refused a connection from \(host): \(reason)")
         throw P2PGateError.turnedAway(reason)
     }
 
     @discardableResult
-    func add(_ direction: P2PDirection, _ peer: HostPort?, _ end: P2PLinkEnd) -> P2PLink {
+    func add(_ direction: P2PLink.Direction, _ peer: P2PGatePeer?, _ end: P2PLinkEnd) -> P2PLink {
         lastNumber += 1
-        let link = P2PLink(number: lastNumber, direction: direction, peer: peer, first: end, gate: self)
+        let link = P2PLink(number: lastNumber, direction: direction, peer: peer?.address, first: end, gate: self)
         links.append(link)
+        peer?.state = .linked(link)
         return link
     }
 
-    func isUp(_ link: P2PLink) {
-        counters.linksMade += 1
+    func established(_ link: P2PLink) {
         logger.info("p2p link \(link.number) (\(link.direction.rawValue)) to \(link.outsideAddress) is established")
-        peerIsUp(link)
+        peer(of: link)?.lastFailure = nil
     }
 
-    func end(_ link: P2PLink, reason: String, by cause: P2PLink.Cause) {
+    /// `cause` is the side that ended the link; nil if the gate did.
+    func end(_ link: P2PLink, reason: String, by cause: P2PLinkEnd.Side?) {
         let wasUp = link.isUp
         let address = link.outsideAddress
         guard link.shut(by: cause) else { return }
         links.removeAll { $0 === link }
         if wasUp {
-            counters.linksLost += 1
             logger.info("p2p link \(link.number) (\(link.direction.rawValue)) to \(address) ended: \(reason)")
             if cause == .local, !links.contains(where: \.isUp) { owner?.nodeosLeft() }
         } else if link.direction == .dialedIn {
-            counters.turnedAway += 1
+            turnedAway += 1
             warn(kind: "before", "p2p: no link with \(address): \(reason)")
         }
-        peerIsLost(link, reason: reason)
+        peerLost(link, reason: reason)
     }
 
     private func sweep() {
@@ -202,7 +209,7 @@ public final class P2PGate {
         for link in links { link.sweep(at: now) }
         dialPeers()
         guard isRunning else { return }
-        sweeper = eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(settings.limits.sweepInterval)) {
+        sweeper = eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(limits.sweepInterval)) {
             self.sweep()
         }
     }
@@ -242,52 +249,48 @@ public final class P2PGate {
             """, metadata: ["finalizer_key": "\(key)"])
     }
 
-    /// `time` is in milliseconds since 1970.
-    func nodeosToldTime(_ time: Int64) {
-        nodeosClock = (time - wallClock(), .now())
-    }
-
-    func dropped(_ reason: P2PDropReason) { counters.dropped[reason, default: 0] += 1 }
-    func sawDuplicate() { counters.duplicates += 1 }
+    func sawNodeosTime(unixMilliseconds time: Int64) { nodeosClock = (time - wallClock(), .now()) }
 
     /// Whether a transaction from the local nodeos must not leave this machine. One that cannot be read did not come
     /// from the message queue.
-    func withholds(_ frame: P2PWholeFrame) -> Bool {
-        // This byte is the kind in a queue's message: packed_transaction_v0.
-        let content = [0] + frame.bytes.readableBytesView.dropFirst(frame.contentStart)
-        guard let owner, let transaction = try? TransactionMessage(parsing: content),
+    func withholds(_ frame: P2PFrame) -> Bool {
+        guard let owner, owner.mayWithholdTransactions else { return false }
+        // A message of the queue begins with its type: 0 is packed_transaction_v0.
+        guard let transaction = try? TransactionMessage(parsing: [0] + frame.content.readableBytesView),
             owner.withholds(packed: transaction.packedDigest)
         else { return false }
-        counters.withheldTransactions += 1
+        withheldTransactions += 1
         return true
     }
 
     // MARK: - Status
 
-    public var status: P2PGateStatus {
+    public var status: StatusDocument.P2P {
         eventLoop.preconditionInEventLoop()
-        let clock = nodeosClock.flatMap { NIODeadline.now() - $0.at < .minutes(1) ? $0.ahead : nil }
-        return P2PGateStatus(
-            links: links.map(\.status), peers: peers.map(\.status), isNodeosReachable: nodeos.isReachable,
-            nodeosClockOffset: clock, counters: counters, finalizers: votes.own.map(P2PFinalizerStatus.init),
-            lastVoteReceived: votes.receivedAt)
+        var status = counters
+        status.links = links.map(\.status)
+        status.peers = peers.map(\.status)
+        return status
     }
 
-    public var lastVoteReceived: NIODeadline? { votes.receivedAt }
+    /// By how many milliseconds the local nodeos's clock is ahead of this machine's. nodeos sends its time every 10 s;
+    /// nil after a minute without it. For display only, because a delayed message makes the clock appear late.
+    public var nodeosClockOffset: Int64? { nodeosClock.flatMap { .now() - $0.at < .minutes(1) ? $0.ahead : nil } }
 
-    /// Open connections, including those that are being closed.
-    var openConnections: Int { ends.count }
+    /// The finalizer keys with which the local nodeos has voted since the gate started.
+    public var finalizers: [StatusDocument.Finalizer] { votes.own.map(\.status) }
+    public var lastVoteReceived: NIODeadline? { votes.receivedAt }
 
     /// Logs a warning, but each kind only once in `P2PLimits.warningInterval`. The number of kinds must be fixed.
     func warn(kind: String, _ message: String) {
         let now = NIODeadline.now()
-        if let last = warnings[kind], now - last.at < TimeAmount(settings.limits.warningInterval) {
-            warnings[kind]?.heldBack += 1
+        if let last = warnings[kind], now - last.at < TimeAmount(limits.warningInterval) {
+            warnings[kind]?.suppressed += 1
             return
         }
-        let heldBack = warnings[kind]?.heldBack ?? 0
+        let suppressed = warnings[kind]?.suppressed ?? 0
         warnings[kind] = (now, 0)
-        logger.warning("\(message)\(heldBack > 0 ? " (and \(heldBack) more like it)" : "")")
+        logger.warning("\(message)\(suppressed > 0 ? " (and \(suppressed) more like it)" : "")")
     }
 }
 

@@ -1,4 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+import API
 import Configuration
 import HTTP
 import NIOCore
@@ -27,15 +28,21 @@ final class P2PGatePeer {
         self.pause = pause
     }
 
-    var status: P2PPeerStatus {
-        let isLinked = if case .linked(let link) = state { link.isUp } else { false }
-        return P2PPeerStatus(address: address, isLinked: isLinked, failures: failures, lastFailure: lastFailure)
+    var link: P2PLink? { if case .linked(let link) = state { link } else { nil } }
+
+    var status: StatusDocument.P2P.Peer {
+        var status = StatusDocument.P2P.Peer(address: address.description)
+        status.linked = link?.isUp ?? false
+        status.failures = failures
+        status.lastFailure = lastFailure
+        return status
     }
 }
 
 /// What is known about the connection to the local nodeos.
 struct P2PNodeosState {
-    var isReachable: Bool?
+    /// False from a failed connection until nodeos is available again.
+    var isReachable = true
     var waiting: [P2PLink] = []
     var probe: Scheduled<Void>?
     var probePause: Duration = .zero
@@ -51,7 +58,7 @@ extension P2PGate {
         guard isRunning, settings.node != nil, owner?.chainID != nil else { return }
         for peer in peers {
             guard case .idle = peer.state else { continue }
-            if nodeos.isReachable == false { peer.state = .waitingForNodeos } else { dial(peer) }
+            if !nodeos.isReachable { peer.state = .waitingForNodeos } else { dial(peer) }
         }
     }
 
@@ -59,37 +66,27 @@ extension P2PGate {
         peer.state = .dialling
         connect(to: peer.address, side: .outside) { result in
             switch result {
-            case .success(let end):
-                let link = self.add(.dialedOut, peer.address, end)
-                peer.state = .linked(link)
-                self.joinLocal(link)
+            case .success(let end): self.joinLocal(self.add(.dialedOut, peer, end))
             case .failure(let error): self.redial(peer, reason: "cannot be dialled: \(plainReason(error))")
             }
         }
     }
 
-    func peerIsUp(_ link: P2PLink) {
-        for peer in peers {
-            if case .linked(let linked) = peer.state, linked === link { peer.lastFailure = nil }
-        }
-    }
+    func peer(of link: P2PLink) -> P2PGatePeer? { peers.first { $0.link === link } }
 
-    func peerIsLost(_ link: P2PLink, reason: String) {
+    func peerLost(_ link: P2PLink, reason: String) {
         nodeos.waiting.removeAll { $0 === link }
-        guard isRunning else { return }
-        for peer in peers {
-            guard case .linked(let linked) = peer.state, linked === link else { continue }
-            if let upSince = link.upSince, NIODeadline.now() - upSince >= TimeAmount(settings.limits.settledAfter) {
-                peer.pause = settings.limits.redialPause.lowerBound
-                peer.failures = 0
-            }
-            if link.isDuplicate {
-                // Not a failure: the other side has already connected to us.
-                peer.failures = 0
-                wait(peer, settings.limits.duplicatePause)
-            } else {
-                redial(peer, reason: reason)
-            }
+        guard isRunning, let peer = peer(of: link) else { return }
+        if let upSince = link.upSince, NIODeadline.now() - upSince >= TimeAmount(limits.settledAfter) {
+            peer.pause = limits.redialPause.lowerBound
+            peer.failures = 0
+        }
+        if link.isDuplicate {
+            // Not a failure: the other side has already connected to us.
+            peer.failures = 0
+            wait(peer, limits.duplicatePause)
+        } else {
+            redial(peer, reason: reason)
         }
     }
 
@@ -105,7 +102,7 @@ extension P2PGate {
             return
         }
         let pause = peer.pause * Double.random(in: 0.75...1)
-        peer.pause = min(peer.pause * 2, settings.limits.redialPause.upperBound)
+        peer.pause = min(peer.pause * 2, limits.redialPause.upperBound)
         wait(peer, pause)
     }
 
@@ -143,9 +140,7 @@ extension P2PGate {
             return end.close()
         }
         if case .pausing(let timer) = peer.state { timer.cancel() }
-        let link = add(.dialedByNodeos, peer.address, end)
-        peer.state = .linked(link)
-        joinOutside(link, peer)
+        joinOutside(add(.dialedByNodeos, peer, end), peer)
     }
 
     private func joinOutside(_ link: P2PLink, _ peer: P2PGatePeer) {
@@ -156,7 +151,7 @@ extension P2PGate {
             case (.failure, .joining):
                 // nodeos waits with us, up to `joinTimeout`. After a closed connection it would wait 30 s before its
                 // next attempt.
-                let pause = TimeAmount(self.settings.limits.probePause.upperBound)
+                let pause = TimeAmount(self.limits.probePause.upperBound)
                 self.eventLoop.assumeIsolated().scheduleTask(in: pause) {
                     if case .joining = link.phase, self.isRunning { self.joinOutside(link, peer) }
                 }
@@ -167,8 +162,8 @@ extension P2PGate {
 
     /// Connects a link to the local nodeos, as soon as nodeos is available.
     func joinLocal(_ link: P2PLink) {
-        guard let node = settings.node else { return end(link, reason: "nodeos.p2p.node is not given", by: .gate) }
-        guard nodeos.isReachable != false else { return nodeos.waiting.append(link) }
+        guard let node = settings.node else { return end(link, reason: "nodeos.p2p.node is not given", by: nil) }
+        guard nodeos.isReachable else { return nodeos.waiting.append(link) }
         connect(to: node, side: .local) { result in
             switch (result, link.phase) {
             case (.success(let end), .joining):
@@ -180,19 +175,17 @@ extension P2PGate {
                 guard case .joining = phase else { return }
                 switch link.direction {
                 case .dialedIn: self.nodeos.waiting.append(link)
-                case .dialedOut, .dialedByNodeos: self.wait(link)
+                case .dialedOut, .dialedByNodeos: self.postpone(link)
                 }
             }
         }
     }
 
     /// The peer's connection is closed, and opened again when nodeos is available.
-    private func wait(_ link: P2PLink) {
-        for peer in peers {
-            if case .linked(let linked) = peer.state, linked === link {
-                peer.state = .waitingForNodeos
-                peer.lastFailure = "the local nodeos cannot be reached"
-            }
+    private func postpone(_ link: P2PLink) {
+        if let peer = peer(of: link) {
+            peer.state = .waitingForNodeos
+            peer.lastFailure = "the local nodeos cannot be reached"
         }
         end(link, reason: "the local nodeos cannot be reached", by: .local)
     }
@@ -201,26 +194,24 @@ extension P2PGate {
         guard link.direction == .dialedOut else { return link.join(local, opening: nil) }
         guard let chainID = owner?.chainID else {
             local.close()
-            return end(link, reason: "the chain's id is not known", by: .gate)
+            return end(link, reason: "the chain's id is not known", by: nil)
         }
-        let nodeID = (0..<32).map { _ in UInt8.random(in: .min ... .max) }
-        link.join(
-            local,
-            opening: P2PSessionOpening.handshake(chainID: chainID, nodeID: nodeID, unixMilliseconds: wallClock()))
+        let opening = P2PSessionOpening.handshake(chainID: chainID, unixMilliseconds: wallClock(), blocksOnly: false)
+        link.join(local, opening: opening)
     }
 
     private func nodeosIsGone(_ reason: String) {
-        guard isRunning, nodeos.isReachable != false, let node = settings.node else { return }
+        guard isRunning, nodeos.isReachable, let node = settings.node else { return }
         nodeos.isReachable = false
         warn(kind: "node", "p2p: the local nodeos at \(node) cannot be reached: \(reason)")
-        nodeos.probePause = settings.limits.probePause.lowerBound
+        nodeos.probePause = limits.probePause.lowerBound
         probe(node)
     }
 
     /// Tries to connect until nodeos accepts a connection. Then all waiting links continue.
     private func probe(_ node: HostPort) {
         nodeos.probe = eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(nodeos.probePause)) {
-            self.nodeos.probePause = min(self.nodeos.probePause * 2, self.settings.limits.probePause.upperBound)
+            self.nodeos.probePause = min(self.nodeos.probePause * 2, self.limits.probePause.upperBound)
             self.connect(to: node, side: .local) { result in
                 switch result {
                 case .failure: self.probe(node)
@@ -228,8 +219,8 @@ extension P2PGate {
                     end.close()
                     let since = self.nodeos.backSince ?? .now()
                     self.nodeos.backSince = since
-                    let isPatient = NIODeadline.now() - since < TimeAmount(self.settings.limits.readyTime)
-                    if isPatient, self.owner?.isNodeosReady == false { self.probe(node) } else { self.nodeosIsBack() }
+                    let mayWait = NIODeadline.now() - since < TimeAmount(self.limits.readyTime)
+                    if mayWait, self.owner?.isNodeosReady == false { self.probe(node) } else { self.nodeosIsBack() }
                 }
             }
         }
@@ -256,11 +247,11 @@ extension P2PGate {
     ) {
         let gate = NIOLoopBound(self, eventLoop: eventLoop)
         let bootstrap = ClientBootstrap(group: eventLoop)
-            .connectTimeout(TimeAmount(settings.limits.connectTimeout))
+            .connectTimeout(TimeAmount(limits.connectTimeout))
             .channelOption(.autoRead, value: false)
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)
             .channelOption(.socketOption(.so_keepalive), value: 1)
-            .channelOption(.writeBufferWaterMark, value: Self.waterMark(settings.limits))
+            .channelOption(.writeBufferWaterMark, value: waterMark)
             .channelInitializer { channel in
                 // A name may have several addresses, and each gets a channel of its own.
                 channel.eventLoop.makeCompletedFuture {

@@ -4,7 +4,7 @@
 // two kinds of messages: blocks, and finalizers' votes for them. Blocks that the group has not committed are held back.
 // Everything else passes unchanged, except transactions from a message queue.
 //
-// Read in this order: P2PGateOwner, P2PGateSettings, P2PGate, P2PLink, P2PLinkEnd, P2PFrameReader, P2PSessionOpening.
+// Read in this order: P2PGateOwner, P2PGateRule, P2PGate, P2PLink, P2PLinkEnd, P2PFrameReader, P2PSessionOpening.
 //
 // Other nodes can still learn number and id of a held block, because nodeos's handshakes and notices name its head.
 // They cannot get the block's content before it is released.
@@ -12,7 +12,7 @@ import Antelope
 import NIOCore
 
 /// Decides what may pass. All methods are called on the event loop while a socket is being read, so they must decide
-/// from memory. They may call `P2PGate.release`.
+/// from memory. Those about blocks and votes may call `P2PGate.release`.
 public protocol P2PGateOwner: AnyObject {
     /// The chain's id (nodeos's get_info); nil until it is known. Until then the gate does not connect to
     /// `nodeos.p2p.peers`, because the first message of a p2p session contains it.
@@ -27,7 +27,7 @@ public protocol P2PGateOwner: AnyObject {
     func outgoing(voteFor id: BlockID, wasHeld: Bool) -> P2PVoteVerdict
     /// A block from outside.
     func incoming(block: SignedBlockView) -> P2PIncomingVerdict
-    /// Some transactions of the local nodeos may have to be held back: see `withholds`. The value never changes.
+    /// Some transactions of the local nodeos may have to be held back: see `withholds`.
     var mayWithholdTransactions: Bool { get }
     /// A transaction from the local nodeos must never leave this machine. `packed`: the digest of the packed
     /// transaction as it is in the message, compressed or not.
@@ -39,58 +39,29 @@ public protocol P2PGateOwner: AnyObject {
     func nodeosLeft()
 }
 
-public enum P2POutgoingVerdict: Hashable, Sendable {
-    case pass
-    case hold
-}
-
-public enum P2PIncomingVerdict: Hashable, Sendable {
-    case pass
-    case drop(P2PDropReason)
-}
-
-/// Why a block from outside does not reach the local nodeos. The link remains.
-public enum P2PDropReason: String, Hashable, Sendable, CaseIterable {
-    /// The group has committed another block at this height.
-    case otherBlockCommitted = "other_block_committed"
-    /// The block is above the committed head. nodeos gets the group's blocks from its own peer.
-    case aboveCommittedHead = "above_committed_head"
-    /// Another region continued without this block.
-    case orphaned = "left_behind"
-    /// nodeos is not known to be paused. It would drop the block and never accept it over p2p again.
-    case nodeosNotPaused = "nodeos_not_paused"
-}
-
 /// A block that passes through the gate. Only its header has been parsed.
 public struct SignedBlockView: Sendable {
     public let header: BlockHeader
-    /// The whole frame, including length and kind. Shares its memory with what the socket delivered.
-    let frame: ByteBuffer
-    let contentStart: Int
+    /// The packed block. Shares its memory with what the socket delivered.
+    private let content: ByteBuffer
 
-    init(_ frame: P2PWholeFrame) throws(MalformedBlock) {
-        self.frame = frame.bytes
-        contentStart = frame.contentStart
-        header = try frame.bytes.withUnsafeReadableBytes { bytes throws(MalformedBlock) in
-            try BlockHeader(parsingPrefixOf: UnsafeRawBufferPointer(rebasing: bytes[frame.contentStart...]))
+    init(_ frame: P2PFrame) throws(P2PLinkError) {
+        content = frame.content
+        header = try content.withUnsafeReadableBytes { bytes throws(P2PLinkError) in
+            do throws(MalformedBlock) { return try BlockHeader(parsingPrefixOf: bytes) } catch {
+                throw .badBlock(error)
+            }
         }
     }
 
     public var number: UInt32 { header.number }
     public var id: BlockID { header.id }
-    public var previous: BlockID { header.previous }
-    public var producer: Name { header.producer }
-    public var timestamp: BlockTimestamp { header.timestamp }
 
     /// The producer's signature; nil if the bytes end before it.
     public var signature: Signature? {
-        Signature(parsingPrefixOf: frame.readableBytesView.dropFirst(contentStart + header.packedSize))
+        Signature(parsingPrefixOf: content.readableBytesView.dropFirst(header.packedSize))
     }
 
-    public var packedSize: Int { frame.readableBytes - contentStart }
-
-    /// The packed block. This makes the only copy of it.
-    public var packed: [UInt8] {
-        Array(frame.readableBytesView.dropFirst(contentStart))
-    }
+    /// A copy of the packed block.
+    public var packed: [UInt8] { Array(content.readableBytesView) }
 }

@@ -1,7 +1,37 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import Antelope
 
-public enum P2PProducer: Hashable, Sendable { case guarded, unguarded }
+// The rules that decide which blocks may pass the p2p gate. Blocks of unguarded producers always pass.
+
+public enum P2POutgoingVerdict: Hashable, Sendable {
+    case pass
+    case hold
+}
+
+public enum P2PIncomingVerdict: Hashable, Sendable {
+    case pass
+    case drop(P2PDropReason)
+}
+
+/// Why a block from outside does not reach the local nodeos. The link remains.
+public enum P2PDropReason: String, Hashable, Sendable, CaseIterable {
+    /// The group has committed another block at this height.
+    case otherBlockCommitted = "other_block_committed"
+    /// The block is above the committed head. nodeos gets the group's blocks from its own peer.
+    case aboveCommittedHead = "above_committed_head"
+    /// Another region continued without this block.
+    case orphaned = "left_behind"
+    /// nodeos is not known to be paused. It would drop the block and never accept it over p2p again.
+    case nodeosNotPaused = "nodeos_not_paused"
+}
+
+public enum P2PVoteVerdict: Hashable, Sendable {
+    case pass
+    /// Hold it until the block that it names is committed.
+    case hold
+    /// The group has committed another block at that height.
+    case drop
+}
 
 /// What the log knows about a block's height.
 public enum P2PHeight: Hashable, Sendable {
@@ -17,31 +47,28 @@ public enum P2PHeight: Hashable, Sendable {
     case maybeOrphaned
 }
 
-/// The current facts that decide whether a block from the local nodeos may leave this machine.
-public struct P2POutgoingFacts: Hashable, Sendable {
-    public var producer: P2PProducer
-    public var height: P2PHeight
-    /// The gate made its signature, and the block is not committed yet.
-    public var isSignedHere: Bool
-    /// At or below nodeos's last irreversible block. This is never true for an own uncommitted block: at most the block
-    /// before it is irreversible, because the permit stops nodeos there.
-    public var isIrreversible: Bool
-    /// The block lies below a block of the chain, or arrived through this gate while the region was on standby.
-    public var isPublic: Bool
+/// Whether nodeos may be making blocks. During that time Leap drops blocks that come over p2p. It may remember their
+/// ids and never accept them again.
+public enum P2PProduction: Hashable, Sendable {
+    /// A pause was confirmed, and the time for finishing a block has passed.
+    case paused
+    /// nodeos was resumed, or a pause is not confirmed yet.
+    case possible
+    /// nodeos has not answered yet.
+    case unknown
+}
 
-    public init(
-        producer: P2PProducer, height: P2PHeight, isSignedHere: Bool, isIrreversible: Bool, isPublic: Bool
-    ) {
-        self.producer = producer
-        self.height = height
-        self.isSignedHere = isSignedHere
-        self.isIrreversible = isIrreversible
-        self.isPublic = isPublic
-    }
-
-    /// Whether block `id` may leave this machine.
-    public func verdict(on id: BlockID) -> P2POutgoingVerdict {
-        guard producer == .guarded else { return .pass }
+public enum P2PGateRule {
+    /// Decides whether a block from the local nodeos may leave this machine.
+    /// - Parameters:
+    ///   - isSignedHere: the gate made its signature, and the block is not committed yet.
+    ///   - isIrreversible: the block is at or below nodeos's last irreversible block. This is never true for an own
+    ///     uncommitted block: at most the block before it is irreversible, because the permit stops nodeos there.
+    ///   - isPublic: the block lies below a block of the chain, or arrived through this gate during standby.
+    public static func outgoing(
+        _ id: BlockID, isGuarded: Bool, height: P2PHeight, isSignedHere: Bool, isIrreversible: Bool, isPublic: Bool
+    ) -> P2POutgoingVerdict {
+        guard isGuarded else { return .pass }
         switch height {
         case .committed(let committed): return committed == id ? .pass : .hold
         case .orphaned: return .hold
@@ -51,64 +78,27 @@ public struct P2POutgoingFacts: Hashable, Sendable {
         if isSignedHere { return .hold }
         return isIrreversible || isPublic ? .pass : .hold
     }
-}
 
-/// The current facts that decide whether a block from outside may reach the local nodeos.
-public struct P2PIncomingFacts: Hashable, Sendable {
-    public enum Region: Hashable, Sendable {
-        /// Another region produces the chain, and its blocks come over p2p.
-        case standby
-        /// This group makes the blocks of the guarded producers, or is changing to or from that state.
-        case active
-    }
-
-    /// Whether nodeos may be making blocks. During that time Leap drops blocks that come over p2p. It may remember
-    /// their ids and never accept them again.
-    public enum Production: Hashable, Sendable {
-        /// A pause was confirmed, and the time for finishing a block has passed.
-        case paused
-        /// nodeos was resumed, or a pause is not confirmed yet.
-        case possible
-        /// nodeos has not answered yet.
-        case unknown
-    }
-
-    public enum Presence: Hashable, Sendable { case has, lacksOrUnknown }
-
-    public var region: Region
-    public var producer: P2PProducer
-    public var height: P2PHeight
-    public var production: Production
-    public var presence: Presence
-
-    public init(
-        region: Region, producer: P2PProducer, height: P2PHeight, production: Production, presence: Presence
-    ) {
-        self.region = region
-        self.producer = producer
-        self.height = height
-        self.production = production
-        self.presence = presence
-    }
-
-    /// Whether block `id` may reach the local nodeos.
-    public func verdict(on id: BlockID) -> P2PIncomingVerdict {
-        guard producer == .guarded else { return .pass }
-        switch region {
-        case .standby:
+    /// Decides whether a block from outside may reach the local nodeos.
+    /// - Parameter isActive: this group makes the guarded blocks, or is changing to or from that state. Otherwise
+    ///   another region makes them, and they come over p2p.
+    public static func incoming(
+        _ id: BlockID, isGuarded: Bool, height: P2PHeight, isActive: Bool, production: P2PProduction, nodeosHasIt: Bool
+    ) -> P2PIncomingVerdict {
+        guard isGuarded else { return .pass }
+        guard isActive else {
             if height == .orphaned { return .drop(.orphaned) }
             // nodeos asks again for a block that was dropped here, once it sees a descendant. It never asks again for
             // one that it dropped itself.
-            return production == .possible && presence != .has ? .drop(.nodeosNotPaused) : .pass
-        case .active:
-            switch height {
-            case .committed(let committed):
-                guard committed == id else { return .drop(.otherBlockCommitted) }
-            case .aboveTheHead: return .drop(.aboveCommittedHead)
-            case .orphaned: return .drop(.orphaned)
-            case .belowTheLog, .maybeOrphaned: break
-            }
-            return production == .paused || presence == .has ? .pass : .drop(.nodeosNotPaused)
+            return production == .possible && !nodeosHasIt ? .drop(.nodeosNotPaused) : .pass
         }
+        switch height {
+        case .committed(let committed):
+            guard committed == id else { return .drop(.otherBlockCommitted) }
+        case .aboveTheHead: return .drop(.aboveCommittedHead)
+        case .orphaned: return .drop(.orphaned)
+        case .belowTheLog, .maybeOrphaned: break
+        }
+        return production == .paused || nodeosHasIt ? .pass : .drop(.nodeosNotPaused)
     }
 }

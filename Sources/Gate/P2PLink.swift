@@ -1,3 +1,4 @@
+import API
 import Antelope
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import Configuration
@@ -16,10 +17,18 @@ final class P2PLink {
         case ended
     }
 
-    enum Cause { case outside, local, gate }
+    /// The raw value is the name in the status document.
+    enum Direction: String {
+        /// Another node connected to `listen`.
+        case dialedIn = "in"
+        /// The gate connected to both ends.
+        case dialedOut = "out"
+        /// The local nodeos connected to `local_listen`, and the gate to the peer.
+        case dialedByNodeos = "nodeos"
+    }
 
     let number: UInt64
-    let direction: P2PDirection
+    let direction: Direction
     /// The configured peer at the other end, if any.
     let peer: HostPort?
     let since = NIODeadline.now()
@@ -44,7 +53,7 @@ final class P2PLink {
     /// Blocks that nodeos sent over this link and that were held back.
     private var swallowed: RecentIDs<BlockID>
     /// Blocks that were released here and that nodeos has not sent over this link yet. Its copy will be a duplicate.
-    private var owed: Deque<BlockID> = []
+    private var expectedCopies: Deque<BlockID> = []
     /// Released blocks that wait for the handshakes.
     private var waiting: [(id: BlockID, frame: ByteBuffer)] = []
     /// Votes for blocks that the group has not committed.
@@ -52,18 +61,17 @@ final class P2PLink {
     /// Blocks in the current read that were held back for the first time.
     private var newlyHeld: [SignedBlockView] = []
 
-    private(set) var out = P2PTraffic()
-    private(set) var `in` = P2PTraffic()
-    private(set) var held: UInt64 = 0
-    private(set) var released: UInt64 = 0
+    private var framesIn: UInt64 = 0
+    private lazy var counters = StatusDocument.P2P.Link(
+        number: number, outside: outsideAddress, direction: direction.rawValue)
 
-    init(number: UInt64, direction: P2PDirection, peer: HostPort?, first end: P2PLinkEnd, gate: P2PGate) {
+    init(number: UInt64, direction: Direction, peer: HostPort?, first end: P2PLinkEnd, gate: P2PGate) {
         self.number = number
         self.direction = direction
         self.peer = peer
         self.gate = gate
         phase = direction == .dialedIn ? .hello : .joining
-        let limits = gate.settings.limits
+        let limits = gate.limits
         known = RecentIDs(limit: limits.maxRememberedBlocks)
         swallowed = RecentIDs(limit: limits.maxRememberedBlocks)
         switch end.side {
@@ -79,12 +87,14 @@ final class P2PLink {
 
     var outsideAddress: String { outside?.address ?? peer?.description ?? "?" }
     var isUp: Bool { upSince != nil && phase == .joined }
-    private var limits: P2PLimits { gate.settings.limits }
+    private var limits: P2PLimits { gate.limits }
 
-    var status: P2PLinkStatus {
-        P2PLinkStatus(
-            number: number, outside: outsideAddress, direction: direction, since: since, isUp: isUp, out: out, in: `in`,
-            held: held, released: released, queuedBytes: (outside?.queuedBytes ?? 0) + (local?.queuedBytes ?? 0))
+    var status: StatusDocument.P2P.Link {
+        var status = counters
+        status.outside = outsideAddress
+        status.up = isUp
+        status.queuedBytes = (outside?.queuedBytes ?? 0) + (local?.queuedBytes ?? 0)
+        return status
     }
 
     // MARK: - Joining
@@ -118,27 +128,15 @@ final class P2PLink {
         guard phase != .ended else { return }
         do throws(P2PLinkError) {
             switch end.side {
-            case .outside:
-                try end.reader.read(chunk) { type, frame throws(P2PLinkError) in
-                    try judgeIncoming(type, frame)
-                } pass: { run in
-                    self.in.bytes += UInt64(run.readableBytes)
-                    if let local { local.write(run) } else { early.append(run) }
-                }
-            case .local:
-                try end.reader.read(chunk) { type, frame throws(P2PLinkError) in
-                    try judgeOutgoing(type, frame)
-                } pass: { run in
-                    out.bytes += UInt64(run.readableBytes)
-                    outside?.write(run)
-                }
+            case .outside: try end.reader.read(chunk, judge: judgeIncoming, pass: sendIn)
+            case .local: try end.reader.read(chunk, judge: judgeOutgoing, pass: sendOut)
             }
         } catch {
-            give(newlyHeldToOwner: ())
-            return gate.end(self, reason: "\(name(end)) sent garbage: \(error)", by: cause(end))
+            reportNewlyHeld()
+            return fail(end.side, "sent garbage: \(error)")
         }
         writeWaiting()
-        give(newlyHeldToOwner: ())
+        reportNewlyHeld()
         let other = end.side == .outside ? local : outside
         if phase == .hello, sawOutsideHandshake {
             phase = .joining
@@ -150,7 +148,17 @@ final class P2PLink {
         }
     }
 
-    func readComplete(_ end: P2PLinkEnd) {
+    private func sendIn(_ frames: ByteBuffer) {
+        counters.bytesIn += UInt64(frames.readableBytes)
+        if let local { local.write(frames) } else { early.append(frames) }
+    }
+
+    private func sendOut(_ frames: ByteBuffer) {
+        counters.bytesOut += UInt64(frames.readableBytes)
+        outside?.write(frames)
+    }
+
+    func flush() {
         outside?.flush()
         local?.flush()
     }
@@ -160,76 +168,71 @@ final class P2PLink {
         (end.side == .outside ? local : outside)?.resume()
     }
 
-    private func judgeIncoming(
-        _ type: P2PMessageType, _ frame: P2PWholeFrame?
-    ) throws(P2PLinkError) -> P2PFrameReader.Verdict {
-        switch type {
+    private func judgeIncoming(_ frame: P2PFrame) throws(P2PLinkError) -> P2PFrameReader.Verdict {
+        switch frame.type {
         case .handshake:
             sawOutsideHandshake = true
             becomeUp()
         case .request, .syncRequest:
             // The node must get what it asks for, even a second time.
-            owed.removeAll()
+            expectedCopies.removeAll()
         case .signedBlock:
-            let block = try view(frame)
+            let block = try SignedBlockView(frame)
             known.insert(block.id)
             if case .drop(let reason) = gate.owner?.incoming(block: block) ?? .drop(.aboveCommittedHead) {
-                gate.dropped(reason)
+                gate.counters.dropped[reason.rawValue, default: 0] += 1
                 return .swallow
             }
-        case .goAway: isDuplicate = isDuplicate || Self.saysDuplicate(frame)
-        case .vote: if let vote = frame?.vote { gate.votes.received(vote, link: number) }
+        case .goAway: isDuplicate = isDuplicate || frame.reportsDuplicate
+        case .vote: if let vote = frame.vote { gate.votes.received(vote, link: number) }
         case .chainSize, .time, .notice, .packedTransaction, .unknown: break
         }
-        guard sawOutsideHandshake || direction != .dialedIn || self.in.frames < limits.maxEarlyFrames else {
+        guard sawOutsideHandshake || direction != .dialedIn || framesIn < limits.maxEarlyFrames else {
             throw .noHandshake(limits.maxEarlyFrames)
         }
-        self.in.frames += 1
+        framesIn += 1
         return .pass
     }
 
-    private func judgeOutgoing(
-        _ type: P2PMessageType, _ frame: P2PWholeFrame?
-    ) throws(P2PLinkError) -> P2PFrameReader.Verdict {
-        if let time = frame?.sentAt(type) { gate.nodeosToldTime(time / 1_000_000) }
-        if type == .handshake {
-            if let frame { try P2PSessionOpening.check(frame) }
+    private func judgeOutgoing(_ frame: P2PFrame) throws(P2PLinkError) -> P2PFrameReader.Verdict {
+        if let time = frame.sentAt { gate.sawNodeosTime(unixMilliseconds: time / 1_000_000) }
+        if frame.type == .handshake {
+            try P2PSessionOpening.check(frame)
             awaitsLocalHandshake = false
             sawLocalHandshake = true
             becomeUp()
         } else if awaitsLocalHandshake {
-            if type == .goAway { throw .openingRefused(frame.flatMap(\.goAwayReason)) }
+            if frame.type == .goAway { throw .openingRefused(frame.goAwayReason) }
             return .swallow
-        } else if type == .goAway {
-            isDuplicate = isDuplicate || Self.saysDuplicate(frame)
-        } else if type == .signedBlock {
-            let block = try view(frame)
-            if let position = owed.firstIndex(of: block.id) {
-                owed.remove(at: position)
-                gate.sawDuplicate()
+        } else if frame.type == .goAway {
+            isDuplicate = isDuplicate || frame.reportsDuplicate
+        } else if frame.type == .signedBlock {
+            let block = try SignedBlockView(frame)
+            if let position = expectedCopies.firstIndex(of: block.id) {
+                expectedCopies.remove(at: position)
+                gate.counters.duplicates += 1
                 return .swallow
             }
             switch gate.owner?.outgoing(block: block) ?? .hold {
             case .hold:
-                held += 1
+                counters.held += 1
                 swallowed.insert(block.id)
                 if gate.isFirstHeld(block.id) { newlyHeld.append(block) }
                 return .swallow
             case .pass:
                 // nodeos has passed these heights and will not send those blocks any more.
-                owed.removeAll { $0.blockNumber <= block.number }
+                expectedCopies.removeAll { $0.blockNumber <= block.number }
                 known.insert(block.id)
             }
         }
-        if type == .packedTransaction, let frame, gate.withholds(frame) { return .swallow }
-        if type == .vote, !mayLeave(frame) { return .swallow }
-        out.frames += 1
+        if frame.type == .packedTransaction, gate.withholds(frame) { return .swallow }
+        if frame.type == .vote, !mayLeave(frame) { return .swallow }
         return .pass
     }
 
     /// Whether a vote of the local nodeos may pass now. One that cannot be read may not.
-    private func mayLeave(_ frame: P2PWholeFrame?) -> Bool {
-        guard let frame, let vote = frame.vote else { return false }
+    private func mayLeave(_ frame: P2PFrame) -> Bool {
+        guard let vote = frame.vote else { return false }
         gate.sentVote(vote, link: number)
         switch gate.owner?.outgoing(voteFor: vote.blockID, wasHeld: gate.wasHeld(vote.blockID)) ?? .hold {
         case .pass: return true
@@ -239,19 +242,7 @@ final class P2PLink {
         return false
     }
 
-    /// `net_plugin/protocol.hpp`, `go_away_reason`: 2 is `duplicate`.
-    private static func saysDuplicate(_ frame: P2PWholeFrame?) -> Bool { frame?.goAwayReason == 2 }
-
-    private func name(_ end: P2PLinkEnd) -> String { end.side == .outside ? "it" : "the local nodeos" }
-    private func cause(_ end: P2PLinkEnd) -> Cause { end.side == .outside ? .outside : .local }
-
-    private func view(_ frame: P2PWholeFrame?) throws(P2PLinkError) -> SignedBlockView {
-        guard let frame else { preconditionFailure("a block without its frame") }
-        do { return try SignedBlockView(frame) } catch { throw .badBlock(error) }
-    }
-
-    private func give(newlyHeldToOwner _: Void) {
-        guard !newlyHeld.isEmpty else { return }
+    private func reportNewlyHeld() {
         let blocks = newlyHeld
         newlyHeld = []
         for block in blocks { gate.owner?.held(block: block) }
@@ -260,7 +251,7 @@ final class P2PLink {
     private func becomeUp() {
         guard upSince == nil, sawLocalHandshake, sawOutsideHandshake else { return }
         upSince = .now()
-        gate.isUp(self)
+        gate.established(self)
     }
 
     // MARK: - Releasing
@@ -288,24 +279,18 @@ final class P2PLink {
     func settleVotes(_ committed: BlockID) {
         let frames = heldVotes.settle(committed)
         guard isUp, waiting.isEmpty, !frames.isEmpty, let outside else { return }
-        for frame in frames {
-            out.frames += 1
-            out.bytes += UInt64(frame.readableBytes)
-            outside.write(frame)
-        }
+        frames.forEach(sendOut)
         outside.flush()
     }
 
     private func write(released id: BlockID, _ frame: ByteBuffer) {
-        guard let outside, known.insert(id) else { return }
+        guard known.insert(id) else { return }
         if !swallowed.contains(id) {
-            if owed.count >= limits.maxRememberedBlocks { owed.removeFirst() }
-            owed.append(id)
+            if expectedCopies.count >= limits.maxRememberedBlocks { expectedCopies.removeFirst() }
+            expectedCopies.append(id)
         }
-        released += 1
-        out.frames += 1
-        out.bytes += UInt64(frame.readableBytes)
-        outside.write(frame)
+        counters.released += 1
+        sendOut(frame)
     }
 
     private func writeWaiting() {
@@ -322,49 +307,40 @@ final class P2PLink {
         guard !end.isWritable else { return }
         let queued = end.queuedBytes
         guard queued > limits.maxQueuedBytes else { return }
-        gate.end(
-            self, reason: "\(name(end)) is too slow: \(queued) bytes waited for it", by: cause(end))
+        fail(end.side, "is too slow: \(queued) bytes waited for it")
     }
 
     func sweep(at now: NIODeadline) {
         heldVotes.sweep(at: now)
         switch phase {
         case .hello where now - since > TimeAmount(limits.helloTimeout):
-            return gate.end(self, reason: "no handshake came within \(limits.helloTimeout)", by: .outside)
-        case .joining:
-            if now - since > TimeAmount(limits.joinTimeout + limits.helloTimeout) {
-                return gate.end(
-                    self, reason: local == nil ? "the local nodeos cannot be reached" : "the peer cannot be reached",
-                    by: local == nil ? .local : .outside)
-            }
+            return fail(.outside, "sent no handshake in \(limits.helloTimeout)")
+        case .joining where now - since > TimeAmount(limits.joinTimeout + limits.helloTimeout):
+            return fail(local == nil ? .local : .outside, "cannot be reached")
         case .joined:
             if let joinedAt, !isUp, now - joinedAt > TimeAmount(limits.handshakeTimeout) {
-                let who = sawLocalHandshake ? "it" : "the local nodeos"
-                return gate.end(
-                    self, reason: "no handshake of \(who) came within \(limits.handshakeTimeout)",
-                    by: sawLocalHandshake ? .outside : .local)
+                return fail(sawLocalHandshake ? .outside : .local, "sent no handshake in \(limits.handshakeTimeout)")
             }
-        case .hello: break
+        case .hello, .joining: break
         case .ended: return
         }
-        if let reason = outside?.overdue(at: now) { return gate.end(self, reason: reason, by: .outside) }
-        if let reason = local?.overdue(at: now) {
-            gate.end(self, reason: "the local nodeos: \(reason)", by: .local)
+        for case let end? in [outside, local] {
+            if let reason = end.overdue(at: now) { return fail(end.side, reason) }
         }
     }
 
     func lost(_ end: P2PLinkEnd, reason: String?) {
-        switch end.side {
-        case .outside: gate.end(self, reason: reason.map { "lost: \($0)" } ?? "it closed the link", by: .outside)
-        case .local:
-            gate.end(
-                self, reason: "the local nodeos " + (reason.map { "was lost: \($0)" } ?? "closed the link"), by: .local)
-        }
+        fail(end.side, reason.map { "was lost: \($0)" } ?? "closed the link")
+    }
+
+    /// Ends the link because of one side. `what` continues a sentence whose subject is that side.
+    private func fail(_ side: P2PLinkEnd.Side, _ what: String) {
+        gate.end(self, reason: "\(side == .outside ? "the other node" : "the local nodeos") \(what)", by: side)
     }
 
     /// Closes both connections; false if they are closed. The side that did not cause the end still gets what is on its
     /// way.
-    func shut(by cause: Cause) -> Bool {
+    func shut(by cause: P2PLinkEnd.Side?) -> Bool {
         guard phase != .ended else { return false }
         phase = .ended
         cause == .outside ? outside?.close() : outside?.finish()

@@ -3,8 +3,8 @@ import Configuration
 import HTTP
 import NIOCore
 
-/// One of the two connections of a link. It reads only when told to, and counts what it received and what waits to be
-/// sent. Confined to the event loop.
+/// One of the two connections of a link. It reads only on demand, and tracks the bytes that wait to be sent. Confined
+/// to the event loop.
 final class P2PLinkEnd: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
     typealias OutboundOut = ByteBuffer
@@ -13,7 +13,7 @@ final class P2PLinkEnd: ChannelInboundHandler {
 
     let side: Side
     private let limits: P2PLimits
-    private weak var registry: P2PGate?
+    private weak var gate: P2PGate?
     private weak var link: P2PLink?
     private var context: ChannelHandlerContext?
     private var isReading = false
@@ -24,7 +24,6 @@ final class P2PLinkEnd: ChannelInboundHandler {
     /// `1.2.3.4:5`, if known.
     private(set) var address = "an unknown address"
     private(set) var host = ""
-    private(set) var received: UInt64 = 0
     /// When something was read last, or reading was resumed.
     private var lastRead = NIODeadline.now()
     /// Bytes given to the channel, how many of them had been sent at the last check, and since when that has not
@@ -35,11 +34,9 @@ final class P2PLinkEnd: ChannelInboundHandler {
 
     init(side: Side, gate: P2PGate) {
         self.side = side
-        limits = gate.settings.limits
-        registry = gate
-        reader = P2PFrameReader(
-            maxFrameBytes: limits.maxFrameBytes,
-            showsTransactions: side == .local && gate.owner?.mayWithholdTransactions ?? false)
+        limits = gate.limits
+        self.gate = gate
+        reader = P2PFrameReader(maxFrameBytes: limits.maxFrameBytes)
     }
 
     /// From now on events go to this link. Reading has not started yet.
@@ -57,14 +54,14 @@ final class P2PLinkEnd: ChannelInboundHandler {
 
     func handlerAdded(context: ChannelHandlerContext) {
         self.context = context
-        registry?.opened(self)
+        gate?.opened(self)
         // An accepted channel knows the other address before it is active.
         connected(context)
     }
 
     func handlerRemoved(context: ChannelHandlerContext) {
         self.context = nil
-        registry?.closed(self)
+        gate?.closed(self)
         link?.lost(self, reason: failure)
         link = nil
     }
@@ -78,21 +75,18 @@ final class P2PLinkEnd: ChannelInboundHandler {
 
     private func connected(_ context: ChannelHandlerContext) {
         guard let remote = context.remoteAddress else { return }
-        host = remote.ipAddress ?? ""
-        if host.hasPrefix("::ffff:"), host.contains(".") { host.removeFirst(7) }
+        host = remote.plainHost
         address = remote.port.map { HostPort(host: host, port: $0).description } ?? remote.description
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         guard !isEnding else { return }
-        let chunk = unwrapInboundIn(data)
-        received += UInt64(chunk.readableBytes)
         lastRead = .now()
-        link?.read(chunk, from: self)
+        link?.read(unwrapInboundIn(data), from: self)
     }
 
     func channelReadComplete(context: ChannelHandlerContext) {
-        link?.readComplete(self)
+        link?.flush()
         if isReading, !isEnding { context.read() }
     }
 
@@ -136,7 +130,7 @@ final class P2PLinkEnd: ChannelInboundHandler {
 
     // MARK: - Bounds
 
-    /// Why this side must be disconnected, if it must.
+    /// Describes the time limit that this side has exceeded, if any.
     func overdue(at now: NIODeadline) -> String? {
         let queued = queuedBytes
         let nowSent = written - min(written, UInt64(queued))
@@ -144,13 +138,13 @@ final class P2PLinkEnd: ChannelInboundHandler {
             sent = nowSent
             sentSince = now
         } else if now - sentSince > TimeAmount(limits.stallTimeout) {
-            return "it took nothing for \(limits.stallTimeout) while \(queued) bytes waited"
+            return "accepted nothing for \(limits.stallTimeout) while \(queued) bytes waited"
         }
         guard isReading else { return nil }
-        if !reader.isAtBoundary, now - lastRead > TimeAmount(limits.frameTimeout) {
-            return "it stopped in the middle of a message for \(limits.frameTimeout)"
+        if reader.bufferedBytes > 0, now - lastRead > TimeAmount(limits.frameTimeout) {
+            return "stopped in the middle of a message for \(limits.frameTimeout)"
         }
-        if now - lastRead > TimeAmount(limits.silenceTimeout) { return "it was silent for \(limits.silenceTimeout)" }
+        if now - lastRead > TimeAmount(limits.silenceTimeout) { return "was silent for \(limits.silenceTimeout)" }
         return nil
     }
 
@@ -179,5 +173,13 @@ final class P2PLinkEnd: ChannelInboundHandler {
             timer.cancel()
             self.context?.close(promise: nil)
         }
+    }
+}
+
+extension SocketAddress {
+    /// The IP address, without the prefix of an IPv4-mapped IPv6 address.
+    var plainHost: String {
+        let host = ipAddress ?? ""
+        return host.contains(".") ? String(host.trimmingPrefix("::ffff:")) : host
     }
 }

@@ -16,25 +16,17 @@ enum P2PSessionOpening {
     /// `proto_pruned_types` to `proto_dup_node_id_goaway`).
     static let unknownVersions: ClosedRange<UInt16> = 1208...1211
 
-    /// What a node wants to receive, according to the address in its handshake (`net_plugin.cpp`,
-    /// `set_connection_type`).
-    enum Wants: String {
-        case all = ""
-        case blocks = ":blk"
-    }
-
-    /// `net_plugin/protocol.hpp`, `handshake_message`. `unixMilliseconds` is the current time.
-    static func handshake(
-        chainID: Checksum256, nodeID: [UInt8], unixMilliseconds: Int64, wants: Wants = .all
-    ) -> ByteBuffer {
+    /// `net_plugin/protocol.hpp`, `handshake_message`. `unixMilliseconds` is the current time. With `blocksOnly`, the
+    /// address asks nodeos to send no transactions (`net_plugin.cpp`, `set_connection_type`).
+    static func handshake(chainID: Checksum256, unixMilliseconds: Int64, blocksOnly: Bool) -> ByteBuffer {
         var content = ByteBuffer()
         content.writeInteger(networkVersion, endianness: .little)
         content.writeBytes(chainID.bytes)
-        content.writeBytes(nodeID.prefix(32))
-        content.writeRepeatingByte(0, count: 34 + max(0, 32 - nodeID.count))  // a key: none
+        content.writeBytes((0..<32).map { _ in UInt8.random(in: .min ... .max) })  // the node id
+        content.writeRepeatingByte(0, count: 34)  // a key: none
         content.writeInteger(unixMilliseconds &* 1_000_000, endianness: .little)
         content.writeRepeatingByte(0, count: 32 + 66)  // a token and a signature: none
-        content.writeText("127.0.0.1:1\(wants.rawValue) - prodha")
+        content.writeText("127.0.0.1:1\(blocksOnly ? ":blk" : "") - prodha")
         // Last irreversible block and head: none.
         content.writeRepeatingByte(0, count: 2 * (4 + 32))
         content.writeText("linux")
@@ -60,9 +52,8 @@ enum P2PSessionOpening {
     }
 
     /// Throws if the local nodeos is of a version whose blocks the gate cannot recognize.
-    static func check(_ handshake: P2PWholeFrame) throws(P2PLinkError) {
-        let start = handshake.bytes.readerIndex + handshake.contentStart
-        guard let version = handshake.bytes.getInteger(at: start, endianness: .little, as: UInt16.self) else { return }
+    static func check(_ handshake: P2PFrame) throws(P2PLinkError) {
+        guard let version = handshake.content.peekInteger(endianness: .little, as: UInt16.self) else { return }
         if unknownVersions.contains(version) { throw .unknownProtocol(version) }
     }
 }

@@ -1,24 +1,17 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import API
 import Antelope
 import DequeModule
 import Keys
 import NIOCore
 
-public enum P2PVoteVerdict: Hashable, Sendable {
-    case pass
-    /// Hold it until the block that it names is committed.
-    case hold
-    /// The group has committed another block at that height.
-    case drop
-}
-
 /// The finalizers' votes that passed through the gate. They show which finalizer keys the local nodeos has, which
 /// nodeos does not report: it sends its own votes over every link, but another node's vote only over the other links.
 struct P2PVotes {
     /// Remembered votes and own keys. A chain with 21 finalizers makes 42 votes a second.
-    static let mostVotes = 2048
-    static let mostKeys = 16
+    static let maxVotes = 2048
+    static let maxKeys = 16
     /// How long a key counts as shared after another node voted with it.
     static let sharedTime = TimeAmount.minutes(1)
 
@@ -28,6 +21,14 @@ struct P2PVotes {
         var at: NIODeadline
         /// When another node last voted with the same key.
         var sharedAt: NIODeadline?
+
+        var isShared: Bool { sharedAt.map { .now() - $0 <= sharedTime } ?? false }
+
+        var status: StatusDocument.Finalizer {
+            .init(
+                publicKey: key.description, lastVoteBlockNum: block.blockNumber,
+                lastVoteMS: Milliseconds(Duration(.now() - at)), shared: isShared)
+        }
     }
 
     private struct Vote: Hashable {
@@ -59,7 +60,7 @@ struct P2PVotes {
         guard let key = FinalizerKey(bytes: vote.key) else { return nil }
         guard let links = arrivals[id] else {
             remember(id, [])
-            note(key, vote.blockID)
+            recordOwn(key, vote.blockID)
             return nil
         }
         guard links.contains(link) else { return nil }
@@ -67,21 +68,19 @@ struct P2PVotes {
         guard links.count == 1 else { return nil }
         // nodeos sent it over all links from which it had come. So the vote is its own, and another node had made the
         // same one before.
-        let index = note(key, vote.blockID)
-        guard let index else { return nil }
-        let now = NIODeadline.now()
-        defer { own[index].sharedAt = now }
-        return own[index].sharedAt.map { now - $0 > Self.sharedTime } ?? true ? key : nil
+        guard let index = recordOwn(key, vote.blockID) else { return nil }
+        defer { own[index].sharedAt = .now() }
+        return own[index].isShared ? nil : key
     }
 
-    /// Its index in `own`; nil if there is no room.
+    /// Returns the index of the key in `own`; nil if there is no room.
     @discardableResult
-    private mutating func note(_ key: FinalizerKey, _ block: BlockID) -> Int? {
+    private mutating func recordOwn(_ key: FinalizerKey, _ block: BlockID) -> Int? {
         if let index = own.firstIndex(where: { $0.key == key }) {
             (own[index].block, own[index].at) = (block, .now())
             return index
         }
-        guard own.count < Self.mostKeys else { return nil }
+        guard own.count < Self.maxKeys else { return nil }
         own.append(Own(key: key, block: block, at: .now()))
         return own.count - 1
     }
@@ -89,7 +88,7 @@ struct P2PVotes {
     private mutating func remember(_ vote: Vote, _ links: Set<UInt64>) {
         arrivals[vote] = links
         order.append(vote)
-        if order.count > Self.mostVotes { arrivals[order.removeFirst()] = nil }
+        if order.count > Self.maxVotes { arrivals[order.removeFirst()] = nil }
     }
 }
 
@@ -97,24 +96,22 @@ struct P2PVotes {
 /// at a time.
 struct HeldVotes {
     /// nodeos keeps a vote for an unknown block for the same time.
-    static let longest = TimeAmount.seconds(5)
+    static let maxAge = TimeAmount.seconds(5)
 
     private var votes: [(vote: FinalizerVote, frame: ByteBuffer, since: NIODeadline)] = []
-    var isEmpty: Bool { votes.isEmpty }
 
     mutating func hold(_ vote: FinalizerVote, _ frame: ByteBuffer) {
         votes.removeAll { $0.vote.key == vote.key }
-        guard votes.count < P2PVotes.mostKeys else { return }
+        guard votes.count < P2PVotes.maxKeys else { return }
         votes.append((vote, frame, .now()))
     }
 
     /// Removes the votes for blocks up to this height, and returns those for the block that was committed.
     mutating func settle(_ committed: BlockID) -> [ByteBuffer] {
-        guard !votes.isEmpty else { return [] }
         let frames = votes.filter { $0.vote.blockID == committed }.map(\.frame)
         votes.removeAll { $0.vote.blockID.blockNumber <= committed.blockNumber }
         return frames
     }
 
-    mutating func sweep(at now: NIODeadline) { votes.removeAll { now - $0.since > Self.longest } }
+    mutating func sweep(at now: NIODeadline) { votes.removeAll { now - $0.since > Self.maxAge } }
 }

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import API
 import Antelope
 import HTTP
 import Keys
@@ -29,14 +30,6 @@ public protocol SignatureGateOwner: AnyObject {
 ///
 /// If a request may soon be permitted, it waits, because since Spring 1.0 a refusal costs nodeos the time slot.
 public final class SignatureGate {
-    public struct Counters: Hashable, Sendable {
-        public var signed: UInt64 = 0
-        /// Requests for the same digest again.
-        public var repeated: UInt64 = 0
-        public var refused: [String: UInt64] = [:]
-        public var malformed: UInt64 = 0
-    }
-
     /// Why no signatures can be made, until one succeeds.
     public enum Trouble: Hashable, Sendable {
         /// nodeos asks for the signature of another key.
@@ -71,7 +64,7 @@ public final class SignatureGate {
     /// How often a waiting request is checked again, apart from known changes.
     static let lookInterval = TimeAmount.milliseconds(10)
 
-    public private(set) var counters = Counters()
+    public private(set) var counters: StatusDocument.Signer
     public private(set) var trouble: Trouble?
     public private(set) var permit = SignaturePermit()
     private let eventLoop: any EventLoop
@@ -96,6 +89,7 @@ public final class SignatureGate {
         self.pauseBetweenVainWaits = pauseBetweenVainWaits
         self.eventLoop = eventLoop
         self.signers = signers
+        counters = .init(publicKeys: signers.map(\.publicKey.description))
         self.longestWait = longestWait
         self.owner = owner
         waitsAgainAt = eventLoop.now
@@ -112,7 +106,7 @@ public final class SignatureGate {
         guard let key = signers.firstIndex(where: { $0.publicKey == asked.publicKey }) else {
             trouble = .wrongKey
             owner.sawRequest(isRefused: true)
-            let keys = signers.map { "\($0.publicKey)" }.joined(separator: " and ")
+            let keys = counters.keys.joined(separator: " and ")
             return eventLoop.makeSucceededFuture(
                 refusal(
                     500, name: "wrong_key",

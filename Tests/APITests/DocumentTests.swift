@@ -204,17 +204,27 @@ private let id1034 = String(repeating: "0", count: 5) + "40a" + String(repeating
         nodeos.distance = 4
         nodeos.clockOffsetMS = 6000
         nodeos.problem = "paused: late"
-        nodeos.signer = .init(
-            publicKeys: ["EOS1", "PUB_R1_2"], signed: 3, repeated: 1, refused: ["not_leader": 7], malformed: 0,
-            outstanding: true)
-        nodeos.p2p = .init(
-            links: [
-                .init(
-                    number: 1, outside: "10.0.0.9:1", direction: "in", up: true, bytesIn: 5, bytesOut: 6, held: 2,
-                    released: 1, queuedBytes: 0)
-            ],
-            peers: [.init(address: "10.0.0.2:9", linked: false, failures: 4, lastFailure: "refused")], held: 2,
-            released: 1, duplicates: 0, dropped: ["above_committed_head": 1])
+        var signer = StatusDocument.Signer(publicKeys: ["EOS1", "PUB_R1_2"])
+        signer.signed = 3
+        signer.repeated = 1
+        signer.refused = ["not_leader": 7]
+        signer.outstanding = true
+        nodeos.signer = signer
+        var link = StatusDocument.P2P.Link(number: 1, outside: "10.0.0.9:1", direction: "in")
+        link.up = true
+        link.bytesIn = 5
+        link.bytesOut = 6
+        link.held = 2
+        link.released = 1
+        var p2p = StatusDocument.P2P()
+        p2p.links = [link]
+        p2p.peers = [.init(address: "10.0.0.2:9")]
+        p2p.peers[0].failures = 4
+        p2p.peers[0].lastFailure = "refused"
+        p2p.held = 2
+        p2p.released = 1
+        p2p.dropped = ["above_committed_head": 1]
+        nodeos.p2p = p2p
         nodeos.finalizers = [
             .init(publicKey: "PUB_BLS_1", lastVoteBlockNum: 1030, lastVoteMS: Milliseconds(12), shared: false)
         ]

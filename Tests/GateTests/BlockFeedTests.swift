@@ -19,7 +19,7 @@ import Testing
                 BlockFeedSession(eventLoop: loop, node: HostPort(host: "127.0.0.1", port: port), wallClock: { 0 }),
                 eventLoop: loop)
         }.get()
-        try await body { @Sendable block in try await loop.flatSubmit { feed.value.give(block, chainID: .zero) }.get() }
+        try await body { @Sendable block in try await loop.flatSubmit { feed.value.send(block, chainID: .zero) }.get() }
         try await loop.submit { feed.value.stop() }.get()
     }
 

@@ -26,9 +26,9 @@ import Testing
             try await outside.receives(Array(outside.bytes.prefix(start.0)) + expected)
             try await local.receives(Array(local.bytes.prefix(start.1)) + expected)
             let link = try #require(try await gate.status.links.first)
-            #expect(link.isUp && link.direction == .dialedIn && link.outside.hasPrefix("127.0.0.1:"))
-            #expect(link.out.bytes == UInt64(outside.bytes.count) && link.in.bytes == UInt64(local.bytes.count))
-            #expect(link.out.frames == UInt64(3 * Frames.split(Frames.recorded).count + 1))
+            #expect(link.up && link.direction == "in" && link.outside.hasPrefix("127.0.0.1:"))
+            #expect(link.bytesOut == UInt64(outside.bytes.count) && link.bytesIn == UInt64(local.bytes.count))
+            #expect(Frames.split(outside.bytes).count == 3 * Frames.split(Frames.recorded).count + 1)
         }
         await node.stop()
     }
@@ -61,7 +61,7 @@ import Testing
             try await three.outside.receives(
                 Frames.handshake(31) + Frames.block(0) + Frames.time(3) + Frames.block(0) + Frames.time(4))
             let status = try await gate.status
-            #expect(status.counters.held == 1 && status.counters.duplicates == 1)
+            #expect(status.held == 1 && status.duplicates == 1)
             #expect(status.links.map(\.held) == [1, 1, 0] && status.links.map(\.released) == [1, 1, 1])
             // A link made later has got nothing by itself.
             let four = try await gate.link(node, 40)
@@ -151,7 +151,7 @@ import Testing
             try await outside.send(Frames.block(0) + Frames.block(1) + Frames.time(7) + Frames.block(2))
             try await local.receives(Frames.handshake(1) + Frames.block(0) + Frames.time(7) + Frames.block(2))
             let status = try await gate.status
-            #expect(status.counters.dropped == [.otherBlockCommitted: 1] && status.links.count == 1)
+            #expect(status.dropped == ["other_block_committed": 1] && status.links.count == 1)
         }
         await node.stop()
     }
@@ -161,10 +161,10 @@ import Testing
             let block = try SignedBlock(parsing: packed)
             var frame = ByteBuffer(bytes: [1, 2, 3] + Frames.block(index))
             frame.moveReaderIndex(forwardBy: 3)
-            let view = try SignedBlockView(P2PWholeFrame(frame, contentStart: 5))
-            #expect(view.id == block.id && view.number == block.number && view.previous == block.previous)
-            #expect(view.producer == block.header.producer && view.timestamp == block.header.timestamp)
-            #expect(view.signature == block.signature && view.packed == packed && view.packedSize == packed.count)
+            let view = try SignedBlockView(P2PFrame(frame))
+            #expect(view.id == block.id && view.number == block.number && view.header.previous == block.previous)
+            #expect(view.header.producer == block.header.producer && view.header.timestamp == block.header.timestamp)
+            #expect(view.signature == block.signature && view.packed == packed)
         }
     }
 }
@@ -288,7 +288,7 @@ import Testing
                 #expect(queued < 1 << 21, "\(queued) bytes wait in the gate")
                 try await Task.sleep(for: .milliseconds(5))
             }
-            #expect(try await gate.status.links.first?.out.bytes ?? 0 < UInt64(expected.count))
+            #expect(try await gate.status.links.first?.bytesOut ?? 0 < UInt64(expected.count))
             try await outside.channel.setOption(.autoRead, value: true).get()
             try await sending.value
             try await outside.receives(expected)
@@ -328,7 +328,7 @@ import Testing
             try await outside.send(Frames.handshake())
             let local = try await node.wire(0)
             try await local.send(Frames.handshake(2))
-            try await eventually("the link stands") { try await gate.status.links.first?.isUp == true }
+            try await eventually("the link stands") { try await gate.status.links.first?.up == true }
             var most = 0
             for number in 0..<200 where !local.isClosed {
                 // Blocks of our own: number, then 200 kB that nobody looks at.
@@ -346,11 +346,8 @@ import Testing
     @Test(arguments: [(150, 120), (120, 150)])
     func hundredsOfConnectionsStayWithinTheBoundsAndLeaveNothing(maxLinks: Int, maxPerAddress: Int) async throws {
         let node = try await FakeNode.start()
-        let limits = quick {
-            $0.maxLinks = maxLinks
-            $0.maxLinksPerAddress = maxPerAddress
-        }
-        try await TestGate.run(node: node.port, limits: limits) { gate in
+        try await TestGate.run(node: node.port, limits: quick(), maxLinks: maxLinks, maxPerAddress: maxPerAddress) {
+            gate in
             var wires: [Wire] = []
             for number in 0..<300 {
                 let wire = try await Wire.dial(gate.port)
@@ -359,9 +356,9 @@ import Testing
             }
             try await eventually("180 are turned away") { wires.count(where: \.isClosed) == 180 }
             try await eventually("120 reach nodeos") { node.count == 120 }
-            #expect(try await gate.status.counters.turnedAway == 180)
+            #expect(try await gate.on(\.turnedAway) == 180)
             for index in 0..<120 { try await node.wire(index).send(Frames.handshake(1)) }
-            try await eventually("120 links stand") { try await gate.status.links.count(where: \.isUp) == 120 }
+            try await eventually("120 links stand") { try await gate.status.links.count(where: \.up) == 120 }
             try await gate.release(0)
             for wire in wires where !wire.isClosed {
                 try await wire.receives(Frames.handshake(1) + Frames.block(0))

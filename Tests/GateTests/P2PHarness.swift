@@ -1,6 +1,6 @@
+import API
 import Antelope
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
-import Configuration
 import Foundation
 import Logging
 import NIOConcurrencyHelpers
@@ -8,6 +8,7 @@ import NIOCore
 import NIOPosix
 import Testing
 
+@testable import Configuration
 @testable import Gate
 
 /// What is awaited comes within this time, or the test fails. Wide, since machines are shared.
@@ -244,7 +245,7 @@ struct TestGate {
 
     static func run(
         node: Int?, peers: [Int] = [], limits: P2PLimits = P2PLimits(), hold: Bool = false,
-        chainID: Checksum256 = .zero, withheld: Set<Checksum256>? = nil,
+        chainID: Checksum256 = .zero, withheld: Set<Checksum256>? = nil, maxLinks: Int = 256, maxPerAddress: Int = 32,
         _ body: (TestGate) async throws -> Void
     ) async throws {
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
@@ -256,19 +257,23 @@ struct TestGate {
         }
         if hold { owner.state.withLockedValue { $0.hold = { _ in true } } }
         let any = HostPort(host: "127.0.0.1", port: 0)
-        let settings = P2PGateSettings(
-            node: node.map { HostPort(host: "127.0.0.1", port: $0) }, listen: any, localListen: any,
-            peers: peers.map { HostPort(host: "127.0.0.1", port: $0) }, limits: limits)
+        let settings = NodeosSettings.P2P(
+            node: node.map { HostPort(host: "127.0.0.1", port: $0) }, localListen: any, listen: any,
+            peers: peers.map { HostPort(host: "127.0.0.1", port: $0) }, maxLinks: maxLinks,
+            maxLinksPerAddress: maxPerAddress)
         let gate = try await loop.submit {
             NIOLoopBound(
                 P2PGate(
-                    eventLoop: loop, settings: settings, owner: owner,
+                    eventLoop: loop, settings: settings, limits: limits, owner: owner,
                     logger: Logger(label: "test", factory: { _ in SwiftLogNoOpLogHandler() }), wallClock: { 0 }),
                 eventLoop: loop)
         }.get()
         try await loop.flatSubmit { gate.value.start() }.get()
         let ports = try await loop.submit {
-            (gate.value.listeningPort ?? 0, gate.value.localListeningPort ?? 0)
+            (
+                gate.value.listeners[.outside]?.localAddress?.port ?? 0,
+                gate.value.listeners[.local]?.localAddress?.port ?? 0
+            )
         }.get()
         let test = TestGate(owner: owner, gate: gate, loop: loop, port: ports.0, localPort: ports.1)
         do {
@@ -284,8 +289,8 @@ struct TestGate {
     func on<Result: Sendable>(_ body: @escaping @Sendable (P2PGate) throws -> Result) async throws -> Result {
         try await loop.submit { try body(gate.value) }.get()
     }
-    var status: P2PGateStatus { get async throws { try await on(\.status) } }
-    var openConnections: Int { get async throws { try await on(\.openConnections) } }
+    var status: StatusDocument.P2P { get async throws { try await on(\.status) } }
+    var openConnections: Int { get async throws { try await on(\.ends.count) } }
     func release(_ index: Int) async throws { try await on { try $0.release(Frames.blocks[index]) } }
 
     /// An outside node that dialled, the local end that the gate dialled for it, past both handshakes.

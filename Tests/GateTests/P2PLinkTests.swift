@@ -62,19 +62,19 @@ import Testing
         let others = withUnsafeBytes(of: Int64.min, Array.init)
         let node = try await FakeNode.start()
         try await TestGate.run(node: node.port) { gate in
-            #expect(try await gate.status.nodeosClockOffset == nil)
+            #expect(try await gate.on(\.nodeosClockOffset) == nil)
             let (outside, local) = try await gate.link(node)
             // What an outside node says of its time is not nodeos's, and half a message says nothing.
             try await outside.send(Frames.frame(3, [UInt8](repeating: 0xff, count: 32)))
             try await local.receives(Frames.handshake(1) + Frames.frame(3, [UInt8](repeating: 0xff, count: 32)))
-            #expect(try await gate.status.nodeosClockOffset == 0x0202_0202_0202_0202 / 1_000_000)
+            #expect(try await gate.on(\.nodeosClockOffset) == 0x0202_0202_0202_0202 / 1_000_000)
             for message in [
                 Frames.frame(3, others + others + time + others),
                 Frames.frame(0, [UInt8](repeating: 9, count: 100) + time + [UInt8](repeating: 9, count: 300)),
             ] {
                 try await local.send(Frames.time(3) + message + Frames.frame(3, Array(message.prefix(20))))
                 try await eventually("it is read") {
-                    try await gate.status.nodeosClockOffset == milliseconds
+                    try await gate.on(\.nodeosClockOffset) == milliseconds
                 }
             }
         }
@@ -103,7 +103,7 @@ import Testing
                 try await outside.send(Frames.frame(8, kept))
                 try await local.receives(Frames.handshake(mark) + Frames.frame(8, kept))
             }
-            #expect(try await gate.status.counters.withheldTransactions == 4)
+            #expect(try await gate.on(\.withheldTransactions) == 4)
         }
         await node.stop()
     }
@@ -125,7 +125,7 @@ import Testing
             try await gate.release(0)
             try await outside.receives(Frames.handshake(1) + Frames.time(2) + Frames.block(0))
             let status = try await gate.status
-            #expect(status.peers.map(\.isLinked) == [true] && status.links.map(\.direction) == [.dialedOut])
+            #expect(status.peers.map(\.linked) == [true] && status.links.map(\.direction) == ["out"])
         }
         await node.stop()
         await peer.stop()
@@ -181,7 +181,7 @@ import Testing
         try await TestGate.run(node: node.port, peers: [peer.port], limits: limits) { gate in
             _ = try await peer.wire(0)
             await node.stop()
-            try await eventually("it is missed") { try await gate.status.isNodeosReachable == false }
+            try await eventually("it is missed") { try await gate.on(\.nodeos.isReachable) == false }
             // One that dials now waits.
             let outside = try await Wire.dial(gate.port)
             try await outside.send(Frames.handshake(5))
@@ -211,11 +211,11 @@ import Testing
             _ = try await peer.wire(0)
             gate.owner.state.withLockedValue { $0.isNodeosReady = false }
             await node.stop()
-            try await eventually("it is missed") { try await gate.status.isNodeosReachable == false }
+            try await eventually("it is missed") { try await gate.on(\.nodeos.isReachable) == false }
             let before = peer.count
             let again = try await FakeNode.start(port: node.port)
             try await eventually("it is looked for again and again") { again.count > 3 }
-            #expect(try await gate.status.isNodeosReachable == false && peer.count == before)
+            #expect(try await gate.on(\.nodeos.isReachable) == false && peer.count == before)
             gate.owner.state.withLockedValue { $0.isNodeosReady = true }
             _ = try await peer.wire(before)
             await again.stop()
@@ -249,7 +249,7 @@ import Testing
                 try await outside.send(Frames.handshake(2))
                 try await local.receives(Frames.handshake(2))
                 #expect(
-                    try await gate.status.links.map(\.direction) == Array(repeating: .dialedByNodeos, count: index + 1))
+                    try await gate.status.links.map(\.direction) == Array(repeating: "nodeos", count: index + 1))
             }
             try await Wire.dial(gate.localPort).closes("one more than there are peers")
             try await Wire.dial(gate.port).closes("without node nobody gets in")
@@ -283,7 +283,7 @@ import Testing
             let (local, outside) = (try await node.wire(0), try await peer.wire(0))
             try await local.send(Frames.handshake(1))
             try await outside.send(Frames.handshake(4))
-            try await eventually("the link stands") { try await gate.status.links.first?.isUp == true }
+            try await eventually("the link stands") { try await gate.status.links.first?.up == true }
             let start = NIODeadline.now()
             let end = byLocal ? local : outside
             try await end.send(Frames.frame(2, [2] + [UInt8](repeating: 0, count: 32)))

@@ -16,7 +16,11 @@ struct P2PNodeosTests {
         let chainID = try #require(Checksum256(hex: try await maker.chainID()))
         try await TestGate.run(node: maker.p2p) { first in
             try await TestGate.run(node: other.p2p, peers: [first.port], chainID: chainID) { second in
-                try await eventually("the nodes are joined") { try await second.status.links.first?.isUp == true }
+                try await eventually("the nodes are joined") { try await second.status.links.first?.up == true }
+                func links() async throws -> [UInt64] {
+                    try await (first.status.links + second.status.links).map(\.number)
+                }
+                let joined = try await links()
                 let released = NIOLockedValueBox<UInt32>(1)
                 first.owner.state.withLockedValue {
                     $0.hold = { block in released.withLockedValue { block.number > $0 } }
@@ -32,14 +36,13 @@ struct P2PNodeosTests {
                     try await first.on { try $0.release(block) }
                     try await eventually("block \(next + 1) is there") { try await other.head().number == next + 1 }
                 }
-                let lost = (try await first.status.counters.linksLost, try await second.status.counters.linksLost)
-                #expect(lost == (0, 0))
+                #expect(try await links() == joined, "a link was lost")
                 // From here on everything passes. The other node dies and comes back.
                 first.owner.state.withLockedValue { $0.hold = { _ in false } }
                 try await other.kill()
                 try await eventually("the links are gone") { try await second.status.links.isEmpty }
                 try await other.startAndServe(.replaying)
-                try await eventually("they are back") { try await second.status.links.first?.isUp == true }
+                try await eventually("they are back") { try await second.status.links.first?.up == true }
                 let head = try await maker.head().number
                 try await eventually("it has caught up") { try await other.head().number >= head }
                 for number in 1...head {

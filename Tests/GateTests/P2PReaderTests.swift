@@ -11,20 +11,18 @@ private func passed(_ pieces: [ArraySlice<UInt8>], blocks: P2PFrameReader.Verdic
 ) {
     var reader = P2PFrameReader(maxFrameBytes: ChainLimits.frameSize)
     var bytes: [UInt8] = []
+    var frames: UInt64 = 0
     for piece in pieces {
-        try reader.read(ByteBuffer(bytes: piece)) { type, frame throws(P2PLinkError) in
-            if type == .signedBlock {
-                do { _ = try SignedBlockView(#require(frame, "a block without its frame")) } catch {
-                    Issue.record(error)
-                }
-            }
-            return type == .signedBlock ? blocks : .pass
+        try reader.read(ByteBuffer(bytes: piece)) { frame throws(P2PLinkError) in
+            frames += 1
+            if frame.type == .signedBlock { _ = try SignedBlockView(frame) }
+            return frame.type == .signedBlock ? blocks : .pass
         } pass: {
             bytes += $0.readableBytesView
         }
     }
-    #expect(reader.isAtBoundary && reader.bufferedBytes == 0)
-    return (bytes, reader.frames)
+    #expect(reader.bufferedBytes == 0)
+    return (bytes, frames)
 }
 
 @Suite struct P2PReaderTests {
@@ -53,7 +51,7 @@ private func passed(_ pieces: [ArraySlice<UInt8>], blocks: P2PFrameReader.Verdic
         var reader = P2PFrameReader(maxFrameBytes: ChainLimits.frameSize)
         let chunk = ByteBuffer(bytes: Frames.notice(1) + Frames.notice(2) + Frames.notice(3))
         var runs: [ByteBuffer] = []
-        try reader.read(chunk) { _, _ throws(P2PLinkError) in
+        try reader.read(chunk) { _ throws(P2PLinkError) in
             .pass
         } pass: {
             runs.append($0)
@@ -81,7 +79,7 @@ private func passed(_ pieces: [ArraySlice<UInt8>], blocks: P2PFrameReader.Verdic
             #expect(throws: P2PLinkError.badStream(expected)) {
                 for start in stride(from: 0, to: bytes.count, by: size) {
                     let piece = ByteBuffer(bytes: bytes[start..<min(start + size, bytes.count)])
-                    try reader.read(piece) { _, _ throws(P2PLinkError) in
+                    try reader.read(piece) { _ throws(P2PLinkError) in
                         .pass
                     } pass: { _ in
                     }
@@ -92,21 +90,25 @@ private func passed(_ pieces: [ArraySlice<UInt8>], blocks: P2PFrameReader.Verdic
 }
 
 @Suite struct P2PGateRuleTests {
+    private enum Region { case standby, active }
+    private enum Producer { case guarded, unguarded }
+    private enum Presence { case has, lacksOrUnknown }
+
     private let id = Frames.id(Frames.blocks[0])
     private let other = Frames.id(Frames.blocks[1])
 
     private func verdict(
-        _ region: P2PIncomingFacts.Region, _ producer: P2PProducer, _ height: P2PHeight,
-        _ production: P2PIncomingFacts.Production, _ presence: P2PIncomingFacts.Presence
+        _ region: Region, _ producer: Producer, _ height: P2PHeight,
+        _ production: P2PProduction, _ presence: Presence
     ) -> P2PIncomingVerdict {
-        P2PIncomingFacts(
-            region: region, producer: producer, height: height, production: production, presence: presence
-        ).verdict(on: id)
+        P2PGateRule.incoming(
+            id, isGuarded: producer == .guarded, height: height, isActive: region == .active, production: production,
+            nodeosHasIt: presence == .has)
     }
 
     @Test func blocksOfUnguardedProducersAlwaysPass() {
         for height in [P2PHeight.committed(other), .aboveTheHead, .belowTheLog] {
-            for production in [P2PIncomingFacts.Production.paused, .possible, .unknown] {
+            for production in [P2PProduction.paused, .possible, .unknown] {
                 #expect(verdict(.active, .unguarded, height, production, .lacksOrUnknown) == .pass)
             }
         }
@@ -122,9 +124,9 @@ private func passed(_ pieces: [ArraySlice<UInt8>], blocks: P2PFrameReader.Verdic
     }
 
     @Test func whatAnotherRegionWentOnWithoutStaysOut() {
-        for region in [P2PIncomingFacts.Region.standby, .active] {
-            for production in [P2PIncomingFacts.Production.paused, .possible, .unknown] {
-                for presence in [P2PIncomingFacts.Presence.has, .lacksOrUnknown] {
+        for region in [Region.standby, .active] {
+            for production in [P2PProduction.paused, .possible, .unknown] {
+                for presence in [Presence.has, .lacksOrUnknown] {
                     #expect(verdict(region, .guarded, .orphaned, production, presence) == .drop(.orphaned))
                 }
             }
@@ -132,8 +134,8 @@ private func passed(_ pieces: [ArraySlice<UInt8>], blocks: P2PFrameReader.Verdic
     }
 
     @Test func anActiveGroupTakesOnlyWhatItCommitted() {
-        for production in [P2PIncomingFacts.Production.paused, .possible, .unknown] {
-            for presence in [P2PIncomingFacts.Presence.has, .lacksOrUnknown] {
+        for production in [P2PProduction.paused, .possible, .unknown] {
+            for presence in [Presence.has, .lacksOrUnknown] {
                 let isSafe = production == .paused || presence == .has
                 let safe = isSafe ? P2PIncomingVerdict.pass : .drop(.nodeosNotPaused)
                 #expect(
@@ -152,11 +154,10 @@ private func passed(_ pieces: [ArraySlice<UInt8>], blocks: P2PFrameReader.Verdic
         ] {
             for bits in 0..<8 {
                 let (isSignedHere, isIrreversible, isPublic) = (bits & 1 != 0, bits & 2 != 0, bits & 4 != 0)
-                func verdict(_ producer: P2PProducer) -> P2POutgoingVerdict {
-                    P2POutgoingFacts(
-                        producer: producer, height: height, isSignedHere: isSignedHere, isIrreversible: isIrreversible,
-                        isPublic: isPublic
-                    ).verdict(on: id)
+                func verdict(_ producer: Producer) -> P2POutgoingVerdict {
+                    P2PGateRule.outgoing(
+                        id, isGuarded: producer == .guarded, height: height, isSignedHere: isSignedHere,
+                        isIrreversible: isIrreversible, isPublic: isPublic)
                 }
                 #expect(verdict(.unguarded) == .pass)
                 let passes =

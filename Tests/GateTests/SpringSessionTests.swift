@@ -23,7 +23,7 @@ import Testing
             try await local.receives(dialler)
             try await local.send(dialled)
             try await outside.receives(dialled)
-            #expect(try await gate.status.links.first?.isUp == true)
+            #expect(try await gate.status.links.first?.up == true)
         }
         await node.stop()
     }
@@ -37,7 +37,7 @@ import Testing
             let long = try await Wire.dial(gate.port)
             try await long.send(Frames.time(1) + Frames.frame(8, [UInt8](repeating: 0, count: 20_000)))
             try await long.closes("a long message before the handshake ends the link")
-            #expect(try await gate.status.counters.turnedAway == 2)
+            #expect(try await gate.on(\.turnedAway) == 2)
             #expect(node.count == 0)
         }
         await node.stop()
@@ -88,7 +88,7 @@ import Testing
             let three = try await gate.link(node, 30)
             func keys() async throws -> [UInt8: Bool] {
                 Dictionary(
-                    uniqueKeysWithValues: try await gate.status.finalizers.map { ($0.key.bytes[0], $0.isShared) })
+                    uniqueKeysWithValues: try await gate.on(\.votes.own).map { ($0.key.bytes[0], $0.status.shared) })
             }
             // Its own, and the echo of it.
             let own = Frames.vote(block, key: 1)
@@ -105,7 +105,7 @@ import Testing
             try await one.local.send(passed)
             try await one.outside.receives(Frames.handshake(11) + own + passed)
             #expect(try await keys() == [1: false])
-            #expect(try await gate.status.lastVoteReceived != nil)
+            #expect(try await gate.on(\.lastVoteReceived) != nil)
             // Somebody else's, and then the same to all: this nodeos has that key as well.
             let shared = Frames.vote(block, key: 3)
             try await three.outside.send(shared)

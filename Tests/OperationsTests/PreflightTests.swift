@@ -96,7 +96,7 @@ private func nodeos(
     nodeos.head = BlockReference(blockNum: head, blockID: "00")
     nodeos.chainID = chain
     nodeos.signer = key.map {
-        .init(publicKeys: [$0], signed: 0, repeated: 0, refused: [:], malformed: 0, outstanding: false)
+        .init(publicKeys: [$0])
     }
     return nodeos
 }

@@ -30,7 +30,7 @@ struct AttachmentSettings {
     /// The address of the producer API, if it differs.
     var producerHTTP: HTTPURL?
     var producers = GuardedProducers.all
-    var p2p: P2PGateSettings?
+    var p2p: NodeosSettings.P2P?
     var signer: Signer?
     var finalizer: FinalizerSettings?
 
@@ -41,15 +41,7 @@ struct AttachmentSettings {
         http = HTTPURL(url)
         producerHTTP = nodeos.producerHTTP.map { HTTPURL($0) }
         if case .only(let names) = nodeos.producers { producers = .only(Set(names.compactMap { try? Name($0) })) }
-        p2p = nodeos.p2p.map { p2p in
-            var limits = P2PLimits()
-            limits.maxLinks = p2p.maxLinks
-            limits.maxLinksPerAddress = p2p.maxLinksPerAddress
-            return P2PGateSettings(
-                node: p2p.node, listen: p2p.listen,
-                localListen: p2p.localListen, peers: p2p.peers,
-                limits: limits)
-        }
+        p2p = nodeos.p2p
         signer = try nodeos.signer.map { signer throws(AttachmentError) in
             Signer(listen: signer.listen, keys: try signer.keys.map(Signer.Key.init))
         }

@@ -2,7 +2,6 @@
 
 import API
 import Gate
-import NIOCore
 import Vocabulary
 
 // The local nodeos in status, log and metrics.
@@ -54,8 +53,7 @@ extension NodeosAttachment {
         document.head = status.head.map { BlockReference(blockNum: $0.blockNumber, blockID: $0.hex) }
         document.lastIrreversibleBlockNum = status.irreversible?.blockNumber
         document.distance = status.distance
-        let p2pStatus = p2p?.status
-        let clockOffset = status.clockOffset ?? p2pStatus?.nodeosClockOffset
+        let clockOffset = status.clockOffset ?? p2p?.nodeosClockOffset
         document.clockOffsetMS = clockOffset.map { Milliseconds(.milliseconds($0)) }
         switch status.condition {
         case .unreachable(let why), .unsupported(let why): document.problem = why
@@ -66,16 +64,10 @@ extension NodeosAttachment {
                 "no finalizers' votes have come in for seconds: this machine may be cut off from the chain; see its p2p links"
         }
         document.finalizerActivation = finalizerActivation?.document
-        let finalizers = p2p?.status.finalizers ?? []
-        document.finalizers = finalizers.map { finalizer in
-            StatusDocument.Finalizer(
-                publicKey: finalizer.key.description, lastVoteBlockNum: finalizer.block.blockNumber,
-                lastVoteMS: Milliseconds(nanoseconds: (NIODeadline.now() - finalizer.at).nanoseconds),
-                shared: finalizer.isShared)
-        }
-        if let shared = finalizers.first(where: \.isShared) {
+        document.finalizers = p2p?.finalizers ?? []
+        if let shared = document.finalizers?.first(where: \.shared) {
             document.problem =
-                "another nodeos votes with the finalizer key \(shared.key), too: two nodes with one key can vote against each "
+                "another nodeos votes with the finalizer key \(shared.publicKey), too: two nodes with one key can vote against each "
                 + "other; give each nodeos a key of its own"
         }
         if isOrphaned, let superseder = node.replica.state.region.superseded?.by {
@@ -105,15 +97,9 @@ extension NodeosAttachment {
         if isBootstrapping {
             document.problem = "waits until a quorum's nodeos hold one block and all heads stand still, to begin there"
         }
-        if let signatures, let signer = settings.signer {
-            let counters = signatures.counters
-            document.signer = StatusDocument.Signer(
-                publicKeys: signer.keys.map(\.publicKey.description), signed: counters.signed,
-                repeated: counters.repeated,
-                refused: counters.refused, malformed: counters.malformed,
-                outstanding: signatures.permit.outstanding != nil)
-        }
-        document.p2p = p2pStatus.map { StatusDocument.P2P($0) }
+        document.signer = signatures?.counters
+        document.signer?.outstanding = signatures?.permit.outstanding != nil
+        document.p2p = p2p?.status
         return document
     }
 
@@ -139,38 +125,19 @@ extension NodeosAttachment {
         }
         if let p2p {
             let status = p2p.status
-            page.gauge("prodha_p2p_links", "Links of the p2p gate that stand.", Double(status.links.count { $0.isUp }))
-            page.counter("prodha_p2p_blocks_held_total", "Blocks kept back until committed.", status.counters.held)
-            page.counter("prodha_p2p_blocks_released_total", "Committed blocks released.", status.counters.released)
+            page.gauge("prodha_p2p_links", "Links of the p2p gate that stand.", Double(status.links.count { $0.up }))
+            page.counter("prodha_p2p_blocks_held_total", "Blocks kept back until committed.", status.held)
+            page.counter("prodha_p2p_blocks_released_total", "Committed blocks released.", status.released)
             page.counter(
                 "prodha_p2p_blocks_dropped_total", "Blocks from outside that were dropped.",
-                status.counters.dropped.values.reduce(0, +))
+                status.dropped.values.reduce(0, +))
             page.counter(
                 "prodha_p2p_transactions_withheld_total",
                 "Transactions of the message queue that were kept from a link.",
-                status.counters.withheldTransactions)
+                p2p.withheldTransactions)
             page.counter(
                 "prodha_p2p_turned_away_total", "Connections from outside that did not become a link.",
-                status.counters.turnedAway)
+                p2p.turnedAway)
         }
-    }
-}
-
-extension StatusDocument.P2P {
-    init(_ status: P2PGateStatus) {
-        self.init(
-            links: status.links.map {
-                Link(
-                    number: $0.number, outside: $0.outside, direction: $0.direction.rawValue, up: $0.isUp,
-                    bytesIn: $0.in.bytes, bytesOut: $0.out.bytes, held: $0.held, released: $0.released,
-                    queuedBytes: $0.queuedBytes)
-            },
-            peers: status.peers.map {
-                Peer(
-                    address: $0.address.description, linked: $0.isLinked, failures: $0.failures,
-                    lastFailure: $0.lastFailure)
-            },
-            held: status.counters.held, released: status.counters.released, duplicates: status.counters.duplicates,
-            dropped: Dictionary(uniqueKeysWithValues: status.counters.dropped.map { ($0.key.rawValue, $0.value) }))
     }
 }

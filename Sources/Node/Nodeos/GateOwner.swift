@@ -34,10 +34,6 @@ extension NodeosAttachment: P2PGateOwner {
         (driver.isKnownPaused || driver.status.production == .resumed) && !publicBlocks.isUnderWay
     }
 
-    private func producer(of block: SignedBlockView) -> P2PProducer {
-        settings.producers.contains(block.producer) ? .guarded : .unguarded
-    }
-
     private func height(of id: BlockID) -> P2PHeight {
         committedIDs.height(of: id, in: node.replica.state, ofAllProducers: settings.producers == .all)
     }
@@ -47,12 +43,11 @@ extension NodeosAttachment: P2PGateOwner {
     var isOrphaned: Bool { driver.status.irreversible.map { height(of: $0) == .orphaned } ?? false }
 
     func outgoing(block: SignedBlockView) -> P2POutgoingVerdict {
-        P2POutgoingFacts(
-            producer: producer(of: block), height: height(of: block.id),
+        P2PGateRule.outgoing(
+            block.id, isGuarded: settings.producers.contains(block.header.producer), height: height(of: block.id),
             isSignedHere: block.signature.map { signatures?.gave($0) ?? false } ?? false,
             isIrreversible: driver.status.hasMadeIrreversible(block.number),
-            isPublic: publicBlocks.contains(block.id)
-        ).verdict(on: block.id)
+            isPublic: publicBlocks.contains(block.id))
     }
 
     func outgoing(voteFor id: BlockID, wasHeld: Bool) -> P2PVoteVerdict {
@@ -69,7 +64,7 @@ extension NodeosAttachment: P2PGateOwner {
     func incoming(block: SignedBlockView) -> P2PIncomingVerdict {
         let state = node.replica.state
         let isActive = state.head != nil && state.region.activity != .standby
-        let production: P2PIncomingFacts.Production =
+        let production: P2PProduction =
             if driver.isKnownPaused {
                 .paused
             } else if driver.status.head == nil {
@@ -77,19 +72,14 @@ extension NodeosAttachment: P2PGateOwner {
             } else {
                 .possible
             }
-        let verdict = P2PIncomingFacts(
-            region: isActive ? .active : .standby, producer: producer(of: block),
-            height: height(of: block.id), production: production, presence: presence(of: block)
-        ).verdict(on: block.id)
+        let nodeosHasIt =
+            driver.status.condition == .well && committedIDs[block.number] == block.id
+            && driver.status.head.map { block.number <= $0.blockNumber } ?? false
+        let verdict = P2PGateRule.incoming(
+            block.id, isGuarded: settings.producers.contains(block.header.producer), height: height(of: block.id),
+            isActive: isActive, production: production, nodeosHasIt: nodeosHasIt)
         if verdict == .pass, state.region.epoch > 0, state.region.activity == .standby { publicBlocks.cameIn(block) }
         return verdict
-    }
-
-    private func presence(of block: SignedBlockView) -> P2PIncomingFacts.Presence {
-        guard let head = driver.status.head, case .well = driver.status.condition else {
-            return .lacksOrUnknown
-        }
-        return block.number <= head.blockNumber && committedIDs[block.number] == block.id ? .has : .lacksOrUnknown
     }
 
     var mayWithholdTransactions: Bool { node.transactions.queue != nil }

@@ -71,7 +71,7 @@ final class PublicBlockSearch {
     /// A block that arrived on standby. Another region made it and had published it before.
     func cameIn(_ block: SignedBlockView) {
         guard let floor else { return }
-        blocks.insert(block.id, above: floor) { $0 == block.id ? block.previous : nil }
+        blocks.insert(block.id, above: floor) { $0 == block.id ? block.header.previous : nil }
         goOn()
     }
 
