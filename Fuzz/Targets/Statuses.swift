@@ -31,10 +31,10 @@ private func report(_ answer: HTTPAnswer, from target: PeerTarget) -> [PeerRepor
         let at = UTCInstant(unixMilliseconds: 1_790_000_000_000)
         let others = status.neighbours
         check(others.count <= ClusterView.maxHearsay, "\(others.count) peers by hearsay")
-        return [PeerReport(target: target, outcome: .answered(PeerAnswer(status: status, at: at, roundTrip: 3)))]
-            + others.map { PeerReport(target: $0, outcome: .failed(.refused)) }
+        return [PeerReport(target: target, outcome: .success(PeerAnswer(status: status, at: at, roundTrip: 3)))]
+            + others.map { PeerReport(target: $0, outcome: .failure(.refused)) }
     } catch {
-        return [PeerReport(target: target, outcome: .failed(error))]
+        return [PeerReport(target: target, outcome: .failure(error))]
     }
 }
 

@@ -25,10 +25,7 @@ extension Session {
         let target = try peer(named: name)
         // A certificate may have been renewed.
         state.withLockedValue { $0.inspectors = [] }
-        let source = PeerSource.known(
-            KnownPeers(
-                targets: [target], authorityFile: options.source.authorityFile, tokenFile: options.source.tokenFile))
-        let found = try inspector(source).inspectAndWait()
+        let found = try inspector(options.source.with([target])).inspectAndWait()
         guard let report = found.reports.first, let status = report.answer?.status else {
             let why = found.reports.first?.failure?.message ?? "stopped waiting"
             throw CommandFailure(

@@ -40,7 +40,7 @@ final class Session: Sendable {
     struct State: Sendable {
         /// The peer that the prompt shows. Its region is meant when none is named.
         var connected: PeerTarget
-        var known: KnownPeers
+        var known: PeerSource
         /// False while only one API is known, whose peer has not answered yet.
         var isLearnt: Bool
         /// False until the operator, or the first observation, has chosen `connected`.
@@ -88,16 +88,8 @@ final class Session: Sendable {
         self.isInteractive = isInteractive
         loop = MultiThreadedEventLoopGroup(numberOfThreads: 1).next()
         let targets = options.source.targets
-        var known = KnownPeers(targets: targets)
-        var isLearnt = true
-        switch options.source {
-        case .directory(let directory):
-            known = KnownPeers(
-                targets: targets, quorum: [directory.regionName: directory.quorumSize],
-                authorityFile: options.source.authorityFile, tokenFile: options.source.tokenFile)
-        case .api: isLearnt = false
-        case .known(let peers): known = peers
-        }
+        let known = options.source.with(targets)
+        let isLearnt = !options.source.isSeed
         state = NIOLockedValueBox(
             State(
                 connected: targets.first ?? PeerTarget(region: nil, id: nil, api: nil, origin: .given), known: known,
@@ -125,7 +117,7 @@ final class Session: Sendable {
             var known = state.known
             let own = known.targets.filter { $0.region == state.connected.region }
             known.targets = own + known.targets.filter { $0.region != state.connected.region }
-            return .known(known)
+            return known
         }
     }
 

@@ -71,8 +71,7 @@ extension Session {
         // The plan was shown for these peers, so the switch uses them and no others.
         let peers = path + ".peers"
         do throws(CommandError) {
-            let text = state.withLockedValue { $0.known }.document.json(.oneLine)
-            try NewFile.write(peers) { write throws(CommandError) in try write(ArraySlice(text.utf8)) }
+            try NewFile.write(peers, state.withLockedValue { $0.known }.json())
         } catch {
             throw CommandFailure("nothing was done: \(error)", name: "cannot_write", exitCode: 74)
         }

@@ -125,14 +125,14 @@ struct FailoverCommand: ParsableCommand {
 
     private func inspector(_ environment: [String: String]) throws -> Inspector {
         guard let known else { return try target.inspector(environment: environment) }
-        guard let bytes = try? Data(contentsOf: URL(filePath: known)), let peers = KnownPeers(json: bytes) else {
+        guard let bytes = try? Data(contentsOf: URL(filePath: known)), let peers = PeerSource(json: bytes) else {
             throw target.failure("cannot_read", "\(known) cannot be read", ExitCode.usage.rawValue)
         }
         // It was for this alone.
         unlink(known)
         do throws(CommandError) {
             return try Invocation.current.inspector(
-                .known(peers), timeout: target.timeout.duration, target.credentials.choice)
+                peers, timeout: target.timeout.duration, target.credentials.choice)
         } catch {
             throw target.failure("credentials", "\(error)", ExitCode.badConfiguration.rawValue)
         }

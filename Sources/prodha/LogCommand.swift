@@ -95,8 +95,9 @@ struct LogCommand: ParsableCommand {
         let environment = Invocation.current.environment
         let terminal = Invocation.current.terminal
         var report = LogReport(
-            format: target.output, style: terminal.style(noColor: target.noColor, environment: environment),
-            width: terminal.kind == .none ? nil : terminal.width)
+            Report(
+                format: target.output, style: terminal.style(noColor: target.noColor, environment: environment),
+                width: terminal.width))
         if incident { return try showIncident(terminal, environment) }
         if let dataDir { return try readOffline(dataDir, &report) }
         let range = LogRange(from: from, to: to, limit: limit ?? (from == nil ? Self.tail : nil))

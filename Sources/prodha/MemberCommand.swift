@@ -118,10 +118,7 @@ struct NewMemberOptions: ParsableArguments {
 extension ActOptions {
     /// Where the peers are known from. New lines have its form.
     fileprivate var file: String? {
-        guard case .directory(let directory)? = try? target.source(environment: Invocation.current.environment) else {
-            return nil
-        }
-        return directory.file
+        try? target.source(environment: Invocation.current.environment).file
     }
 }
 

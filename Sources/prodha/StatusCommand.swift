@@ -28,17 +28,18 @@ struct StatusCommand: ParsableCommand {
         let environment = Invocation.current.environment
         let inspector = try target.inspector(environment: environment)
         let terminal = Invocation.current.terminal
-        let report = StatusReport(
-            format: target.output, style: terminal.style(noColor: target.noColor, environment: environment))
+        let report = Report<ClusterView>(
+            format: target.output, style: terminal.style(noColor: target.noColor, environment: environment),
+            width: terminal.width)
         guard watch else {
             let view = ClusterView(inspector.inspectAndWait())
-            try target.print(report.text(view, width: terminal.width))
+            try target.print(report.text(view))
             throw ExitCode(view.exitCode)
         }
         try repeatedly(inspector, report, terminal)
     }
 
-    private func repeatedly(_ inspector: Inspector, _ report: StatusReport, _ terminal: Terminal) throws {
+    private func repeatedly(_ inspector: Inspector, _ report: Report<ClusterView>, _ terminal: Terminal) throws {
         let isPainted = terminal.kind == .full && target.output == .table
         let invocation = Invocation.current
         // In a session the cursor and ^C are the session's.
@@ -57,7 +58,8 @@ struct StatusCommand: ParsableCommand {
                 let lines = StatusScreen(width: size.columns, style: report.style).lines(view)
                 try target.print(screen.repaint(lines, rows: size.rows, columns: size.columns))
             } else {
-                try target.print(report.text(view, width: terminal.width, series: .repeated))
+                let resized = Report<ClusterView>(format: report.format, style: report.style, width: terminal.width)
+                try target.print(resized.streamedText(view))
             }
             Pause.until(next, clock)
         }

@@ -494,19 +494,15 @@ private enum Secret {
         let path = folder.appending(path: "x.tar.gz").path
         struct Enough: Error {}
         #expect(throws: CommandError.self) {
-            try NewFile.write(path) { write throws(CommandError) in
-                try write(Array("half".utf8)[...])
+            try NewFile.create(path) { descriptor throws(CommandError) in
+                #expect(write(descriptor, "half", 4) == 4)
                 let names = (try? FileManager.default.contentsOfDirectory(atPath: folder.path)) ?? []
                 #expect(names.count == 1 && names.first?.hasSuffix(".part") == true, "\(names)")
                 throw .cannotWrite(path, number: ENOSPC)
             }
         }
         #expect(try names(folder).isEmpty)
-        try NewFile.write(path) { write throws(CommandError) in
-            try write(Array("one".utf8)[...])
-            try write([])
-            try write(Array(" two".utf8)[...])
-        }
+        try NewFile.write(path, Array("one two".utf8))
         #expect(try names(folder) == ["x.tar.gz"])
         #expect(try String(contentsOfFile: path, encoding: .utf8) == "one two")
         let mode = try FileManager.default.attributesOfItem(atPath: path)[.posixPermissions] as? Int
@@ -519,7 +515,7 @@ private enum Secret {
         defer { try? FileManager.default.removeItem(at: folder) }
         let path = folder.appending(path: "x").path
         do throws(CommandError) {
-            try NewFile.write(path) { _ throws(CommandError) in
+            try NewFile.create(path) { _ throws(CommandError) in
                 #expect(FileManager.default.createFile(atPath: path, contents: Data("other".utf8)))
             }
             Issue.record("it was written over")
@@ -531,10 +527,10 @@ private enum Secret {
         let dangling = folder.appending(path: "y").path
         try FileManager.default.createSymbolicLink(atPath: dangling, withDestinationPath: "/nowhere/z")
         #expect(throws: CommandError.self) { try NewFile.check(dangling) }
-        #expect(throws: CommandError.self) { try NewFile.write(dangling) { _ throws(CommandError) in } }
+        #expect(throws: CommandError.self) { try NewFile.create(dangling) { _ throws(CommandError) in } }
         #expect(try names(folder) == ["x", "y"])
         do throws(CommandError) {
-            try NewFile.write("/nowhere/x") { _ throws(CommandError) in }
+            try NewFile.create("/nowhere/x") { _ throws(CommandError) in }
         } catch {
             #expect("\(error)" == "cannot write /nowhere/x: No such file or directory")
         }
@@ -551,21 +547,17 @@ private enum Secret {
         bytes.append([UInt8](repeating: 0, count: 3_000_000))
         let folder = try temporaryFolder()
         defer { try? FileManager.default.removeItem(at: folder) }
-        var pieces: [[UInt8]] = []
+        var entries: [Tar.Entry] = []
         var names: [String] = []
         for (number, one) in bytes.enumerated() {
             let name =
                 "f/" + String(repeating: "d", count: number * 15) + "/" + String(repeating: "n", count: 40)
                 + "\(number)"
             names.append(name)
-            pieces += [try #require(Tar.header(name: name, size: one.count, modified: 1_790_000_000)), one]
-            pieces.append(Tar.padding(size: one.count))
+            entries.append(Tar.Entry(name: name, bytes: one, access: .unpacker))
         }
-        pieces.append(Tar.end)
         let path = folder.appending(path: "x.gz").path
-        try NewFile.create(path) { descriptor throws(CommandError) in
-            try Gzip.write(pieces, to: descriptor, of: path)
-        }
+        try NewFile.write(path, gzipping: Tar.archive(entries, modified: 1_790_000_000))
         #expect(try await run("gzip", "--test", "x.gz", in: folder).code == 0)
         let got = try await run("tar", "--extract", "--gzip", "--file", "x.gz", in: folder)
         #expect(got.code == 0 && got.output.isEmpty, "\(got.text)")

@@ -2,9 +2,9 @@
 
 import API
 import Configuration
-import Operations
 import Testing
 
+@testable import Operations
 @testable import StatusFixtures
 
 @Suite struct ClusterViewTests {
@@ -258,7 +258,7 @@ import Testing
         ])
         #expect(view.regions[0].total <= 3 + ClusterView.maxHearsay)
         for format in OutputFormat.allCases {
-            #expect(!StatusReport(format: format).text(view, width: 60).isEmpty)
+            #expect(!Report<ClusterView>(format: format, width: 60).text(view).isEmpty)
         }
     }
 
@@ -275,7 +275,7 @@ import Testing
             .report,
         ])
         for format in OutputFormat.allCases {
-            let text = StatusReport(format: format).text(view, width: 100)
+            let text = Report<ClusterView>(format: format, width: 100).text(view)
             let isClean = text.unicodeScalars.allSatisfy {
                 $0 == "\n" || $0 == "\t" || ($0.value >= 0x20 && !(0x7f...0x9f).contains($0.value))
             }

@@ -1,8 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
-import Operations
 import Testing
 
+@testable import Operations
 @testable import StatusFixtures
 
 /// One time line out of several, whose clocks disagree.
@@ -41,7 +41,7 @@ import Testing
             let ahead: Int64 = 3_600_000
             let incident = Incident(
                 region: "east",
-                testimonies: [
+                events: [
                     .init(
                         peer: 1, term: 8, clock: knowsOffset ? clock(1, Double(ahead)) : nil,
                         events: [
@@ -56,7 +56,7 @@ import Testing
                         ],
                         missed: false),
                 ], log: [leads(1, ahead + 1, index: 20, term: 7), leads(2, 510, index: 21, term: 8)])
-            let words = incident.items.map(\.words)
+            let words = incident.items.map(\.text)
             #expect(
                 words == [
                     "peer 1 leads", "peer 1 leads", "the link to peer 2 is down", "peer 1 leads no more",
@@ -73,9 +73,9 @@ import Testing
             leads(2, 2000, index: 3, term: 2), block(102, slot: 5, index: 4, term: 2),
             block(103, slot: 6, index: 5, term: 2), block(104, slot: 8, index: 6, term: 2),
         ]
-        let gaps = Incident(region: nil, testimonies: [], log: log).items.filter { $0.kind == "gap" }
+        let gaps = Incident(region: nil, events: [], log: log).items.filter { $0.kind == "gap" }
         #expect(
-            gaps.map(\.words) == [
+            gaps.map(\.text) == [
                 "3 time slots without a block, between block 101 and block 102",
                 "1 time slot without a block, between block 103 and block 104",
             ])
@@ -87,21 +87,21 @@ import Testing
         pause.region = .init(
             epoch: 4, expects: 3, state: "active", paused: true,
             act: .init(operation: "p", who: "alice", from: "x", reason: "why", at: time(50).unixMilliseconds))
-        let testimonies = (1...3).map { peer in
-            Incident.Testimony(
+        let events = (1...3).map { peer in
+            Incident.PeerEvents(
                 peer: peer, term: 3, clock: nil,
                 events: [
                     event(peer, 60, .region, "region east is active, paused"), event(peer, 70, .commit, "block"),
                     event(peer, 80, .nodeos, "nodeos is paused"),
                 ], missed: peer == 2)
         }
-        let incident = Incident(region: "east", testimonies: testimonies, log: [pause])
-        #expect(incident.items.count { $0.words.contains("paused (epoch 4) by alice (why)") } == 1)
+        let incident = Incident(region: "east", events: events, log: [pause])
+        #expect(incident.items.count { $0.text.contains("paused (epoch 4) by alice (why)") } == 1)
         #expect(incident.items.count { $0.kind == "region" } == 1)
         #expect(incident.items.count { $0.kind == "nodeos" } == 3)
         #expect(incident.notes == ["peer 2 keeps no events from before its latest ones or its last start"])
         #expect(
-            Incident(region: nil, testimonies: testimonies, log: [pause], since: time(55)).items.map(\.kind).contains(
+            Incident(region: nil, events: events, log: [pause], since: time(55)).items.map(\.kind).contains(
                 "region") == false)
     }
 
@@ -109,7 +109,7 @@ import Testing
         let hostile = event(1, 0, "\u{1b}[2J", String(repeating: "wide \u{1b}[31m ", count: 100), term: .max)
         let incident = Incident(
             region: "east",
-            testimonies: [.init(peer: 1, term: .max, clock: clock(1, 1e300), events: [hostile], missed: true)],
+            events: [.init(peer: 1, term: .max, clock: clock(1, 1e300), events: [hostile], missed: true)],
             log: [])
         for width in [20, 60, 200] {
             let text = Report<Incident>(format: .table, width: width).text(incident)

@@ -390,6 +390,6 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
         status.peers[1].api = "nonsense"
         #expect(status.neighbours.map(\.id) == [2, 3])
         #expect(status.neighbours.map(\.api) == [nil, nil])
-        #expect(status.neighbours.map(\.origin) == [.hearsay, .hearsay])
+        #expect(status.neighbours.map(\.origin) == [.derived, .derived])
     }
 }

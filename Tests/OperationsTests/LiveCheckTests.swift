@@ -1,9 +1,9 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
 import Configuration
-import Operations
 import Testing
 
+@testable import Operations
 @testable import StatusFixtures
 
 /// What runs is not what the file says.

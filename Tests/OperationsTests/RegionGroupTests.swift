@@ -44,7 +44,7 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
         let targets = try directory("east", ports).targets
         let region = RegionView(
             name: "east",
-            reports: targets.map { PeerReport(target: $0, outcome: .failed(.refused)) }, quorumInFile: 2)
+            reports: targets.map { PeerReport(target: $0, outcome: .failure(.refused)) }, quorumInFile: 2)
         let group = RegionGroup(region, inspector, .init(lookMS: 30_000))
         let started = ContinuousClock.now
         let found = await withCheckedContinuation { continuation in
@@ -125,7 +125,7 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
         let answer = document.json()
         let ports = [try await net.serve { _, _ in answer }]
         let inspector = net.inspector(.directory(try directory("east", ports)), timeout: .seconds(60))
-        let reports = try directory("east", ports).targets.map { PeerReport(target: $0, outcome: .failed(.refused)) }
+        let reports = try directory("east", ports).targets.map { PeerReport(target: $0, outcome: .failure(.refused)) }
         let group = RegionGroup(RegionView(name: "east", reports: reports, quorumInFile: 1), inspector, .init())
         let found = await withCheckedContinuation { continuation in
             Thread.detachNewThread { continuation.resume(returning: group.block("num=7")?.block) }

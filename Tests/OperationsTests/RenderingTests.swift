@@ -44,7 +44,7 @@ private enum Scene: String, CaseIterable {
             return ClusterView(
                 Inspection(
                     reports: [
-                        missing(1), .init(target: missing(2).target, outcome: .failed(.noAnswer(withinMS: 2000))),
+                        missing(1), .init(target: missing(2).target, outcome: .failure(.noAnswer(withinMS: 2000))),
                     ]
                         + [
                             PeerFixture.leader(3) {
@@ -181,7 +181,7 @@ private enum Scene: String, CaseIterable {
     @Test(arguments: Scene.allCases)
     fileprivate func theDocumentsStayAsTheyAre(_ scene: Scene) throws {
         for (format, suffix) in [(OutputFormat.json, "json"), (.yaml, "yaml"), (.tsv, "tsv")] {
-            try compare(StatusReport(format: format).text(scene.view, width: 100), "\(scene.rawValue).\(suffix)")
+            try compare(Report<ClusterView>(format: format, width: 100).text(scene.view), "\(scene.rawValue).\(suffix)")
         }
     }
 
@@ -380,7 +380,7 @@ private enum Scene: String, CaseIterable {
         }
         return Incident(
             region: "east",
-            testimonies: [
+            events: [
                 .init(
                     peer: 2, term: 12, clock: .init(peer: 2, offset: -12.5, uncertainty: 0.6),
                     events: [
@@ -392,7 +392,7 @@ private enum Scene: String, CaseIterable {
 
     @Test(arguments: [60, 100])
     func theTablesStayAsTheyAre(_ width: Int) throws {
-        var log = LogReport(format: .table, width: width)
+        var log = LogReport(Report(format: .table, width: width))
         for (name, text) in [
             ("history", Report<RegionHistory>(format: .table, width: width).text(histories)),
             ("log", log.text(entries)),
@@ -405,7 +405,7 @@ private enum Scene: String, CaseIterable {
 
     @Test(arguments: [(OutputFormat.json, "json"), (.yaml, "yaml"), (.tsv, "tsv")])
     func theDocumentsStayAsTheyAre(_ format: OutputFormat, _ suffix: String) throws {
-        var log = LogReport(format: format, width: nil)
+        var log = LogReport(Report(format: format, width: 80))
         try compare(Report<RegionHistory>(format: format, width: 80).text(histories), "history.\(suffix)")
         try compare(log.text(entries), "log.\(suffix)")
         try compare(Report<Incident>(format: format, width: 80).text(incident), "incident.\(suffix)")

@@ -2,9 +2,9 @@
 
 import API
 import Configuration
-import Operations
 import Testing
 
+@testable import Operations
 @testable import StatusFixtures
 
 /// A situation, and the sentence and verdict that are true in it.

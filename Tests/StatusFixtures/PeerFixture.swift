@@ -104,7 +104,7 @@ struct PeerFixture {
     var report: PeerReport {
         PeerReport(
             target: PeerTarget(region: region, id: id, api: url(region, id), origin: .file),
-            outcome: .answered(
+            outcome: .success(
                 PeerAnswer(
                     status: status, known: knows, at: UTCInstant(unixMilliseconds: Self.now + later), roundTrip: 1.25)))
     }
@@ -116,7 +116,7 @@ func url(_ region: String, _ id: Int) -> ServiceURL {
 
 func missing(_ id: Int, _ failure: PeerFailure = .refused, region: String = "east") -> PeerReport {
     PeerReport(
-        target: PeerTarget(region: region, id: id, api: url(region, id), origin: .file), outcome: .failed(failure))
+        target: PeerTarget(region: region, id: id, api: url(region, id), origin: .file), outcome: .failure(failure))
 }
 
 /// A standby region whose peer 1 leads.

@@ -1,11 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#else
-    import Darwin
-#endif
+import Glibc
 
 /// Writes a new file, completely or not at all, that only its owner can read. It never replaces a file.
 ///
@@ -18,23 +12,23 @@ public enum NewFile {
         guard errno == ENOENT else { throw .cannotWrite(path, number: errno) }
     }
 
-    /// - Parameter body: is given a function that writes.
-    public static func write(
-        _ path: String, _ body: ((ArraySlice<UInt8>) throws(CommandError) -> Void) throws(CommandError) -> Void
-    ) throws(CommandError) {
+    public static func write(_ path: String, _ bytes: [UInt8]) throws(CommandError) {
         try create(path) { descriptor throws(CommandError) in
-            try body { bytes throws(CommandError) in try writeAll(bytes, to: descriptor, of: path) }
+            do throws(StandardOutput.Closed) {
+                try StandardOutput.write(bytes, to: descriptor)
+            } catch {
+                throw .cannotWrite(path, number: error.number)
+            }
         }
     }
 
     /// - Parameter body: writes to the descriptor.
     static func create(_ path: String, _ body: (Int32) throws(CommandError) -> Void) throws(CommandError) {
         let slash = path.lastIndex(of: "/").map { path.index(after: $0) } ?? path.startIndex
-        var random = SystemRandomNumberGenerator()
-        let temporary = path[..<slash] + ".prodha-\(String(random.next(), radix: 36)).part"
-        Unfinished.begin(String(temporary))
-        defer { Unfinished.end() }
-        let descriptor = open(String(temporary), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
+        let temporary = "\(path[..<slash]).prodha-\(String(UInt64.random(in: 0 ... .max), radix: 36)).part"
+        TemporaryFile.begin(temporary)
+        defer { TemporaryFile.end() }
+        let descriptor = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
         guard descriptor >= 0 else { throw .cannotWrite(path, number: errno) }
         var isOpen = true
         defer { if isOpen { close(descriptor) } }
@@ -43,27 +37,11 @@ public enum NewFile {
         isOpen = false
         // Some file systems report a full disk only here.
         guard close(descriptor) == 0 else { throw .cannotWrite(path, number: errno) }
-        try give(String(temporary), its: path)
-    }
-
-    private static func writeAll(_ bytes: ArraySlice<UInt8>, to descriptor: Int32, of path: String) throws(CommandError)
-    {
-        var rest = bytes
-        while !rest.isEmpty {
-            let (count, number) = rest.withUnsafeBytes { bytes in
-                let count = systemWrite(descriptor, bytes.baseAddress, bytes.count)
-                return (count, errno)
-            }
-            if count >= 0 {
-                rest = rest.dropFirst(count)
-            } else if number != EINTR {
-                throw .cannotWrite(path, number: number)
-            }
-        }
+        try publish(temporary, as: path)
     }
 
     /// A hard link does not replace a file, as `rename` would.
-    private static func give(_ temporary: String, its path: String) throws(CommandError) {
+    private static func publish(_ temporary: String, as path: String) throws(CommandError) {
         if link(temporary, path) == 0 { return }
         let number = errno
         if number == EEXIST { throw .exists(path) }
@@ -72,10 +50,6 @@ public enum NewFile {
         try check(path)
         guard rename(temporary, path) == 0 else { throw .cannotWrite(path, number: errno) }
     }
-}
-
-private func systemWrite(_ descriptor: Int32, _ bytes: UnsafeRawPointer?, _ count: Int) -> Int {
-    write(descriptor, bytes, count)
 }
 
 extension CommandError {
@@ -89,17 +63,17 @@ extension CommandError {
 }
 
 /// Removes the temporary file when a signal ends the process.
-private enum Unfinished {
+private enum TemporaryFile {
     nonisolated(unsafe) private static var path: UnsafeMutablePointer<CChar>?
     nonisolated(unsafe) private static var handled: [Int32] = []
 
     static func begin(_ file: String) {
         path = strdup(file)
         for number in [SIGINT, SIGTERM, SIGHUP, SIGQUIT] {
-            // A signal that is ignored, as under nohup, stays so.
+            // Keep an existing disposition, such as nohup's.
             if let other = signal(number, removeAndEnd) { signal(number, other) } else { handled.append(number) }
         }
-        // A limit for the size of files then fails the write.
+        // Make a file size limit fail the write instead of killing the process.
         signal(SIGXFSZ, SIG_IGN)
     }
 
@@ -113,7 +87,7 @@ private enum Unfinished {
     }
 
     private static let removeAndEnd: @convention(c) (Int32) -> Void = { number in
-        if let path = Unfinished.path { unlink(path) }
+        if let path = TemporaryFile.path { unlink(path) }
         signal(number, SIG_DFL)
         raise(number)
     }

@@ -5,7 +5,7 @@ import FoundationEssentials
 
 /// The files of a support archive, and a list of what is missing. It contains no secrets.
 public struct SupportBundle: Sendable {
-    /// One file, or what was to be one.
+    /// A file of the archive, or the record of a missing one.
     public struct Item: Hashable, Sendable {
         /// The path within the archive's folder.
         public var name: String
@@ -14,13 +14,6 @@ public struct SupportBundle: Sendable {
         public var bytes: [UInt8]?
         /// What is missing, and why. Nil if the file is complete.
         public var missing: String?
-
-        public init(_ name: String, _ what: String, bytes: [UInt8]?, missing: String? = nil) {
-            self.name = name
-            self.what = what
-            self.bytes = bytes
-            self.missing = missing
-        }
 
         var sha256: String? { bytes.map { Hex.encode(Array(SHA256.hash(data: $0))) } }
     }
@@ -33,11 +26,6 @@ public struct SupportBundle: Sendable {
         public var all: Int
 
         public static let usual = Limits(part: 8 << 20, all: 64 << 20)
-
-        public init(part: Int, all: Int) {
-            self.part = part
-            self.all = all
-        }
     }
 
     public static let manifestName = "MANIFEST"
@@ -79,22 +67,17 @@ public struct SupportBundle: Sendable {
 
     // MARK: - Filling. Everything passes through the scrubber.
 
-    /// Adds a file of text.
     mutating func add(_ name: String, _ what: String, text: String) {
         let lines = scrubber.scrubbed(text).split(separator: "\n", omittingEmptySubsequences: false)
-        add(
-            Item(
-                name, what, bytes: Array(lines.map { printable(String($0), limit: .max) }.joined(separator: "\n").utf8))
-        )
+        store(name, what, lines.map { printable(String($0), limit: .max) }.joined(separator: "\n"))
     }
 
-    /// Adds a file with one document.
     mutating func add(_ name: String, _ what: String, document: Tree) {
-        add(Item(name, what, bytes: Array((document.scrubbed(scrubber).json() + "\n").utf8)))
+        store(name, what, document.scrubbed(scrubber).json() + "\n")
     }
 
     /// Adds a file with one document on each line.
-    /// - Parameter missing: why these are not all.
+    /// - Parameter missing: why the list is incomplete.
     mutating func add(_ name: String, _ what: String, documents: [some Encodable], missing: String? = nil) {
         let encoder = JSONEncoder.ofDocuments()
         let lines = documents.map { document -> String in
@@ -110,7 +93,7 @@ public struct SupportBundle: Sendable {
 
     /// Adds the lines of a log.
     mutating func add(_ name: String, _ what: String, lines: [String]) {
-        // All at once, since a key may have several lines.
+        // Scrub the lines together, because a private key spans several.
         let lines = scrubber.scrubbed(lines.joined(separator: "\n")).split(separator: "\n")
         add(name, what, clean: lines.map { printable(String($0), limit: .max) }, missing: nil)
     }
@@ -125,19 +108,17 @@ public struct SupportBundle: Sendable {
         }.count
         let cut = kept < lines.count ? "\(lines.count - kept) older lines are cut off" : nil
         let missing = [missing, cut].compactMap { $0 }
-        add(
-            Item(
-                name, what, bytes: Array(lines.suffix(kept).map { $0 + "\n" }.joined().utf8),
-                missing: missing.isEmpty ? nil : missing.joined(separator: "; ")))
+        store(
+            name, what, lines.suffix(kept).joinedLines, missing: missing.isEmpty ? nil : missing.joined(separator: "; ")
+        )
     }
 
     mutating func leaveOut(_ name: String, _ what: String, because why: String) {
-        add(Item(name, what, bytes: nil, missing: why))
+        store(name, what, nil, missing: why)
     }
 
-    private mutating func add(_ item: Item) {
-        var item = item
-        item.missing = item.missing.map { scrubber.scrubbed($0) }
+    private mutating func store(_ name: String, _ what: String, _ text: String?, missing: String? = nil) {
+        var item = Item(name: name, what: what, missing: missing.map { scrubber.scrubbed($0) })
         // Two regions may have the same file name.
         let taken = Set(items.map(\.name))
         var number = 2
@@ -145,22 +126,19 @@ public struct SupportBundle: Sendable {
             item.name = "\(item.name).\(number)"
             number += 1
         }
-        if let size = item.bytes?.count {
-            let isTooLarge = size > limits.part
-            if isTooLarge || bytes + size > limits.all {
-                item.bytes = nil
-                item.missing =
-                    isTooLarge
-                    ? "it has \(size) bytes, \(limits.part) are taken"
-                    : "the bundle has its \(limits.all) bytes already"
-            } else {
-                bytes += size
-            }
+        let size = text?.utf8.count ?? 0
+        if size > limits.part {
+            item.missing = "it has \(size) bytes, \(limits.part) are taken"
+        } else if bytes + size > limits.all {
+            item.missing = "the bundle has its \(limits.all) bytes already"
+        } else {
+            item.bytes = text.map { Array($0.utf8) }
+            bytes += size
         }
         items.append(item)
     }
 
-    // MARK: - What is in it
+    // MARK: - Contents
 
     public var files: [Item] { items.filter { $0.bytes != nil } }
     public var gaps: [Item] { items.filter { $0.missing != nil } }
@@ -182,49 +160,28 @@ public struct SupportBundle: Sendable {
         let left = gaps.filter { $0.bytes == nil }
         lines.append(left.isEmpty ? "# nothing was left out" : "# left out:")
         lines += left.map { "# \($0.name): \(printable($0.what)): \(printable($0.missing ?? "", limit: 400))" }
-        return lines.map { $0 + "\n" }.joined()
+        return lines.joinedLines
     }
 
     // MARK: - The archive
 
     /// The manifest is the first file in the archive.
     public func write(to path: String) throws(CommandError) {
-        let list = Item(Self.manifestName, "", bytes: Array(manifest.utf8))
-        let modified = made.unixMilliseconds / 1000
-        let pieces = ([list] + files).lazy.flatMap {
-            Tar.file(name: "\(folder)/\($0.name)", bytes: $0.bytes ?? [], modified: modified)
+        let list = Item(name: Self.manifestName, what: "", bytes: Array(manifest.utf8))
+        let entries = ([list] + files).map {
+            Tar.Entry(name: "\(folder)/\($0.name)", bytes: $0.bytes ?? [], access: .unpacker)
         }
-        try NewFile.create(path) { descriptor throws(CommandError) in
-            try Gzip.write(Array(pieces) + [Tar.end], to: descriptor, of: path)
-        }
-    }
-}
-
-extension Tree {
-    /// Without secrets in its texts, and without the texts that stand under a word like `password`.
-    fileprivate func scrubbed(_ scrubber: Scrubber) -> Tree {
-        switch self {
-        case .null, .bool, .integer, .number: return self
-        case .string(let text): return .string(scrubber.scrubbed(text))
-        case .list(let items): return .list(items.map { $0.scrubbed(scrubber) })
-        case .map(let fields):
-            return .map(
-                fields.map { field in
-                    if case .string = field.value, Scrubber.isSecret(field.key) {
-                        return Field(field.key, .string(Scrubber.mark))
-                    }
-                    return Field(scrubber.scrubbed(field.key), field.value.scrubbed(scrubber))
-                })
-        }
+        try NewFile.write(path, gzipping: Tar.archive(entries, modified: made.unixMilliseconds / 1000))
     }
 }
 
 extension Report<SupportBundle> {
     /// - Parameter path: where the archive is.
     public func text(_ bundle: SupportBundle, path: String) -> String {
-        format.text(
+        let rows: [TSVRow] = bundle.items.map { [$0.name, $0.bytes?.count, $0.sha256, $0.what, $0.missing] }
+        return format.text(
             table: table(bundle, path), document: document(bundle, path),
-            tsv: ([["name", "size", "sha256", "what", "missing"]] + bundle.items.map(\.fields)).map(tsvRow).joined())
+            tsv: tsvTable(["name", "size", "sha256", "what", "missing"], rows))
     }
 
     private func table(_ bundle: SupportBundle, _ path: String) -> String {
@@ -232,35 +189,19 @@ extension Report<SupportBundle> {
             titles: ["size", "file", "what"], numbers: [0],
             rows: bundle.files.map { [String($0.bytes?.count ?? 0), $0.name, printable($0.what)] }, width: width)
         var lines = listing.lines(style)
-        for gap in bundle.gaps {
-            lines += wrapped("! \(gap.name): \(printable(gap.missing ?? "", limit: 400))", width: width, indent: 2)
-                .map(style.yellow)
-        }
+        for gap in bundle.gaps { lines += warningLines("\(gap.name): \(printable(gap.missing ?? "", limit: 400))") }
         // The path stays on one line, to be copied.
         lines.append(style.bold("\(printable(path, limit: 4096)): \(counted(bundle.files.count, "file"))"))
-        return lines.map { $0 + "\n" }.joined()
+        return lines.joinedLines
     }
 
     private func document(_ bundle: SupportBundle, _ path: String) -> Tree {
-        .map([
-            .init("schema_version", .integer(1)), .init("file", .string(path)), .init("folder", .string(bundle.folder)),
-            .init("made", .string(bundle.made.description)), .init("complete", .bool(bundle.gaps.isEmpty)),
-            .init(
-                "items",
-                .list(
-                    bundle.items.map {
-                        .map([
-                            .init("name", .string($0.name)), .init("what", .string($0.what)),
-                            .init("size", Tree($0.bytes?.count)), .init("sha256", Tree($0.sha256)),
-                            .init("missing", Tree($0.missing)),
-                        ])
-                    })),
-        ])
-    }
-}
-
-extension SupportBundle.Item {
-    fileprivate var fields: [String] {
-        [name, bytes.map { String($0.count) } ?? "", sha256 ?? "", what, missing ?? ""]
+        let items: [Tree] = bundle.items.map {
+            ["name": $0.name, "what": $0.what, "size": $0.bytes?.count, "sha256": $0.sha256, "missing": $0.missing]
+        }
+        return [
+            "schema_version": 1, "file": path, "folder": bundle.folder, "made": bundle.made,
+            "complete": bundle.gaps.isEmpty, "items": items,
+        ]
     }
 }

@@ -2,21 +2,18 @@
 import CZlib
 import Glibc
 
-/// The archive format that every tar reads: POSIX.1-1988 ustar, regular files and folders alone.
+/// Writes POSIX.1-1988 ustar archives, which every tar reads. Supports only regular files and directories.
 enum Tar {
-    /// What comes behind the last file.
-    static let end = [UInt8](repeating: 0, count: 2 * blockSize)
-
     private static let blockSize = 512
     private static let longestName = 100
     private static let longestPrefix = 155
 
-    /// Whose a file is when root unpacks it, and who may read it.
+    /// The mode of a file, and its owner when root unpacks it.
     struct Access: Hashable, Sendable {
         var mode: String
         var owner: String
 
-        /// Whoever unpacks it.
+        /// Private to the user who unpacks it.
         static let unpacker = Access(mode: "0000600", owner: "")
         static let everybody = Access(mode: "0000644", owner: "root")
         /// The user that `prodha run` runs as.
@@ -24,17 +21,31 @@ enum Tar {
         static let folder = Access(mode: "0000755", owner: "root")
     }
 
-    /// A file as it stands in an archive; its name must have room there.
-    static func file(name: String, bytes: [UInt8], modified: Int64, access: Access = .unpacker) -> [[UInt8]] {
-        guard let header = header(name: name, size: bytes.count, modified: modified, access: access) else {
-            preconditionFailure("tar has no room for the name \(name)")
-        }
-        return [header, bytes, padding(size: bytes.count)]
+    struct Entry {
+        var name: String
+        var bytes: [UInt8]
+        var access: Access
     }
 
-    /// What stands before a file's bytes.
+    /// Every name must fit into a header.
+    static func archive(_ entries: [Entry], modified: Int64) -> [UInt8] {
+        var archive: [UInt8] = []
+        for entry in entries {
+            guard
+                let header = header(name: entry.name, size: entry.bytes.count, modified: modified, access: entry.access)
+            else {
+                preconditionFailure("tar has no room for the name \(entry.name)")
+            }
+            archive += header + entry.bytes
+            archive += repeatElement(0, count: (blockSize - archive.count % blockSize) % blockSize)
+        }
+        archive += repeatElement(0, count: 2 * blockSize)
+        return archive
+    }
+
+    /// Returns nil if the name or the size does not fit the format.
     /// - Parameters:
-    ///   - name: a relative path of ASCII, a folder's with a slash at its end; nil is returned for one that the format has no room for.
+    ///   - name: a relative ASCII path. A directory's ends with a slash.
     ///   - modified: seconds since 1970.
     static func header(name: String, size: Int, modified: Int64, access: Access = .unpacker) -> [UInt8]? {
         guard let (prefix, rest) = split(Array(name.utf8)), let size = octal(Int64(size), digits: 11) else {
@@ -45,32 +56,27 @@ enum Tar {
             header += bytes
             header += [UInt8](repeating: 0, count: width - bytes.count)
         }
-        put(rest, longestName)
-        put(access.mode.utf8, 8)
-        put("0000000".utf8, 8)
-        put("0000000".utf8, 8)
-        put(size, 12)
-        put(octal(max(0, modified), digits: 11) ?? [], 12)
-        put("        ".utf8, 8)
-        put((name.hasSuffix("/") ? "5" : "0").utf8, 1)
-        put([], longestName)
-        put("ustar\0".utf8, 6)
-        put("00".utf8, 2)
-        put(access.owner.utf8, 32)
-        put(access.owner.utf8, 32)
-        put("0000000".utf8, 8)
-        put("0000000".utf8, 8)
-        put(prefix, longestPrefix)
-        put([], blockSize - header.count)
-        // Its own field counts as blanks.
+        put(rest, longestName)  // name
+        put(access.mode.utf8, 8)  // mode
+        put("0000000".utf8, 8)  // uid
+        put("0000000".utf8, 8)  // gid
+        put(size, 12)  // size
+        put(octal(max(0, modified), digits: 11) ?? [], 12)  // mtime
+        put("        ".utf8, 8)  // checksum
+        put((name.hasSuffix("/") ? "5" : "0").utf8, 1)  // type: directory or file
+        put([], longestName)  // link name
+        put("ustar\0".utf8, 6)  // magic
+        put("00".utf8, 2)  // version
+        put(access.owner.utf8, 32)  // user name
+        put(access.owner.utf8, 32)  // group name
+        put("0000000".utf8, 8)  // device major
+        put("0000000".utf8, 8)  // device minor
+        put(prefix, longestPrefix)  // name prefix
+        put([], blockSize - header.count)  // padding
+        // The checksum is computed with spaces in its own field.
         let sum = header.reduce(Int64(0)) { $0 + Int64($1) }
         header.replaceSubrange(148..<156, with: (octal(sum, digits: 6) ?? []) + [0, UInt8(ascii: " ")])
         return header
-    }
-
-    /// What stands behind a file's bytes.
-    static func padding(size: Int) -> [UInt8] {
-        [UInt8](repeating: 0, count: (blockSize - size % blockSize) % blockSize)
     }
 
     private static func octal(_ number: Int64, digits: Int) -> [UInt8]? {
@@ -91,19 +97,14 @@ enum Tar {
     }
 }
 
-/// Writes gzip files.
-enum Gzip {
-    /// - Parameter path: for messages.
-    static func write(
-        _ pieces: some Sequence<[UInt8]>, to descriptor: Int32, of path: String
-    ) throws(CommandError) {
-        // zlib closes the descriptor that it is given.
-        guard let file = gzdopen(dup(descriptor), "wb") else { throw .cannotWrite(path, number: ENOMEM) }
-        var failure: Int32 = 0
-        for piece in pieces where failure == 0 && !piece.isEmpty {
-            if gzwrite(file, piece, UInt32(piece.count)) != piece.count { failure = errno }
+extension NewFile {
+    static func write(_ path: String, gzipping bytes: [UInt8]) throws(CommandError) {
+        try create(path) { descriptor throws(CommandError) in
+            // zlib closes the descriptor that it is given.
+            guard let file = gzdopen(dup(descriptor), "wb") else { throw .cannotWrite(path, number: ENOMEM) }
+            var failure = gzwrite(file, bytes, UInt32(bytes.count)) == bytes.count ? 0 : errno
+            if gzclose(file) != Z_OK, failure == 0 { failure = errno }
+            if failure != 0 { throw .cannotWrite(path, number: failure) }
         }
-        if gzclose(file) != Z_OK, failure == 0 { failure = errno }
-        if failure != 0 { throw .cannotWrite(path, number: failure) }
     }
 }

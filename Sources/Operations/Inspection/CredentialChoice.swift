@@ -5,21 +5,29 @@ import HTTP
 import NIOConcurrencyHelpers
 import NIOCore
 
-// Fuzzing builds this layer without TLS: it asks nobody.
+// The fuzzers build this module without TLS; they make no calls.
 #if canImport(NIOSSL)
     import NIOSSL
 #endif
 
-/// What the operator said about what to show, and whom to trust.
+/// The token and the TLS settings for calls to the peers' APIs.
+public struct Credentials: Sendable {
+    var token: String?
+    /// Nil: https APIs cannot be called.
+    var security: ClientSecurity?
+    /// The values that must not appear in any output.
+    public var secrets: [String] { [token].compactMap { $0 } }
+
+    public static let none = Credentials()
+}
+
+/// The options `--cacert`, `--cert` and `--key`.
 public struct CredentialChoice: Hashable, Sendable {
-    /// For who was refused.
+    /// A hint for an operator whose request was rejected.
     static let whatIsShown = "what is shown is PRODHA_TOKEN, or the certificate of --cert"
 
-    /// `--cacert`
     public var authorityFile: String?
-    /// `--cert`
     public var certificateFile: String?
-    /// `--key`
     public var keyFile: String?
 
     public init(authorityFile: String? = nil, certificateFile: String? = nil, keyFile: String? = nil) {
@@ -28,14 +36,14 @@ public struct CredentialChoice: Hashable, Sendable {
         self.keyFile = keyFile
     }
 
-    /// A flag beats the environment, and both beat the configuration file. `PRODHA_TOKEN` beats `PRODHA_TOKEN_FILE`.
+    /// The precedence is: options, the environment, the configuration file.
     public func credentials(
         for source: PeerSource, environment: [String: String]
     ) throws(CommandError) -> Credentials {
         func variable(_ name: String) -> String? { environment[name].flatMap { $0.isEmpty ? nil : $0 } }
         var token = variable("PRODHA_TOKEN")
         if token == nil, let file = variable("PRODHA_TOKEN_FILE") { token = try Self.token(in: file) }
-        // Others than root and the daemon's user look without one.
+        // Only root and the daemon's user can read this file. Other users make calls without a token.
         if token == nil, let file = source.tokenFile { token = try? Self.token(in: file) }
         let authority = authorityFile ?? variable("PRODHA_CACERT") ?? source.authorityFile
         let certificate = certificateFile ?? variable("PRODHA_CERT")
@@ -45,8 +53,7 @@ public struct CredentialChoice: Hashable, Sendable {
         }
         #if canImport(NIOSSL)
             let tls = ClientTLS(authority: authority, pair: certificate.flatMap { file in key.map { (file, $0) } })
-            // The operator named these files, so they are looked at before anything is done; the system's list of authorities is
-            // long, and is read when it is needed.
+            // Check the operator's files before any request. The system's CA list is long, so it is loaded on demand.
             if authority != nil || certificate != nil { try tls.readFiles() }
             return Credentials(token: token, security: tls.security)
         #else
@@ -54,7 +61,7 @@ public struct CredentialChoice: Hashable, Sendable {
         #endif
     }
 
-    /// The last word of the first line that says something: such a file may be one of those that a peer reads.
+    /// Reads the last word of the first line that is not blank or a comment, so a peer's own token file works too.
     private static func token(in file: String) throws(CommandError) -> String {
         let text: String
         do {
@@ -71,7 +78,7 @@ public struct CredentialChoice: Hashable, Sendable {
 }
 
 #if canImport(NIOSSL)
-    /// TLS at the client's side.
+    /// Loads the client's TLS context once, and explains handshake errors.
     private final class ClientTLS: Sendable {
         private let authority: String?
         private let pair: (certificate: String, key: String)?
@@ -85,7 +92,7 @@ public struct CredentialChoice: Hashable, Sendable {
         var security: ClientSecurity {
             ClientSecurity(
                 prepare: { channel, url in
-                    // Without a name the certificate must have the address that the connection goes to.
+                    // Without a server name, the certificate must contain the IP address.
                     let handler = try NIOSSLClientHandler(
                         context: try self.readFiles(), serverHostname: url.serverName)
                     try channel.pipeline.syncOperations.addHandler(handler)
@@ -94,7 +101,7 @@ public struct CredentialChoice: Hashable, Sendable {
 
         @discardableResult
         func readFiles() throws(CommandError) -> NIOSSLContext {
-            if let known = context.withLockedValue({ $0 }) { return known }
+            if let cached = context.withLockedValue({ $0 }) { return cached }
             var tls = TLSConfiguration.makeClientConfiguration()
             tls.minimumTLSVersion = .tlsv12
             var files: [String] = []
@@ -112,9 +119,9 @@ public struct CredentialChoice: Hashable, Sendable {
                     tls.certificateChain = try NIOSSLCertificate.fromPEMFile(pair.certificate).map { .certificate($0) }
                     tls.privateKey = .privateKey(try NIOSSLPrivateKey(file: pair.key, format: .pem))
                 }
-                let made = try NIOSSLContext(configuration: tls)
-                context.withLockedValue { $0 = made }
-                return made
+                let loaded = try NIOSSLContext(configuration: tls)
+                context.withLockedValue { $0 = loaded }
+                return loaded
             } catch let error as CommandError {
                 throw error
             } catch {
@@ -131,7 +138,7 @@ public struct CredentialChoice: Hashable, Sendable {
             default: return nil
             }
             let text = "\(error)"
-            // With TLS 1.3 it comes after the handshake, and before the other side reads anything.
+            // With TLS 1.3 this alert arrives after the handshake, but before the server reads the request.
             if text.contains("ALERT"), text.contains("CERTIFICATE") || text.contains("UNKNOWN_CA") {
                 return .certificateRefused("it does not take this certificate; see --cert")
             }

@@ -2,10 +2,10 @@
 import API
 import Configuration
 
-// The members of a group, as its peers have them, and as a configuration file lists them.
+// Compares the members of a running group with those in a configuration file.
 
 extension MembersDocument {
-    /// As `GET /v1/prodha/members` gives them.
+    /// Builds the answer of `GET /v1/prodha/members` from a status.
     init(_ status: StatusDocument) {
         let itself = Member(
             id: status.peer.id, address: status.peer.address, api: status.peer.api, site: status.peer.site,
@@ -20,85 +20,76 @@ extension MembersDocument {
             members: ([itself] + others).sorted { $0.id < $1.id })
     }
 
-    /// `leader_election_quorum_size` of a file that lists these members: one that joins gets its vote soon.
+    /// The quorum size to write into configuration files. It counts a joining member, which will soon be a voter.
     var quorumForFiles: Int { members.allSatisfy(\.voter) ? quorumSize : members.count / 2 + 1 }
 }
 
+extension StatusDocument {
+    var hasChangedMembers: Bool { raft.membersIndex ?? 0 > 0 }
+}
+
 extension [PeerReport] {
-    /// The members of a group as that peer has them which has applied their latest change. Nil: they never changed.
+    /// The members after the latest change that any peer has applied. Nil if they never changed.
     var changedMembers: MembersDocument? {
-        compactMap(\.answer?.status).filter { ($0.raft.membersIndex ?? 0) > 0 }
+        compactMap(\.answer?.status).filter(\.hasChangedMembers)
             .max { ($0.raft.membersIndex ?? 0) < ($1.raft.membersIndex ?? 0) }.map { MembersDocument($0) }
     }
 }
 
-/// What a configuration file says of the members, as text to be copied into one.
+/// The members of a group, as lines to paste into a configuration file.
 public struct MemberLines: Sendable {
     public var members: MembersDocument
-    /// For a new peer's file: the region, and which peer it is.
+    /// The region and id of a new peer, if the lines are for its file.
     public var new: (region: String, id: Int)?
 
     public init(_ members: MembersDocument, new: (region: String, id: Int)? = nil) {
-        (self.members, self.new) = (members, new)
+        self.members = members
+        self.new = new
     }
 
-    /// - Parameter file: that the lines are for; JSON if its name says so, else YAML.
-    public func text(for file: String?) -> String { file?.hasSuffix(".json") == true ? json : yaml }
-
-    private var yaml: String {
-        func quoted(_ text: String) -> String { GroupPlan.quoted(printable(text, limit: 300)) }
-        var lines: [String] = []
-        if let new { lines += ["region: \(quoted(new.region))", "self: \(new.id)", "joins: true"] }
-        lines += ["leader_election_quorum_size: \(members.quorumForFiles)", "peers:"]
-        lines += members.members.map { member in
-            let api = member.api.isEmpty ? "" : ", api: \(quoted(member.api))"
-            let site = member.site.map { ", site: \(quoted($0))" } ?? ""
-            let witness = member.witness ? ", witness: true" : ""
-            return "  - {id: \(member.id), address: \(quoted(member.address))\(api)\(site)\(witness)}"
+    /// Formats the lines as JSON if the file's name ends in `.json`, otherwise as YAML.
+    public func text(for file: String?) -> String {
+        let isJSON = file?.hasSuffix(".json") == true
+        func pair(_ key: String, _ value: some TreeValue) -> String {
+            "\(isJSON ? quoted(key) : key): \(value.document.json())"
         }
-        return lines.map { $0 + "\n" }.joined()
-    }
-
-    /// Lines within the braces of a file.
-    private var json: String {
-        func quoted(_ text: String) -> String { Tree.string(printable(text, limit: 300)).json(.oneLine) }
-        var lines: [String] = []
-        if let new { lines += ["\"region\": \(quoted(new.region)),", "\"self\": \(new.id),", "\"joins\": true,"] }
-        lines += ["\"leader_election_quorum_size\": \(members.quorumForFiles),", "\"peers\": ["]
-        for (place, member) in members.members.enumerated() {
-            let api = member.api.isEmpty ? "" : ", \"api\": \(quoted(member.api))"
-            let site = member.site.map { ", \"site\": \(quoted($0))" } ?? ""
-            let witness = member.witness ? ", \"witness\": true" : ""
-            let end = place == members.members.count - 1 ? "" : ","
-            lines.append(
-                "  {\"id\": \(member.id), \"address\": \(quoted(member.address))\(api)\(site)\(witness)}\(end)")
+        func safe(_ text: String) -> String { printable(text, limit: 300) }
+        var settings = new.map { [pair("region", safe($0.region)), pair("self", $0.id), pair("joins", true)] } ?? []
+        settings.append(pair("leader_election_quorum_size", members.quorumForFiles))
+        let peers = members.members.map { member in
+            var pairs = [pair("id", member.id), pair("address", safe(member.address))]
+            if !member.api.isEmpty { pairs.append(pair("api", safe(member.api))) }
+            if let site = member.site { pairs.append(pair("site", safe(site))) }
+            if member.witness { pairs.append(pair("witness", true)) }
+            return "{\(pairs.joined(separator: ", "))}"
         }
-        return (lines + ["],"]).map { "  " + $0 + "\n" }.joined()
+        guard isJSON else { return (settings + ["peers:"] + peers.map { "  - \($0)" }).joinedLines }
+        let list = peers.map { "    \($0)" }.joined(separator: ",\n")
+        return (settings.map { "  \($0)," } + ["  \"peers\": [", list, "  ],"]).joinedLines
     }
 }
 
-/// A configuration file that lists other members than its group has. It is merely older: the log of the group counts.
-public struct OutdatedFile: Hashable, Sendable {
+/// A configuration file that predates a membership change. This is harmless, because the group's log takes precedence.
+public struct OutdatedFile: TreeValue, Hashable, Sendable {
     public var file: String
     /// What differs: "peers 1, 2 and 3, now 2, 3 and 4; quorum 2, now 3".
     public var difference: String
     public var lines: String
 
-    /// Nil when the file says what the group has.
+    /// Returns nil if the file matches the group.
     init?(_ directory: PeerDirectory, _ group: MembersDocument) {
-        func list(_ ids: [Int]) -> String { enumeration(ids.sorted().map(String.init)) }
-        func standing(_ site: String?, _ isWitness: Bool) -> String {
+        func placement(_ site: String?, _ isWitness: Bool) -> String {
             (isWitness ? "a witness " : "") + (site.map { "in site \(printable($0, limit: 64))" } ?? "without a site")
         }
         var differences: [String] = []
-        func compare(_ what: String, _ mine: String, _ its: String) {
-            if mine != its { differences.append("\(what) \(mine), now \(its)") }
+        func compare(_ what: String, _ inFile: String, _ inGroup: String) {
+            if inFile != inGroup { differences.append("\(what) \(inFile), now \(inGroup)") }
         }
-        compare("peers", list(directory.peers.map(\.id)), list(group.members.map(\.id)))
+        compare("peers", idList(directory.peers.map(\.id)), idList(group.members.map(\.id)))
         compare("quorum", "\(directory.quorumSize)", "\(group.quorumForFiles)")
         for member in group.members {
             guard let peer = directory.peers.first(where: { $0.id == member.id }) else { continue }
-            compare("peer \(member.id)", standing(peer.site, peer.isWitness), standing(member.site, member.witness))
+            compare("peer \(member.id)", placement(peer.site, peer.isWitness), placement(member.site, member.witness))
         }
         guard !differences.isEmpty else { return nil }
         file = directory.file
@@ -106,9 +97,5 @@ public struct OutdatedFile: Hashable, Sendable {
         lines = MemberLines(group).text(for: directory.file)
     }
 
-    var document: Tree {
-        .map([
-            .init("file", .string(file)), .init("difference", .string(difference)), .init("lines", .string(lines)),
-        ])
-    }
+    public var document: Tree { ["file": file, "difference": difference, "lines": lines] }
 }

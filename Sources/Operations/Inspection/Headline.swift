@@ -1,40 +1,31 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
 
-// The sentence above the table. It leaves out nothing that makes a region less than well.
-
+/// The sentence above the status table. It mentions everything that makes a region degraded.
 extension RegionView {
     /// "east is producing, peer 2 leads, 2 of 3 up, peer 1 unreachable (connection refused)".
     public var headline: String {
         if up == 0 {
-            let doubt = "so whether it produces is unknown"
-            let whole =
+            let caveat = "so whether it produces is unknown"
+            let summary =
                 isDenied
-                ? "\(label) refuses the token, \(doubt)"
-                : name == nil ? "nothing is known" : "\(label) is unreachable, \(doubt)"
-            return ([whole] + missing).joined(separator: ", ")
+                ? "\(label) refuses the token, \(caveat)"
+                : name == nil ? "nothing is known" : "\(label) is unreachable, \(caveat)"
+            return ([summary] + missing).joined(separator: ", ")
         }
-        let alarm = alarms.map { "ALARM: \($0)" }
-        let (first, saysWhoLeads) = clause
-        let doubt =
-            disagreements.isEmpty ? [] : ["they disagree about \(enumeration(disagreements.map(\.subject.words)))"]
-        let leads = saysWhoLeads ? [] : [leaderClause]
-        let aside = maintenance.map(\.peer)
-        let isAside = aside.isEmpty ? [] : ["\(peerNames(aside)) in maintenance"]
-        let lacks = readiness.map { $0.isReady ? [] : [$0.words] } ?? []
-        let isFree = uncontrolled.isEmpty ? [] : ["no nodeos is attached to \(peerNames(uncontrolled))"]
-        let parts =
-            [first] + leads + ["\(up) of \(total) up"] + isAside + missing + otherConcerns + doubt + lacks + isFree
-        return (alarm + [parts.joined(separator: ", ")]).joined(separator: "; ")
-    }
-
-    /// Those that the first clause has not said already.
-    private var otherConcerns: [String] {
-        let isQuietSaid = producingClause.contains("no block for")
-        switch state {
-        case .producing where isQuietSaid: return concerns.filter { !$0.hasPrefix("no block for") }
-        default: return concerns
-        }
+        let (first, namesLeader) = clause
+        var parts = [first]
+        if !namesLeader { parts.append(leaderClause) }
+        parts.append("\(up) of \(total) up")
+        if !maintenance.isEmpty { parts.append("\(peerNames(maintenance.map(\.peer))) in maintenance") }
+        parts += missing
+        // The first clause may already say that there are no blocks.
+        parts += concerns.filter { !($0.hasPrefix("no block for") && first.contains($0)) }
+        let disputed = disagreements.map(\.subject.text)
+        if !disputed.isEmpty { parts.append("they disagree about \(enumeration(disputed))") }
+        if let readiness, !readiness.isReady { parts.append(readiness.words) }
+        if !uncontrolled.isEmpty { parts.append("no nodeos is attached to \(peerNames(uncontrolled))") }
+        return (alarms.map { "ALARM: \($0)" } + [parts.joined(separator: ", ")]).joined(separator: "; ")
     }
 
     private var leaderClause: String {
@@ -42,14 +33,14 @@ extension RegionView {
         return leader.isSelfDeclared ? "peer \(leader.id) leads" : "peer \(leader.id) leads, as others say"
     }
 
-    private var clause: (text: String, saysWhoLeads: Bool) {
+    private var clause: (text: String, namesLeader: Bool) {
         let cannot = isCertain ? "\(label) cannot produce" : "\(label) cannot produce, as far as can be seen from here"
         let leads = leader.map { "peer \($0.id) leads" } ?? "nobody leads"
         switch state {
         case .producing(let id):
-            let does = producingClause
-            guard let leader else { return ("\(does) (peer \(id))", false) }
-            return id == leader.id ? (does, false) : ("\(does): peer \(id) still may, though \(leads) now", true)
+            let text = producingClause
+            guard let leader else { return ("\(text) (peer \(id))", false) }
+            return id == leader.id ? (text, false) : ("\(text): peer \(id) still may, though \(leads) now", true)
         case .severalMayProduce: return ("\(label) may fork", false)
         case .standby where standing == .activating:
             return ("\(label) has stopped, so that another region can start", false)
@@ -70,32 +61,24 @@ extension RegionView {
         }
     }
 
-    /// A peer that may produce and does not is not producing.
+    /// Distinguishes permission to produce from actual production.
     private var producingClause: String {
-        let heads = peers.compactMap { $0.status?.production.head }
-        if heads.isEmpty { return "\(label) may produce and has no block yet" }
-        let quiet = quiet ?? 0
-        let isProven = heads.contains { $0.committedAt != nil } && quiet <= ClusterView.recentHead
-        return isProven
-            ? "\(label) is producing" : "\(label) may produce, but has committed no block for \(span(quiet.value))"
+        if isSeenProducing { return "\(label) is producing" }
+        return answers.allSatisfy { $0.status.production.head == nil }
+            ? "\(label) may produce and has no block yet"
+            : "\(label) may produce, but has committed no block for \(span(quiet?.value ?? 0))"
     }
 
-    /// Who is missing and why, those with the same reason together.
+    /// The peers that returned no status, grouped by reason.
     private var missing: [String] {
-        var order: [String] = []
-        var names: [String: [PeerView]] = [:]
-        for peer in peers {
-            guard let failure = peer.report.failure else { continue }
+        func reason(_ peer: PeerView) -> String? {
             let heard = peer.heardBy.isEmpty ? "" : ", though other peers hear it"
-            let text = "\(failure.adjective) (\(printable(failure.message, limit: 80))\(heard))"
-            if names[text] == nil { order.append(text) }
-            names[text, default: []].append(peer)
+            return peer.report.failure.map { "\($0.adjective) (\(printable($0.message, limit: 80))\(heard))" }
         }
-        return order.map { text in
-            let those = names[text] ?? []
-            let ids = those.compactMap(\.id)
-            let who = ids.count == those.count ? peerNames(ids) : enumeration(those.map(\.name))
-            return "\(who) \(text)"
+        return peers.grouped(by: reason).compactMap { reason, peers in
+            let ids = peers.compactMap(\.id)
+            let names = ids.count == peers.count ? peerNames(ids) : enumeration(peers.map(\.name))
+            return reason.map { "\(names) \($0)" }
         }
     }
 }

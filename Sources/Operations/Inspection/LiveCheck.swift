@@ -2,41 +2,46 @@
 import API
 import Configuration
 
-/// How what runs differs from a file, and peers from each other.
+/// `prodha validate --live`: compares the running peers with a configuration file and with each other.
 public struct LiveCheck: Hashable, Sendable {
-    public struct Finding: Hashable, Sendable {
+    public struct Finding: CustomStringConvertible, TreeValue, Hashable, Sendable {
         public var severity: Diagnostic.Severity
         /// Nil for a finding about several peers.
         public var peer: Int?
         public var message: String
         public var suggestion: String
+
+        public var description: String {
+            "\(severity.rawValue): \(peer.map { "peer \($0) " } ?? "")\(message); \(suggestion)"
+        }
+
+        public var document: Tree {
+            ["severity": severity.rawValue, "peer": peer, "message": message, "suggestion": suggestion]
+        }
     }
 
-    /// Clocks that differ by more are worth a word: nodeos puts its time into blocks, and slots have half a second.
+    /// The tolerated clock difference, in milliseconds. nodeos timestamps its blocks, and a slot lasts 500 ms.
     public static let maxClockOffset = 250.0
 
     public var region: String
-    public var findings: [Finding]
-    /// Nil while no leader can tell.
+    public var findings: [Finding] = []
     public var timings: TimingAdvice?
     public var isReachable: Bool
-    /// Peers were reached, and all that answered want another token.
+    /// No peer returned a status, and at least one rejected the token.
     public var isDenied: Bool
-    /// Files that are older than the present members of the group. Nothing is wrong with what runs.
     public private(set) var outdated: [OutdatedFile] = []
     private let group: MembersDocument?
 
     /// - Parameters:
-    ///   - directory: what the file says of its own group.
+    ///   - directory: the peers that the file lists.
     ///   - configuration: the whole file; nil when it does not say which peer it is for.
     ///   - inspection: the answers of that group's peers.
     public init(_ directory: PeerDirectory, _ configuration: Configuration?, _ inspection: Inspection) {
         region = directory.regionName
         let reports = inspection.reports.filter { $0.target.region == directory.regionName }
-        let answers = reports.compactMap { report in report.answer.map { ($0.status.peer.id, $0) } }
+        let answers = reports.compactMap(\.answer)
         isReachable = !answers.isEmpty
         isDenied = answers.isEmpty && reports.contains { $0.failure?.isDenial == true }
-        findings = []
         group = reports.changedMembers
         for report in reports {
             guard let failure = report.failure else { continue }
@@ -44,8 +49,8 @@ public struct LiveCheck: Hashable, Sendable {
                 .warning, report.target.id, "gave no status, so it was not compared: \(printable(failure.message))",
                 "see prodha status")
         }
-        for (id, answer) in answers { compare(id, answer, directory, configuration) }
-        timings = TimingAdvice(answers.map(\.1.status))
+        for answer in answers { compare(answer, directory, configuration) }
+        timings = TimingAdvice(answers.map(\.status))
         if let timings, timings.isPressing {
             add(.warning, nil, timings.words, "write them into every file, and restart the peers one after the other")
         }
@@ -55,7 +60,7 @@ public struct LiveCheck: Hashable, Sendable {
         compareMembers(directory)
     }
 
-    /// For each file of the region.
+    /// Records the file if it is outdated. Call this for each further file of the region.
     public mutating func compareMembers(_ directory: PeerDirectory) {
         if let file = group.flatMap({ OutdatedFile(directory, $0) }) { outdated.append(file) }
     }
@@ -64,20 +69,19 @@ public struct LiveCheck: Hashable, Sendable {
         findings.append(Finding(severity: severity, peer: peer, message: message, suggestion: suggestion))
     }
 
-    private mutating func compare(
-        _ id: Int, _ answer: PeerAnswer, _ directory: PeerDirectory, _ configuration: Configuration?
-    ) {
+    private mutating func compare(_ answer: PeerAnswer, _ directory: PeerDirectory, _ configuration: Configuration?) {
+        let id = answer.id
         let status = answer.status
         if group == nil, status.raft.quorumSize != directory.quorumSize {
             add(
                 .error, id, "runs with the quorum \(status.raft.quorumSize), the file says \(directory.quorumSize)",
                 "the files cannot change it once a group has run: put the file right")
         }
-        let members = Set(status.peers.map(\.id) + [id])
+        let members = Set(answer.members)
         let listed = Set(directory.peers.map(\.id))
         if group == nil, members != listed {
             add(
-                .error, id, "runs with the peers \(Self.list(members)), the file lists \(Self.list(listed))",
+                .error, id, "runs with the peers \(idList(members)), the file lists \(idList(listed))",
                 "the files cannot change them once a group has run: put the file right, and use prodha member")
         }
         for peer in directory.peers {
@@ -97,27 +101,25 @@ public struct LiveCheck: Hashable, Sendable {
         }
     }
 
-    private static func list(_ ids: Set<Int>) -> String { enumeration(ids.sorted().map(String.init)) }
-
-    private mutating func compareVersions(_ answers: [(Int, PeerAnswer)]) {
-        let versions = Dictionary(grouping: answers, by: \.1.status.peer.version)
+    private mutating func compareVersions(_ answers: [PeerAnswer]) {
+        let versions = Dictionary(grouping: answers, by: \.status.peer.version)
         guard versions.count > 1 else { return }
-        let words = versions.sorted { $0.key < $1.key }.map { version, peers in
-            "\(peerNames(peers.map(\.0))) \(peers.count == 1 ? "runs" : "run") \(printable(version, limit: 30))"
+        let parts = versions.sorted { $0.key < $1.key }.map { version, peers in
+            "\(peerNames(peers.map(\.id))) \(peers.count == 1 ? "runs" : "run") \(printable(version, limit: 30))"
         }
-        add(.warning, nil, "versions differ: \(words.joined(separator: "; "))", "finish the update")
+        add(.warning, nil, "versions differ: \(parts.joined(separator: "; "))", "finish the update")
     }
 
-    private mutating func compareClocks(_ answers: [(Int, PeerAnswer)]) {
-        guard let clocks = ClockSpread(answers.map { ("peer \($0.0)", $0.1) }), clocks.apart > Self.maxClockOffset
+    private mutating func compareClocks(_ answers: [PeerAnswer]) {
+        guard let clocks = ClockSpread(answers.map { ("peer \($0.id)", $0) }), clocks.apart > Self.maxClockOffset
         else { return }
         add(.warning, nil, clocks.words, "synchronize their clocks")
     }
 
-    private mutating func compareState(_ answers: [(Int, PeerAnswer)], _ configuration: Configuration?) {
-        // Whoever has applied most knows the region's state.
+    private mutating func compareState(_ answers: [PeerAnswer], _ configuration: Configuration?) {
+        // The peer that has applied the most entries has the latest state.
         guard let configuration,
-            let state = answers.max(by: { $0.1.status.raft.appliedIndex < $1.1.status.raft.appliedIndex })?.1.status
+            let state = answers.max(by: { $0.status.raft.appliedIndex < $1.status.raft.appliedIndex })?.status
                 .production, state.epoch > 0, state.regionActive != configuration.isActive
         else { return }
         add(
@@ -127,50 +129,31 @@ public struct LiveCheck: Hashable, Sendable {
             "the group decides, not the file; put the file right so that nobody is misled")
     }
 
-    /// 0 all as the file says; 2 something differs; 69 nobody answers; 77 the token is refused.
+    /// 0 everything matches, 2 something differs, 69 no peer answers, 77 the token is rejected.
     public var exitCode: Int32 { isDenied ? 77 : !isReachable ? 69 : findings.isEmpty ? 0 : 2 }
+
+    public var document: Tree {
+        [
+            "region": region, "reachable": isReachable, "timings": timings?.document, "outdated_files": outdated,
+            "findings": findings,
+        ]
+    }
 }
 
-/// How far the clocks of peers are apart.
+/// The largest difference between the clocks of two peers.
 struct ClockSpread {
-    /// In milliseconds at least: what the two round trips leave open is not held against them.
+    /// A lower bound in milliseconds: the uncertainty of both round trips is subtracted.
     let apart: Double
-    /// Which two are furthest apart.
     let words: String
 
-    /// Nil when no peer says what its clock says.
+    /// Returns nil if no peer reports its time.
     init?(_ answers: [(name: String, answer: PeerAnswer)]) {
         let offsets = answers.compactMap { name, answer in
-            answer.clockOffset.map { (name: name, offset: $0, doubt: answer.roundTrip.value / 2) }
+            answer.clockOffset.map { (name: name, offset: $0, uncertainty: answer.roundTrip.value / 2) }
         }
         .sorted { $0.offset < $1.offset }
         guard let first = offsets.first, let last = offsets.last else { return nil }
-        apart = last.offset - first.offset - first.doubt - last.doubt
+        apart = last.offset - first.offset - first.uncertainty - last.uncertainty
         words = "the clock of \(last.name) is \(span(last.offset - first.offset)) ahead of that of \(first.name)"
-    }
-}
-
-extension LiveCheck.Finding: CustomStringConvertible {
-    public var description: String {
-        "\(severity.rawValue): \(peer.map { "peer \($0) " } ?? "")\(message); \(suggestion)"
-    }
-}
-
-extension LiveCheck {
-    public var document: Tree {
-        .map([
-            .init("region", .string(region)), .init("reachable", .bool(isReachable)),
-            .init("timings", timings?.document ?? .null),
-            .init("outdated_files", .list(outdated.map(\.document))),
-            .init(
-                "findings",
-                .list(
-                    findings.map {
-                        .map([
-                            .init("severity", .string($0.severity.rawValue)), .init("peer", Tree($0.peer)),
-                            .init("message", .string($0.message)), .init("suggestion", .string($0.suggestion)),
-                        ])
-                    })),
-        ])
     }
 }

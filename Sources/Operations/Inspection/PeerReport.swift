@@ -2,48 +2,37 @@
 import API
 import HTTP
 
-/// What became of asking one peer for its status.
+/// The result of one status request.
 public struct PeerReport: Hashable, Sendable {
-    public enum Outcome: Hashable, Sendable {
-        case answered(PeerAnswer)
-        case failed(PeerFailure)
-    }
-
     public var target: PeerTarget
-    public var outcome: Outcome
+    public var outcome: Result<PeerAnswer, PeerFailure>
 
-    public init(target: PeerTarget, outcome: Outcome) {
+    public init(target: PeerTarget, outcome: Result<PeerAnswer, PeerFailure>) {
         self.target = target
         self.outcome = outcome
     }
 
-    public var answer: PeerAnswer? {
-        switch outcome {
-        case .answered(let answer): answer
-        case .failed: nil
-        }
-    }
+    public var answer: PeerAnswer? { try? outcome.get() }
+    public var failure: PeerFailure? { if case .failure(let failure) = outcome { failure } else { nil } }
 
-    public var failure: PeerFailure? {
-        switch outcome {
-        case .answered: nil
-        case .failed(let failure): failure
-        }
+    /// The target, with the region and id from its answer.
+    var identifiedTarget: PeerTarget {
+        guard let peer = answer?.status.peer else { return target }
+        return PeerTarget(region: peer.region, id: peer.id, api: target.api, origin: target.origin)
     }
 }
 
-/// A status that came back.
+/// A peer's status, and when it arrived.
 public struct PeerAnswer: Hashable, Sendable {
     public var status: StatusDocument
-    /// The last that it knows of the others.
+    /// The peer's cached statuses of the other peers.
     public var known: [KnownStatus]
-    /// When it arrived, by this machine's clock.
+    /// By this machine's clock.
     public var at: UTCInstant
-    /// From asking to the whole answer, connecting included.
+    /// Includes the time to connect.
     public var roundTrip: Milliseconds
 
-    /// By how much the peer's clock is ahead of this machine's, in milliseconds, give or take half the round trip; nil when
-    /// it does not say.
+    /// How many milliseconds the peer's clock is ahead of this machine's, accurate to half the round trip.
     public var clockOffset: Double? {
         status.peer.time.map {
             Double($0.unixMilliseconds) - (Double(at.unixMilliseconds) - roundTrip.value / 2)
@@ -56,31 +45,35 @@ public struct PeerAnswer: Hashable, Sendable {
         self.at = at
         self.roundTrip = roundTrip
     }
+
+    var id: Int { status.peer.id }
+    var term: UInt64 { status.raft.term }
+    var members: [Int] { (status.peers.map(\.id) + [id]).sorted() }
+    /// The leader according to this peer. Its own role takes precedence over its `leader_id`.
+    var leaderID: Int? { status.raft.role == .leader ? id : status.raft.leaderID >= 0 ? status.raft.leaderID : nil }
 }
 
-/// Why there is no status of a peer.
+/// Why a peer returned no status.
 public enum PeerFailure: Error, Hashable, Sendable {
-    /// Nothing listens there.
     case refused
-    /// No connection, for another reason.
+    /// The connection failed, but was not refused.
     case cannotConnect(String)
     case noAnswer(withinMS: Int64)
     /// The connection closed in the middle of the answer, or before it.
     case brokenOff
-    /// What came back is not a status.
+    /// The answer is not a status.
     case garbage(String)
-    /// An error, named when it has the form of ours.
+    /// `name` is nil unless the body is one of prodha's error documents.
     case httpError(status: Int, name: String?, message: String)
-    /// A status of another form than this version reads.
     case otherSchemaVersion(Int)
-    /// Another peer answers where this one should be.
+    /// A different peer answers at this address.
     case someoneElse(region: String, id: Int)
-    /// Its API is of a kind that cannot be called from here.
+    /// This client does not support the API's URL.
     case cannotBeCalled(String)
-    /// Other peers tell of it, and nobody says where its API is.
+    /// Other peers list this member, but its API address is unknown.
     case notListed
 
-    /// The reason as scripts read it.
+    /// The name in JSON and TSV output.
     public var name: String {
         switch self {
         case .refused: "connection_refused"
@@ -96,23 +89,23 @@ public enum PeerFailure: Error, Hashable, Sendable {
         }
     }
 
-    /// The peer wants another token, or one at all.
+    /// The token is missing or was rejected.
     var isDenial: Bool {
         guard case .httpError(_, let name?, _) = self else { return false }
         return [ErrorKind.unauthorized.name, ErrorKind.forbidden.name].contains(name)
     }
 
-    /// Nothing came back.
+    /// The peer sent nothing at all.
     var isSilence: Bool {
         switch self {
         case .refused, .cannotConnect, .noAnswer, .notListed: true
-        // A proxy says that there is nobody behind it.
+        // A proxy reports that its upstream is down.
         case .httpError(502...504, name: nil, _): true
         case .brokenOff, .garbage, .httpError, .otherSchemaVersion, .someoneElse, .cannotBeCalled: false
         }
     }
 
-    /// Whether the peer was reached, in one word: "unreachable".
+    /// Describes the peer in the headline.
     var adjective: String {
         switch self {
         case .refused, .cannotConnect, .noAnswer: "unreachable"
@@ -122,7 +115,6 @@ public enum PeerFailure: Error, Hashable, Sendable {
         }
     }
 
-    /// The reason in a few words.
     public var message: String {
         switch self {
         case .refused: "connection refused"
@@ -141,10 +133,13 @@ public enum PeerFailure: Error, Hashable, Sendable {
     }
 }
 
-extension PeerFailure {
-    /// - Parameter place: what the client's words begin with.
-    init(_ error: HTTPClientError, place: String, timeoutMS: Int64) {
-        switch error {
+extension PeerFailure: CustomStringConvertible {
+    public var description: String { printable(message) }
+
+    /// - Parameter place: the API address, which is removed from the start of the HTTP client's messages.
+    init(_ error: any Error, place: String, timeoutMS: Int64) {
+        switch error as? HTTPClientError {
+        case nil: self = error as? PeerFailure ?? .cannotConnect("\(error)")
         case .badURL(let text): self = .cannotBeCalled(text)
         case .notPassedOn(let text): self = .cannotConnect(text)
         case .cannotConnect(let text):
@@ -157,7 +152,7 @@ extension PeerFailure {
             } else if reason.contains("UnknownHost") || reason.contains("host name is not known") {
                 self = .cannotConnect("host name not known")
             } else {
-                self = .cannotConnect(Self.withoutNumber(reason))
+                self = .cannotConnect(Self.withoutErrno(reason))
             }
         case .noAnswer, .cancelled: self = .noAnswer(withinMS: timeoutMS)
         case .closedEarly: self = .brokenOff
@@ -166,18 +161,18 @@ extension PeerFailure {
         }
     }
 
-    /// "No route to host (errno: 113)" without the number, which says nothing to an operator.
-    private static func withoutNumber(_ text: String) -> String {
+    /// Shortens "No route to host (errno: 113)": the number does not help an operator.
+    private static func withoutErrno(_ text: String) -> String {
         guard text.hasSuffix(")"), let mark = text.firstRange(of: " (errno: ") else { return text }
         return String(text[..<mark.lowerBound])
     }
 }
 
-/// All answers and failures of one round of asking.
+/// The results of one round of status requests.
 public struct Inspection: Hashable, Sendable {
     /// One report per peer, in the order of the file.
     public var reports: [PeerReport]
-    /// `leader_election_quorum_size` as the file has it, for the file's own region.
+    /// The configuration file's `leader_election_quorum_size`, keyed by the file's own region.
     public var quorumInFile: [String: Int]
 
     /// Peers that were removed from their group are left out, unless they still answer.

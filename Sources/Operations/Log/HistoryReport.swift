@@ -1,16 +1,18 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
 
-/// The history of every region, as the peer tells it that knows most.
-public struct RegionHistory: Hashable, Sendable {
+/// `prodha history`: one region's history, from its most up-to-date peer.
+public struct RegionHistory: TreeValue, Hashable, Sendable {
     public var region: String?
-    /// The peer whose word this is.
+    /// The id of the peer that supplied it.
     public var teller: Int?
     public var entries: [HistoryEntry]
-    /// Why there is none, or why it may not be all.
+    /// Why the history is missing or may be incomplete.
     public var note: String?
-    /// The peers want another token.
+    /// The peers rejected the token.
     public var isDenied = false
+
+    public var document: Tree { ["name": region, "told_by": teller, "note": note, "entries": Tree(encoding: entries)] }
 }
 
 extension ActRunner {
@@ -34,12 +36,13 @@ extension ActRunner {
 extension Report<RegionHistory> {
     public func text(_ histories: [RegionHistory]) -> String {
         format.text(
-            table: histories.map(table).joined(separator: "\n"), document: document(histories), tsv: tsv(histories))
+            table: histories.map(table).joined(separator: "\n"), document: ["schema_version": 1, "regions": histories],
+            tsv: tsv(histories))
     }
 
     private func table(_ history: RegionHistory) -> String {
         var lines = wrapped("\(history.region ?? "the group"):", width: width).map(style.bold)
-        if let note = history.note { lines += wrapped("! " + note, width: width, indent: 2).map(style.yellow) }
+        if let note = history.note { lines += warningLines(note) }
         if history.entries.isEmpty, history.note == nil { lines.append("nothing has happened") }
         let listing = Listing(
             titles: ["time", "term", "epoch", "what", "result", "took", "who", "reason"],
@@ -47,40 +50,29 @@ extension Report<RegionHistory> {
             rows: history.entries.map { entry in
                 [
                     entry.at?.description ?? "-", String(entry.term), String(entry.epoch), entry.what,
-                    entry.resultWords, entry.durationMS.map { span($0.value) } ?? "", entry.whoWords,
+                    entry.resultWords, entry.durationMS.map { span($0.value) } ?? "", entry.requester,
                     printable(entry.act?.reason ?? ""),
                 ]
             }, width: width)
         if !history.entries.isEmpty { lines += listing.lines(style) }
-        return lines.map { $0 + "\n" }.joined()
-    }
-
-    private func document(_ histories: [RegionHistory]) -> Tree {
-        .map([
-            .init("schema_version", .integer(1)),
-            .init(
-                "regions",
-                .list(
-                    histories.map { history in
-                        .map([
-                            .init("name", Tree(history.region)), .init("told_by", Tree(history.teller)),
-                            .init("note", Tree(history.note)),
-                            .init("entries", .list(history.entries.map { Tree(encoding: $0) })),
-                        ])
-                    })),
-        ])
+        return lines.joinedLines
     }
 
     private func tsv(_ histories: [RegionHistory]) -> String {
-        let names =
-            [
-                "region", "index", "term", "epoch", "at", "event", "peer", "base", "result", "outcome", "duration_ms",
-                "operation", "who", "from", "reason",
-            ] + GivenUpDocument.tsvNames
+        let header = [
+            "region", "index", "term", "epoch", "at", "event", "peer", "base", "result", "outcome", "duration_ms",
+            "operation", "who", "from", "reason",
+        ]
         let rows = histories.flatMap { history in
-            history.entries.map { [history.region ?? ""] + $0.tsvFields }
+            history.entries.map { entry -> TSVRow in
+                [
+                    history.region, entry.index, entry.term, entry.epoch, entry.at, entry.event, entry.peer, entry.base,
+                    entry.result, entry.outcome, entry.durationMS.map { Int64($0.value) }, entry.act?.operation,
+                    entry.act?.who, entry.act?.from, entry.act?.reason,
+                ] + GivenUpDocument.tsvFields(entry.givenUp)
+            }
         }
-        return ([names] + rows).map(tsvRow).joined()
+        return tsvTable(header + GivenUpDocument.tsvNames, rows)
     }
 }
 
@@ -93,11 +85,7 @@ extension HistoryEntry {
         case .transferFailed: return "transfer failed"
         case .maintenanceOn: return "maintenance of \(peer) begins"
         case .maintenanceOff: return "maintenance of \(peer) ends"
-        case .pause: return "pause"
-        case .resume: return "resume"
         case .active: return "active" + (base.map { " from block \($0)" } ?? "")
-        case .standby: return "standby"
-        case .activating: return "activating"
         case .confirm: return "no other region is active"
         case .failover: return "failover" + (about.map { ", \(printable($0))" } ?? "")
         case .missedSlots: return "\(about.map { printable($0, limit: 40) } ?? "time slots") without a block"
@@ -110,28 +98,17 @@ extension HistoryEntry {
         }
     }
 
-    fileprivate var tsvFields: [String] {
-        let place = [String(index), String(term), String(epoch), at?.description ?? "", event.rawValue]
-        let about = [peer.map(String.init) ?? "", base.map { String($0) } ?? ""]
-        let ending = [result.rawValue, outcome ?? "", durationMS.map { "\(Int64($0.value))" } ?? ""]
-        return place + about + ending + [act?.operation ?? "", act?.who ?? "", act?.from ?? "", act?.reason ?? ""]
-            + GivenUpDocument.tsvFields(givenUp)
-    }
-
     public var resultWords: String {
         if event == .missedSlots { return printable(outcome ?? "", limit: 512) }
+        let detail = outcome.map { ": \(printable($0, limit: 512))" } ?? ""
         switch result {
-        case .done:
-            return "done"
-                + (givenUp.map { ": " + $0.words }
-                    ?? (event == .failover ? outcome.map { ": \(printable($0, limit: 512))" } ?? "" : ""))
-        case .failed: return "failed" + (outcome.map { ": \(printable($0, limit: 512))" } ?? "")
-        case .open: return "open"
+        case .done: return "done" + (givenUp.map { ": " + $0.words } ?? (event == .failover ? detail : ""))
+        case .failed: return "failed" + detail
         default: return printable(result.rawValue, limit: 20)
         }
     }
 
-    var whoWords: String {
+    var requester: String {
         guard let act else { return "" }
         return printable([act.who, act.from].filter { !$0.isEmpty }.joined(separator: " from "), limit: 80)
     }
@@ -142,12 +119,11 @@ extension GivenUpDocument {
         "given_up", "given_up_block_num", "given_up_block_id", "given_up_told_by", "given_up_source", "given_up_age_ms",
     ]
 
-    static func tsvFields(_ region: GivenUpDocument?) -> [String] {
+    static func tsvFields(_ region: GivenUpDocument?) -> TSVRow {
         let known = region?.known
+        let age = known.map { Int64($0.ageMS.value) }
         return [
-            region?.region ?? "", known.map { String($0.block.blockNum) } ?? "", known?.block.blockID ?? "",
-            known?.toldBy.map { String($0) } ?? "", known?.source.rawValue ?? "",
-            known.map { "\(Int64($0.ageMS.value))" } ?? "",
+            region?.region, known?.block.blockNum, known?.block.blockID, known?.toldBy, known?.source.rawValue, age,
         ]
     }
 }

@@ -1,67 +1,43 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
 
-/// Entries of a log in one of the formats, a few at a time.
+/// Formats the output of `prodha log`, one page at a time. Columns have fixed widths, because later pages are unknown.
 public struct LogReport: Sendable {
-    public var format: OutputFormat
-    public var style: Style
-    /// Nil: lines are as long as they are.
-    public var width: Int?
-    private var hasBegun = false
+    private let report: Report<LogReport>
+    private var needsHeader = true
 
-    public init(format: OutputFormat, style: Style = .plain, width: Int?) {
-        self.format = format
-        self.style = style
-        self.width = width
-    }
+    public init(_ report: Report<LogReport>) { self.report = report }
 
     public mutating func text(_ entries: [LogEntryDocument]) -> String {
         var text = ""
-        if !hasBegun {
-            switch format {
-            case .table: text += style.dim("   index   term  what") + "\n"
-            case .tsv: text += tsvRow(Self.names)
-            case .json, .yaml: break
-            }
-            hasBegun = true
-        }
+        if needsHeader, report.format == .table { text = report.style.dim("   index   term  what") + "\n" }
+        if needsHeader, report.format == .tsv { text = tsvRow(Self.tsvNames + GivenUpDocument.tsvNames) }
+        needsHeader = false
         for entry in entries {
-            switch format {
-            case .table: text += line(entry)
-            // One document per line, since the end may never come.
-            case .json: text += Tree(encoding: entry).json(.oneLine) + "\n"
-            case .yaml: text += "---\n" + Tree(encoding: entry).yaml()
-            case .tsv: text += tsvRow(entry.tsvFields)
-            }
+            text += report.format.streamed(
+                table: line(entry), document: Tree(encoding: entry), tsv: tsvRow(entry.tsvFields))
         }
         return text
     }
 
     private func line(_ entry: LogEntryDocument) -> String {
-        let head = Self.right(entry.index, 8) + Self.right(entry.term, 7) + "  "
-        guard let width, width > head.count + 10 else { return head + entry.words() + "\n" }
-        let lines = wrapped(entry.words(), width: width - head.count)
-        let margin = String(repeating: " ", count: head.count)
-        return lines.enumerated().map { ($0.offset == 0 ? head : margin) + $0.element + "\n" }.joined()
+        func padded(_ number: UInt64, _ width: Int) -> String { spaces(width - String(number).count) + String(number) }
+        let head = padded(entry.index, 8) + padded(entry.term, 7) + "  "
+        let room = report.width - head.count
+        let wraps = room > 10 && report.width != Terminal.unlimited
+        return hanging(head, wraps ? wrapped(entry.text(), width: room) : [entry.text()]).joinedLines
     }
 
-    private static func right(_ number: UInt64, _ width: Int) -> String {
-        let text = String(number)
-        return String(repeating: " ", count: max(0, width - text.count)) + text
-    }
-
-    private static let names =
-        [
-            "index", "term", "kind", "size", "block_num", "block_id", "producer", "timestamp", "epoch", "state",
-            "paused",
-            "event", "peer", "at", "operation", "who", "from", "reason", "outcome",
-        ] + GivenUpDocument.tsvNames
+    private static let tsvNames = [
+        "index", "term", "kind", "size", "block_num", "block_id", "producer", "timestamp", "epoch", "state", "paused",
+        "event", "peer", "at", "operation", "who", "from", "reason", "outcome",
+    ]
 }
 
 extension LogEntryDocument {
-    /// The entry for people.
-    /// - Parameter isDated: with the time at which it was asked for.
-    func words(isDated: Bool = true) -> String {
+    /// Describes the entry in one line.
+    /// - Parameter isDated: includes the time of the request.
+    func text(isDated: Bool = true) -> String {
         if let block {
             let id = printable(String(block.id.prefix(16)), limit: 16)
             return "block \(block.number) \(id) \(printable(block.producer, limit: 13)) \(block.timestamp) \(size) B"
@@ -88,25 +64,14 @@ extension LogEntryDocument {
         return "\(printable(kind.rawValue, limit: 20)), \(size) B"
     }
 
-    fileprivate var tsvFields: [String] {
+    fileprivate var tsvFields: TSVRow {
         let act = region?.act ?? operation?.act
-        let place = [String(index), String(term), kind.rawValue, String(size)]
-        let chain = [
-            block.map { String($0.number) } ?? "", block?.id ?? "", block?.producer ?? "",
-            block?.timestamp.description ?? "",
-        ]
-        let state = [
-            region.map { String($0.epoch) } ?? "", region?.state ?? "",
-            region.map { $0.paused ? "true" : "false" } ?? "",
-        ]
-        let event = [
-            operation?.event.rawValue ?? "", operation?.peer.map(String.init) ?? "",
-            (operation?.at ?? region?.act?.at)?.description ?? "",
-        ]
-        return place + chain + state + event
-            + [
-                act?.operation ?? operation?.ends ?? "", act?.who ?? "", act?.from ?? "", act?.reason ?? "",
-                operation?.outcome ?? "",
-            ] + GivenUpDocument.tsvFields(region?.givenUp)
+        let time = operation?.at ?? region?.act?.at
+        let operationID = act?.operation ?? operation?.ends
+        return [
+            index, term, kind, size, block?.number, block?.id, block?.producer, block?.timestamp, region?.epoch,
+            region?.state, region?.paused, operation?.event, operation?.peer, time, operationID, act?.who, act?.from,
+            act?.reason, operation?.outcome,
+        ] + GivenUpDocument.tsvFields(region?.givenUp)
     }
 }

@@ -1,26 +1,25 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
 
-/// The blocks that only one region has, because another one went on without it.
+/// `prodha history --loss`: the blocks that only one region has, because another region continued without it.
 public struct RegionLoss: Hashable, Sendable {
     public var region: String?
-    /// The peer whose word this is.
+    /// The id of the peer that supplied `document`.
     public var teller: Int?
-    /// Nil: no peer tells.
     public var document: LossDocument?
-    /// Why there is none.
+    /// Why `document` is missing.
     public var note: String?
-    /// The peers want another token.
+    /// The peers rejected the token.
     public var isDenied = false
-    /// How another region went on without this one, which has not been heard to give way since.
+    /// Set if this region does not answer and another region was activated by force in its place.
     public var givenUp: GivenUp?
 
-    /// A forced activation, as the history of the region that it made active has it.
+    /// A forced activation, from the history of the activated region.
     public struct GivenUp: Hashable, Sendable {
-        /// That region.
+        /// The activated region.
         public var by: String
         public var entry: HistoryEntry
-        public var known: GivenUpDocument.Known?
+        public var known: GivenUpDocument.Known? { entry.givenUp?.known }
     }
 }
 
@@ -36,7 +35,7 @@ extension ActRunner {
                     let loss = try? inspector.document(
                         LossDocument.self, "/v1/prodha/loss", of: target, maxBytes: Inspector.maxLossBytes)
                 else { continue }
-                // A peer whose log is shorter tells less.
+                // A peer with a shorter log lists fewer blocks.
                 if best.map({ loss.isBetter(than: $0.document) }) ?? true { best = (teller.id, loss) }
                 if loss.forkKnown, !loss.truncated { break }
             }
@@ -56,14 +55,11 @@ extension ActRunner {
 }
 
 extension RegionLoss.GivenUp {
-    /// The last time that another region went on without this one; nil when it has given way since, or was active again.
+    /// Finds the last forced activation that gave up `region`. Returns nil if the region has since stepped down or
+    /// become active again.
     init?(_ region: RegionView, _ histories: [(by: String, entries: [HistoryEntry])], _ regions: [RegionView]) {
         let found = histories.flatMap { history in
-            history.entries.compactMap { entry in
-                entry.givenUp.flatMap {
-                    $0.region == region.name ? Self(by: history.by, entry: entry, known: $0.known) : nil
-                }
-            }
+            history.entries.filter { $0.givenUp?.region == region.label }.map { Self(by: history.by, entry: $0) }
         }
         guard let last = found.max(by: { $0.entry.epoch < $1.entry.epoch }) else { return nil }
         let known = last.entry.givenUp?.epoch ?? 0
@@ -90,24 +86,17 @@ extension Report<RegionLoss> {
     private func table(_ loss: RegionLoss) -> String {
         var lines = wrapped("\(printable(loss.region ?? "the group")): \(summary(loss))", width: width)
             .map(style.bold)
-        let blocks = loss.document?.blocks ?? []
-        if !blocks.isEmpty {
-            let listing = Listing(
-                titles: ["block", "id", "transactions"], numbers: [0],
-                rows: blocks.map { block in
-                    [
-                        String(block.blockNum), printable(block.blockID, limit: 64),
-                        block.transactions.isEmpty
-                            ? "none" : block.transactions.map { printable($0, limit: 64) }.joined(separator: " "),
-                    ]
-                }, width: width)
-            lines += listing.lines(style)
+        let rows = (loss.document?.blocks ?? []).map { block in
+            let ids = block.transactions.map { printable($0, limit: 64) }.joined(separator: " ")
+            return [String(block.blockNum), printable(block.blockID, limit: 64), ids.isEmpty ? "none" : ids]
         }
-        return lines.map { $0 + "\n" }.joined()
+        let listing = Listing(titles: ["block", "id", "transactions"], numbers: [0], rows: rows, width: width)
+        if !rows.isEmpty { lines += listing.lines(style) }
+        return lines.joinedLines
     }
 
     private func summary(_ loss: RegionLoss) -> String {
-        if let givenUp = loss.givenUp { return givenUp.words }
+        if let givenUp = loss.givenUp { return givenUp.text }
         guard let document = loss.document else { return loss.note ?? "no peer tells" }
         guard let superseded = document.superseded else { return "no other region went on without it" }
         let base = superseded.base.map { " from block \($0.blockNum)" } ?? ""
@@ -129,49 +118,45 @@ extension Report<RegionLoss> {
     }
 
     private func document(_ losses: [RegionLoss]) -> Tree {
-        .map([
-            .init("schema_version", .integer(1)),
-            .init(
-                "regions",
-                .list(
-                    losses.map { loss in
-                        .map([
-                            .init("name", Tree(loss.region)), .init("told_by", Tree(loss.teller)),
-                            .init("note", Tree(loss.note)),
-                            .init("loss", loss.document.map { Tree($0) } ?? .null),
-                            .init("given_up", loss.givenUp?.document ?? .null),
-                        ])
-                    })),
-        ])
+        let regions: [Tree] = losses.map {
+            [
+                "name": $0.region, "told_by": $0.teller, "note": $0.note, "loss": Tree(encoding: $0.document),
+                "given_up": $0.givenUp?.document,
+            ]
+        }
+        return ["schema_version": 1, "regions": regions]
     }
 
     private func tsv(_ losses: [RegionLoss]) -> String {
-        let names = ["region", "superseded_by", "epoch", "block_num", "block_id", "transactions", "what"]
-        let rows = losses.flatMap { loss in
-            (loss.givenUp.map { [$0.row(loss.region ?? "")] } ?? [])
-                + (loss.document?.blocks ?? []).map { block in
-                    let superseded = loss.document?.superseded
-                    return [
-                        loss.region ?? "", superseded?.by ?? "", superseded.map { String($0.epoch) } ?? "",
-                        String(block.blockNum), block.blockID, block.transactions.joined(separator: " "),
-                        loss.document?.forkKnown == false ? "perhaps_lost" : "lost",
-                    ]
-                }
+        var rows: [TSVRow] = []
+        for loss in losses {
+            // A region that does not answer cannot list its blocks, so the last known one stands for them.
+            if let givenUp = loss.givenUp {
+                let last = givenUp.known?.block
+                rows.append([
+                    loss.region, givenUp.by, givenUp.entry.epoch, last?.blockNum, last?.blockID, nil, "last_known",
+                ])
+            }
+            guard let document = loss.document else { continue }
+            for block in document.blocks {
+                rows.append([
+                    loss.region, document.superseded?.by, document.superseded?.epoch, block.blockNum, block.blockID,
+                    block.transactions.joined(separator: " "), document.forkKnown ? "lost" : "perhaps_lost",
+                ])
+            }
         }
-        return ([names] + rows).map(tsvRow).joined()
+        return tsvTable(["region", "superseded_by", "epoch", "block_num", "block_id", "transactions", "what"], rows)
     }
 }
 
 extension RegionLoss.GivenUp {
-    /// So many blocks at least are lost if the region does not return; nil: that is not known.
+    /// The minimum number of blocks that are lost if the region does not return. Nil if unknown.
     public var lost: Int? {
         guard let base = entry.base, let known else { return nil }
         return max(0, Int(known.block.blockNum) - Int(base))
     }
 
-    /// "it has not answered; when it was given up its last known block was 123 (...), west went on from 120: at least 3 blocks
-    /// are lost if it does not return".
-    fileprivate var words: String {
+    fileprivate var text: String {
         let time = entry.at.map { " at \($0)" } ?? ""
         let last = known.map { "its last known block was \($0.words)" } ?? "no block of it was known"
         let base = entry.base.map { "block \($0)" } ?? "its own last block"
@@ -186,18 +171,5 @@ extension RegionLoss.GivenUp {
             + "\(base): \(count)"
     }
 
-    /// A region that has not answered has no lost blocks that could be listed, only a last one that was known.
-    fileprivate func row(_ region: String) -> [String] {
-        [
-            region, by, String(entry.epoch), known.map { String($0.block.blockNum) } ?? "", known?.block.blockID ?? "",
-            "",
-            "last_known",
-        ]
-    }
-
-    fileprivate var document: Tree {
-        .map([
-            .init("by", .string(by)), .init("at_least", Tree(lost)), .init("entry", Tree(encoding: entry)),
-        ])
-    }
+    fileprivate var document: Tree { ["by": by, "at_least": lost, "entry": Tree(encoding: entry)] }
 }

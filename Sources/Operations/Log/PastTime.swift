@@ -2,11 +2,11 @@
 
 import Glibc
 
-/// How long ago something was, as people type it: `10m`, or a time of day or a date and time, as a log has it.
+/// Parses the value of `--since`: a duration such as `10m`, a time of day, or a date and time.
 public enum PastTime {
     private static let units: [Character: Int64] = ["s": 1, "m": 60, "h": 3600, "d": 86_400]
     private static let longest: Int64 = 1_000_000
-    /// Seconds before `now`, which counts from 1970. Nil: that is no time, or none that has passed.
+    /// Returns the seconds before the Unix time `now`, or nil if the text is malformed or in the future.
     public static func seconds(_ text: String, now: Int64) -> Int64? {
         if let unit = text.last.flatMap({ units[$0] }), let number = Int64(text.dropLast()) {
             return (1...longest).contains(number) ? number * unit : nil
@@ -17,40 +17,30 @@ public enum PastTime {
 
     /// `[YYYY-MM-DD][T][HH:MM[:SS[.mmm]]][Z|+HH:MM]`; without a zone it is this machine's.
     private static func instant(_ text: String, now: Int64) -> Int64? {
-        var second = time_t(now)
+        var today = time_t(now)
         var time = tm()
-        localtime_r(&second, &time)
-        (time.tm_hour, time.tm_min, time.tm_sec) = (0, 0, 0)
-        guard let parts = text.wholeMatch(of: form), parts.1 != nil || parts.4 != nil else { return nil }
+        localtime_r(&today, &time)
+        let form = /(?:(\d{4})-(\d\d)-(\d\d))?(?:[T ]?(\d\d):(\d\d)(?::(\d\d)(?:\.\d+)?)?)?(Z|[+-]\d\d:?\d\d)?/
+        guard let (_, year, month, day, hour, minute, second, zone) = text.wholeMatch(of: form)?.output,
+            year != nil || hour != nil
+        else { return nil }
         func number(_ part: Substring?, _ range: ClosedRange<Int32>) -> Int32? {
-            part.flatMap { Int32($0) }.flatMap { range.contains($0) ? $0 : nil }
+            Int32(part ?? "0").flatMap { range.contains($0) ? $0 : nil }
         }
-        if parts.1 != nil {
-            guard let year = number(parts.1, 1970...9999), let month = number(parts.2, 1...12),
-                let day = number(parts.3, 1...31)
+        if year != nil {
+            guard let year = number(year, 1970...9999), let month = number(month, 1...12), let day = number(day, 1...31)
             else { return nil }
             (time.tm_year, time.tm_mon, time.tm_mday) = (year - 1900, month - 1, day)
         }
-        if parts.4 != nil {
-            guard let hour = number(parts.4, 0...23), let minute = number(parts.5, 0...59) else { return nil }
-            (time.tm_hour, time.tm_min) = (hour, minute)
-            if parts.6 != nil {
-                guard let second = number(parts.6, 0...60) else { return nil }
-                time.tm_sec = second
-            }
-        }
-        if let zone = parts.7 { return Int64(timegm(&time)) - offset(zone) }
-        let result = at(&time)
-        // What is still to come today was yesterday.
-        guard parts.1 == nil, result > now else { return result }
+        guard let hour = number(hour, 0...23), let minute = number(minute, 0...59), let second = number(second, 0...60)
+        else { return nil }
+        (time.tm_hour, time.tm_min, time.tm_sec) = (hour, minute, second)
+        if let zone { return Int64(timegm(&time)) - offset(zone) }
+        let result = localSeconds(&time)
+        // A time of day that is still to come today means yesterday.
+        guard year == nil, result > now else { return result }
         time.tm_mday -= 1
-        return at(&time)
-    }
-
-    private static var form:
-        Regex<(Substring, Substring?, Substring?, Substring?, Substring?, Substring?, Substring?, Substring?)>
-    {
-        /(?:(\d{4})-(\d\d)-(\d\d))?(?:[T ]?(\d\d):(\d\d)(?::(\d\d)(?:\.\d+)?)?)?(Z|[+-]\d\d:?\d\d)?/
+        return localSeconds(&time)
     }
 
     /// Seconds east of Greenwich.
@@ -60,7 +50,7 @@ public enum PastTime {
         return (zone.hasPrefix("-") ? -1 : 1) * (number / 100 * 3600 + number % 100 * 60)
     }
 
-    private static func at(_ time: inout tm) -> Int64 {
+    private static func localSeconds(_ time: inout tm) -> Int64 {
         time.tm_isdst = -1
         return Int64(mktime(&time))
     }

@@ -1,57 +1,52 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+import FoundationEssentials
+import Glibc
+import NIOPosix
 
-/// Where the words of a command go.
+/// Receives a command's output.
 public protocol Outlet: Sendable {
-    /// A part of the result, whole or not at all.
+    /// Writes a part of the result.
     func write(_ text: String) throws(StandardOutput.Closed)
-    /// What is to be said beside the result, such as errors.
+    /// Writes a diagnostic, such as an error.
     func tell(_ text: String)
-    /// What is gone when the command has its answer: progress, and sequences for a terminal.
+    /// Writes transient output: progress and escape sequences.
     func show(_ text: String)
-    /// What is to be said beside the result, even to an operator who does not wait for it any more.
+    /// Writes a final diagnostic, even if the operator has stopped the command.
     func conclude(_ text: String)
 }
 
-/// One carrying out of a command: what it is told about its surroundings, where its words go, and when it is to stop.
+/// The context in which a command runs: its environment, defaults, output and stop signal.
 ///
-/// A command line of its own has those of its process. In a session commands follow each other on threads of one
-/// process, so what a command needs from outside it takes from `current`, and from nowhere else.
-public final class Invocation: Sendable {
+/// The console runs many commands in one process, so a command must take all of these from `current`, never from the
+/// process.
+public struct Invocation: Sendable {
     public typealias MakeInspector =
         @Sendable (PeerSource, Duration, CredentialChoice, [String: String]) throws(CommandError) -> Inspector
 
-    /// Of the command that this thread carries out.
-    @TaskLocal public static var current = Invocation()
+    @TaskLocal public static var current = ofProcess()
 
     public let environment: [String: String]
-    /// Where results go.
     public let terminal: Terminal
-    /// Where everything else goes.
     public let errorTerminal: Terminal
     public let jsonLayout: Tree.JSONLayout
-    /// Of results, where the command line does not say.
+    /// The default for `--output`.
     public let usualFormat: OutputFormat
-    /// How long each peer may take, where the command line does not say.
+    /// The default for `--timeout`.
     public let usualTimeout: Duration
-    /// Whether signals are this command's own, and end the process.
-    public let ownsProcess: Bool
-    /// Whom to ask where the command line does not say.
+    /// False in the console, which handles signals itself.
+    public private(set) var ownsProcess = false
+    /// The peers to call if neither `--config` nor `--peer` is given.
     public let usualSource: PeerSource?
-    public let outlet: any Outlet
-    /// Puts a question to a person; nil where there is nobody.
+    public private(set) var outlet: any Outlet
+    /// Prompts the operator and returns the answer. Nil if the command is not interactive.
     public let ask: (@Sendable (String) -> String?)?
     private let stop: @Sendable () -> Bool
     private let makeInspector: MakeInspector
 
     /// - Parameters:
-    ///   - isStopped: whether the operator does not wait for this command any more.
-    ///   - inspector: asks peers; sessions keep one.
+    ///   - isStopped: whether the operator has stopped the command.
+    ///   - inspector: creates the API client, or returns one that the console has cached.
     public init(
         environment: [String: String], terminal: Terminal, errorTerminal: Terminal,
         jsonLayout: Tree.JSONLayout, usualFormat: OutputFormat, usualTimeout: Duration, usualSource: PeerSource?,
@@ -65,7 +60,6 @@ public final class Invocation: Sendable {
         self.jsonLayout = jsonLayout
         self.usualFormat = usualFormat
         self.usualTimeout = usualTimeout
-        ownsProcess = false
         self.usualSource = usualSource
         self.outlet = outlet
         self.ask = ask
@@ -73,77 +67,60 @@ public final class Invocation: Sendable {
         makeInspector = inspector
     }
 
-    /// Of a command that has this process for itself.
-    private init() {
-        environment = Self.environmentOfProcess
-        terminal = .of(STDOUT_FILENO, environment: environment)
-        errorTerminal = .of(STDERR_FILENO, environment: environment)
-        jsonLayout = .lines
-        usualFormat = .table
-        usualTimeout = .seconds(2)
-        ownsProcess = true
-        usualSource = nil
-        outlet = StandardOutlet()
-        ask = isatty(STDIN_FILENO) == 1 && errorTerminal.kind != .none ? Self.askOnTerminal : nil
-        stop = { Interruptions.isStop }
-        makeInspector = { (source, timeout, choice, environment) throws(CommandError) in
-            Inspector(
-                source: source, timeout: timeout,
-                credentials: try choice.credentials(for: source, environment: environment))
-        }
+    private static func ofProcess() -> Invocation {
+        let environment = ProcessInfo.processInfo.environment
+        let errorTerminal = Terminal.of(STDERR_FILENO, environment: environment)
+        var invocation = Invocation(
+            environment: environment, terminal: .of(STDOUT_FILENO, environment: environment),
+            errorTerminal: errorTerminal,
+            jsonLayout: .lines, usualFormat: .table, usualTimeout: .seconds(2), usualSource: nil,
+            outlet: StandardOutlet(),
+            ask: isatty(STDIN_FILENO) == 1 && errorTerminal.kind != .none ? askOnTerminal : nil,
+            isStopped: { Interruptions.isStop },
+            inspector: { (source, timeout, choice, environment) throws(CommandError) in
+                Inspector(
+                    source: source, timeout: timeout,
+                    credentials: try choice.credentials(for: source, environment: environment),
+                    eventLoop: MultiThreadedEventLoopGroup(numberOfThreads: 1).next())
+            })
+        invocation.ownsProcess = true
+        return invocation
     }
 
     public var isStopped: Bool { stop() }
 
-    /// The same, but for where its words go.
     public func writing(to outlet: any Outlet) -> Invocation {
-        Invocation(
-            environment: environment, terminal: terminal, errorTerminal: errorTerminal, jsonLayout: jsonLayout,
-            usualFormat: usualFormat, usualTimeout: usualTimeout, usualSource: usualSource, outlet: outlet, ask: ask,
-            isStopped: stop,
-            inspector: makeInspector)
+        var copy = self
+        copy.outlet = outlet
+        return copy
     }
 
-    /// - Parameter choice: what the command line says about what peers are shown.
     public func inspector(
         _ source: PeerSource, timeout: Duration, _ choice: CredentialChoice
     ) throws(CommandError) -> Inspector {
         try makeInspector(source, timeout, choice, environment)
     }
 
-    /// From now on ^C makes `isStopped` true. In a session it does so anyway.
+    /// Makes ^C set `isStopped`, as it always does in the console.
     public func stopsOnInterrupt() {
         if ownsProcess { Interruptions.endWaiting() }
     }
 
-    /// From now on ^C ends a command that would go on for ever. In a session it is told by `isStopped`.
+    /// Makes ^C the normal end of a command that runs for ever. In the console, the command must check `isStopped`.
     public func endsOnInterrupt() {
         if ownsProcess { Cursor.endOnInterrupt() }
     }
 
-    /// Says what is worth knowing beside the result.
+    /// Writes a remark to standard error.
     public func note(_ text: String, isJSON: Bool) {
-        let document = Tree.map([.init("schema_version", .integer(1)), .init("note", .string(text))])
+        let document: Tree = ["schema_version": 1, "note": text]
         outlet.tell(isJSON ? document.json(.oneLine) + "\n" : "\(text)\n")
     }
 
-    /// Says what went wrong.
+    /// Writes an error to standard error.
     public func fail(_ name: String, _ message: String, exitCode: Int32, isJSON: Bool) {
         let document = CommandError(name: name, exitCode: exitCode, description: message).document
         outlet.tell(isJSON ? document.json(jsonLayout) + "\n" : "prodha: \(message)\n")
-    }
-
-    private static var environmentOfProcess: [String: String] {
-        var variables: [String: String] = [:]
-        var next = environ
-        while let entry = next.pointee {
-            let text = String(cString: entry)
-            if let mark = text.firstIndex(of: "=") {
-                variables[String(text[..<mark])] = String(text[text.index(after: mark)...])
-            }
-            next += 1
-        }
-        return variables
     }
 
     private static let askOnTerminal: @Sendable (String) -> String? = { question in
@@ -157,7 +134,7 @@ private struct StandardOutlet: Outlet {
     func write(_ text: String) throws(StandardOutput.Closed) { try StandardOutput.write(text) }
 
     func tell(_ text: String) {
-        // Who does not read errors is not told that they cannot be written.
+        // A failure to write to standard error cannot be reported anywhere.
         try? StandardOutput.write(text, to: STDERR_FILENO)
     }
 

@@ -1,25 +1,24 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-/// Rows of text in columns. Where there is no room, first those columns go that may, then the right ones fall below their
-/// row, each value behind its title.
+/// Lays out a table. If it is too wide, the expendable columns are dropped first; then the rightmost columns move below
+/// their row, as `title: value`.
 public struct Listing {
     private let titles: [String]
     private let rows: [[String]]
     private let numbers: Set<Int>
-    private let beside: [(index: Int, width: Int)]
-    private let below: [Int]
+    private let visible: [(index: Int, width: Int)]
+    private let overflow: [Int]
     private let width: Int
 
-    /// The least room that the last column is given; it is wrapped there.
-    private static let leastForLast = 20
-    /// Between two columns.
+    /// The last column is wrapped, but not to fewer characters than this.
+    private static let minLastWidth = 20
     private let gap: Int
     private static let indent = 4
 
     /// - Parameters:
-    ///   - numbers: the columns that are set flush right.
-    ///   - expendable: the columns that may go, the first one first.
-    ///   - gaps: the space between two columns; the most that there is room for.
+    ///   - numbers: the right-aligned columns.
+    ///   - expendable: the columns that may be dropped, in that order.
+    ///   - gaps: the spaces between columns. The upper bound is used if it fits.
     public init(
         titles: [String], numbers: Set<Int> = [], expendable: [Int] = [], rows: [[String]], width: Int,
         gaps: ClosedRange<Int> = 2...2
@@ -31,63 +30,55 @@ public struct Listing {
         var columns = titles.indices.map { index in
             (index: index, width: ([titles[index]] + rows.map { $0[index] }).map(\.count).max() ?? 0)
         }
-        // What is empty in every row needs no column.
         columns.removeAll { column in rows.allSatisfy { $0[column.index].isEmpty } }
-        /// How many of them, from the left, there is room for.
+        /// The number of columns that fit, counted from the left.
         func fitting(_ gap: Int) -> Int {
             var end = 0
-            for (place, column) in columns.enumerated() {
-                let isLast = place == columns.count - 1
-                end += (place == 0 ? 0 : gap) + (isLast ? min(column.width, Self.leastForLast) : column.width)
-                if end > width { return max(1, place) }
+            for (position, column) in columns.enumerated() {
+                let isLast = position == columns.count - 1
+                end += (position == 0 ? 0 : gap) + (isLast ? min(column.width, Self.minLastWidth) : column.width)
+                if end > width { return max(1, position) }
             }
             return columns.count
         }
-        for victim in expendable where fitting(gaps.lowerBound) < columns.count {
-            columns.removeAll { $0.index == victim }
+        for index in expendable where fitting(gaps.lowerBound) < columns.count {
+            columns.removeAll { $0.index == index }
         }
         gap = fitting(gaps.upperBound) == columns.count ? gaps.upperBound : gaps.lowerBound
         let fit = fitting(gap)
-        beside = Array(columns.prefix(fit))
-        below = columns.dropFirst(fit).map(\.index)
+        visible = Array(columns.prefix(fit))
+        overflow = columns.dropFirst(fit).map(\.index)
     }
 
-    func header(_ style: Style) -> String { style.dim(besides(titles)[0]) }
+    func header(_ style: Style) -> String { style.dim(aligned(titles)[0]) }
 
     public func lines(_ style: Style) -> [String] { [header(style)] + rows.flatMap(lines(of:)) }
 
-    /// One row; several lines where something is long.
     func lines(of row: [String]) -> [String] {
-        let facts = below.filter { !row[$0].isEmpty }.map { "\(titles[$0]): \(row[$0])" }
-        guard !facts.isEmpty else { return besides(row) }
-        let room = max(10, width - Self.indent)
-        let margin = String(repeating: " ", count: Self.indent)
-        return besides(row) + wrapped(facts.joined(separator: "; "), width: room).map { margin + $0 }
+        let extras = overflow.filter { !row[$0].isEmpty }.map { "\(titles[$0]): \(row[$0])" }
+        return aligned(row) + (extras.isEmpty ? [] : wrap(extras.joined(separator: "; "), after: spaces(Self.indent)))
     }
 
-    /// The beginning of a row up to its last cell that is not empty, and a text in the place of all others.
+    /// Formats a row whose trailing empty cells are replaced by `text`.
     func lines(of row: [String], endingIn text: String) -> [String] {
         let end = row.lastIndex { !$0.isEmpty } ?? 0
-        let head = beside.prefix { $0.index <= end }.map { cell(row, $0) + String(repeating: " ", count: gap) }.joined()
-        let margin = String(repeating: " ", count: head.count)
-        return wrapped(text, width: max(10, width - head.count)).enumerated().map { ($0 == 0 ? head : margin) + $1 }
+        return wrap(text, after: visible.prefix { $0.index <= end }.map { cell(row, $0) + spaces(gap) }.joined())
+    }
+
+    /// Formats the columns that fit. The last one may take several lines.
+    private func aligned(_ row: [String]) -> [String] {
+        guard let last = visible.last else { return [""] }
+        let head = visible.dropLast().map { cell(row, $0) + spaces(gap) }.joined()
+        if numbers.contains(last.index) { return [head + cell(row, last)] }
+        return wrap(row[last.index], after: head).map { String($0.reversed().drop { $0 == " " }.reversed()) }
     }
 
     private func cell(_ row: [String], _ column: (index: Int, width: Int)) -> String {
-        let blank = String(repeating: " ", count: max(0, column.width - row[column.index].count))
-        return numbers.contains(column.index) ? blank + row[column.index] : row[column.index] + blank
+        let padding = spaces(column.width - row[column.index].count)
+        return numbers.contains(column.index) ? padding + row[column.index] : row[column.index] + padding
     }
 
-    /// The columns that have room; the last of them may take several lines.
-    private func besides(_ row: [String]) -> [String] {
-        guard let last = beside.last else { return [""] }
-        let head = beside.dropLast().map { cell(row, $0) + String(repeating: " ", count: gap) }.joined()
-        if numbers.contains(last.index) { return [head + cell(row, last)] }
-        let margin = String(repeating: " ", count: head.count)
-        let text = wrapped(row[last.index], width: max(10, width - head.count))
-        return text.enumerated().map { number, part in
-            let line = (number == 0 ? head : margin) + part
-            return String(line.reversed().drop { $0 == " " }.reversed())
-        }
+    private func wrap(_ text: String, after head: String) -> [String] {
+        hanging(head, wrapped(text, width: max(10, width - head.count)))
     }
 }

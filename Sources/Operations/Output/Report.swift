@@ -14,9 +14,21 @@ public enum OutputFormat: String, CaseIterable, Sendable {
         case .tsv: tsv()
         }
     }
+
+    /// Formats one result of a stream that may never end. JSON has one document per line.
+    func streamed(table: @autoclosure () -> String, document: @autoclosure () -> Tree, tsv: @autoclosure () -> String)
+        -> String
+    {
+        switch self {
+        case .table: table()
+        case .json: document().json(.oneLine) + "\n"
+        case .yaml: "---\n" + document().yaml()
+        case .tsv: tsv()
+        }
+    }
 }
 
-/// Prints a command's result. Each kind of result has its `text` in an extension.
+/// Formats a command's result. Each kind of result adds a `text` method in an extension.
 public struct Report<Subject>: Sendable {
     public var format: OutputFormat
     public var style: Style
@@ -27,33 +39,21 @@ public struct Report<Subject>: Sendable {
         self.style = style
         self.width = width
     }
+
+    func warningLines(_ text: String) -> [String] { wrapped("! " + text, width: width, indent: 2).map(style.yellow) }
 }
 
-/// A view in one of the formats.
-public struct StatusReport: Sendable {
-    /// One result, or one of a row of results on one stream.
-    public enum Series: Sendable { case single, repeated }
-
-    public var format: OutputFormat
-    public var style: Style
-
-    public init(format: OutputFormat, style: Style = .plain) {
-        self.format = format
-        self.style = style
+extension Report<ClusterView> {
+    public func text(_ view: ClusterView) -> String {
+        format.text(table: table(view), document: view.document, tsv: view.tsv)
     }
 
-    /// - Parameter width: for the table.
-    public func text(_ view: ClusterView, width: Int, series: Series = .single) -> String {
-        switch (format, series) {
-        case (.table, .single): StatusScreen(width: width, style: style).lines(view).map { $0 + "\n" }.joined()
-        case (.table, .repeated): text(view, width: width) + "\n"
-        case (.json, .single): view.document.json() + "\n"
-        // One line each, for readers that take one document per line.
-        case (.json, .repeated): view.document.json(.oneLine) + "\n"
-        case (.yaml, .single): view.document.yaml()
-        case (.yaml, .repeated): "---\n" + view.document.yaml()
-        case (.tsv, .single): view.tsv
-        case (.tsv, .repeated): view.tsv + "\n"
-        }
+    /// One round of `status --watch`.
+    public func streamedText(_ view: ClusterView) -> String {
+        format.streamed(table: table(view) + "\n", document: view.document, tsv: view.tsv + "\n")
+    }
+
+    private func table(_ view: ClusterView) -> String {
+        StatusScreen(width: width, style: style).lines(view).joinedLines
     }
 }

@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
 
-/// The view as lines for people: the sentence, then each region with its peers, then what is wrong.
+/// The human-readable output of `prodha status`: the headline, then each region with its peers and its problems.
 public struct StatusScreen: Sendable {
     public var width: Int
     public var style: Style
@@ -24,29 +24,26 @@ public struct StatusScreen: Sendable {
             for alarm in region.alarms { lines += finding("ALARM: " + alarm, style.alarm) }
             for disagreement in region.disagreements { lines += finding(disagreement.sentence, style.yellow) }
             for peer in region.maintenance {
-                lines += wrapped("- peer \(peer.peer) is in maintenance, \(peer.act.words())", width: width, indent: 2)
+                lines += bullet("peer \(peer.peer) is in maintenance, \(peer.act.words())")
             }
             for concern in region.concerns { lines += finding(concern, style.yellow) }
             if let running = region.openSwitch { lines += finding(running.unended, style.yellow) }
             for notice in region.notices { lines += finding(notice, style.yellow) }
-            for fact in facts(region, view) { lines += wrapped("- " + fact, width: width, indent: 2) }
+            for fact in facts(region, view) { lines += bullet(fact) }
             if let readiness = region.readiness {
-                lines +=
-                    readiness.isReady
-                    ? wrapped("- " + readiness.words, width: width, indent: 2)
-                    : finding(readiness.words, style.yellow)
+                lines += readiness.isReady ? bullet(readiness.words) : finding(readiness.words, style.yellow)
             }
         }
         return lines
     }
 
-    /// By site, where the peers say where they stand.
+    /// The peers' rows, grouped by site.
     private func rows(_ region: RegionView, _ table: StatusTable) -> [String] {
         func rows(_ site: String?) -> [String] {
             region.peers.filter { $0.site == site }.flatMap { table.lines($0, region, style) }
         }
         let sites = region.sites.flatMap { site in
-            wrapped(site.words, width: width, indent: 2).map(site.isExpendable == false ? style.yellow : style.dim)
+            wrapped(site.text, width: width, indent: 2).map(site.isExpendable == false ? style.yellow : style.dim)
                 + rows(site.name)
         }
         return sites + rows(nil)
@@ -63,12 +60,14 @@ public struct StatusScreen: Sendable {
 
     private func facts(_ region: RegionView, _ view: ClusterView) -> [String] {
         var facts: [String] = []
-        if let superseded = region.superseded { facts.append(superseded.words) }
+        if let superseded = region.superseded { facts.append(superseded.text) }
         if let missed = region.missedSlots { facts.append(missed) }
         let answering = view.regions.filter { $0.up > 0 }.map(\.name)
-        for other in region.heard ?? [] where !answering.contains(other.name) { facts.append(other.words) }
+        for other in region.heard ?? [] where !answering.contains(other.name) { facts.append(other.text) }
         return facts
     }
+
+    private func bullet(_ text: String) -> [String] { wrapped("- " + text, width: width, indent: 2) }
 
     private func finding(_ text: String, _ paint: (String) -> String) -> [String] {
         wrapped("! " + text, width: width, indent: 2).map(paint)
@@ -76,7 +75,6 @@ public struct StatusScreen: Sendable {
 }
 
 extension RegionView {
-    /// "2 time slots went without a block since peer 1 started, 3 h ago: prodha history".
     fileprivate var missedSlots: String? {
         guard let leading = peers.first(where: \.isLeader), let status = leading.status,
             let missed = status.production.missedSlots
@@ -87,15 +85,14 @@ extension RegionView {
             + "\(span(status.peer.uptimeMS.value)) ago; prodha history tells why"
     }
 
-    /// In one word.
+    /// "active", "standby" or "activating".
     public var standingWords: String {
         standing.map { printable($0.rawValue, limit: 20) } ?? (isActive == true ? "active" : "standby")
     }
 }
 
 extension LossDocument.Superseded {
-    /// "it has stopped for good: west is active since epoch 1000000 ...".
-    var words: String {
+    fileprivate var text: String {
         let base = base.map { " and went on from block \($0.blockNum)" } ?? ""
         let head = head.map { " its own last one is block \($0.blockNum);" } ?? ""
         return "it gave way: \(printable(by, limit: 64)) is active since epoch \(epoch)\(base);\(head) "
@@ -105,7 +102,7 @@ extension LossDocument.Superseded {
 
 extension HeardRegion {
     /// "peer 2 heard west 312 ms ago: active, epoch 5, block 1034".
-    var words: String {
+    fileprivate var text: String {
         let name = printable(name, limit: 64)
         guard let age, let report else { return "no peer has heard \(name) yet" }
         let head = report.head.map { ", block \($0.blockNum)" } ?? ""

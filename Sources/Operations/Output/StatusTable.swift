@@ -1,14 +1,14 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
 
-/// Rows laid out below each other, the same columns for all regions.
+/// The peers' rows in `prodha status`. All regions share one `Listing`, so that their columns line up.
 struct StatusTable {
     private let listing: Listing
     private let width: Int
 
     init(_ regions: [RegionView], width: Int) {
         let rows = regions.flatMap { region in region.peers.map { Self.row($0, region) } }
-        // The mark of the row comes first, and has no title.
+        // The first column marks the leader and the failed peers, and has no title.
         let columns = Array(StatusColumn.shown.enumerated())
         let numbers = columns.filter { $0.element.isNumber }.map { $0.offset + 1 }
         let expendable = columns.compactMap { place, column in column.dropOrder.map { (order: $0, place: place + 1) } }
@@ -24,7 +24,6 @@ struct StatusTable {
 
     func header(_ style: Style) -> String { listing.header(style) }
 
-    /// The lines of one peer.
     func lines(_ peer: PeerView, _ region: RegionView, _ style: Style) -> [String] {
         let row = Self.row(peer, region)
         guard let status = peer.status else {
@@ -32,17 +31,11 @@ struct StatusTable {
         }
         let isBehind = (peer.lag ?? 0) > ClusterView.maxLag
         let paint = peer.isLeader ? style.bold : isBehind ? style.yellow : { $0 }
-        return listing.lines(of: row).map { paint(String($0.prefix(width))) } + trouble(status, style)
-            + finality(status, style)
+        let problem = status.nodeos?.problem.map { remark("nodeos: \(printable($0))").map(style.yellow) } ?? []
+        return listing.lines(of: row).map { paint(String($0.prefix(width))) } + problem + finality(status, style)
     }
 
-    /// What is wrong with its nodeos and what to do, below the row of a peer.
-    private func trouble(_ status: StatusDocument, _ style: Style) -> [String] {
-        guard let problem = status.nodeos?.problem else { return [] }
-        return remark("nodeos: \(printable(problem))").map(style.yellow)
-    }
-
-    /// With which finalizer keys its nodeos votes, and how far the chain is from final there. Only with Savanna.
+    /// With Savanna: the finalizer keys that the peer's nodeos votes with, and how many blocks are not final.
     private func finality(_ status: StatusDocument, _ style: Style) -> [String] {
         guard let nodeos = status.nodeos, let finalizers = nodeos.finalizers, !finalizers.isEmpty else { return [] }
         var parts = finalizers.map { finalizer in
@@ -62,30 +55,6 @@ struct StatusTable {
 
     /// Lines below the row of a peer.
     private func remark(_ text: String) -> [String] {
-        let margin = String(repeating: " ", count: 4)
-        return wrapped(text, width: max(10, width - margin.count), indent: 2).map {
-            String((margin + $0).prefix(width))
-        }
+        wrapped(text, width: max(10, width - 4), indent: 2).map { String((spaces(4) + $0).prefix(width)) }
     }
-}
-
-/// Breaks text between words into lines of at most `width` characters; a longer word is broken too.
-func wrapped(_ text: String, width: Int, indent: Int = 0) -> [String] {
-    let margin = String(repeating: " ", count: indent)
-    var lines: [String] = []
-    var line = ""
-    for part in text.split(separator: " ") {
-        var word = String(part)
-        if !line.isEmpty, line.count + 1 + word.count > width {
-            lines.append(line)
-            line = ""
-        }
-        let start = line.isEmpty ? (lines.isEmpty ? "" : margin) : line + " "
-        while start.count + word.count > width, word.count > 1, line.isEmpty, width > indent + 1 {
-            lines.append(margin + word.prefix(width - indent))
-            word = String(word.dropFirst(width - indent))
-        }
-        line = (line.isEmpty ? (lines.isEmpty ? "" : margin) : line + " ") + word
-    }
-    return line.isEmpty && !lines.isEmpty ? lines : lines + [line]
 }

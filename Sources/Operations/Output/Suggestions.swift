@@ -1,19 +1,14 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import Configuration
+import Glibc
 
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
-/// A word that a shell may offer.
+/// A candidate for shell completion.
 public struct Suggestion: Hashable, Sendable {
     public var word: String
-    /// What it stands for, where a shell shows that.
+    /// The description that zsh and fish show.
     public var note: String
 
-    /// As the shell of that name wants it: `bash`, `zsh` or `fish`.
+    /// Formats the candidate for `bash`, `zsh` or `fish`.
     public func line(for shell: String?) -> String {
         switch shell {
         case "zsh":
@@ -25,16 +20,16 @@ public struct Suggestion: Hashable, Sendable {
     }
 }
 
-/// What a shell may offer for a word, from the configuration file that the command line or the environment names.
-/// Asks nobody and says nothing: where that file cannot be used there is nothing to offer.
+/// Completion candidates from the configuration file that the command line or the environment names. This makes no
+/// requests and prints no errors: an unusable file gives no candidates.
 public struct Suggestions: Sendable {
     private let targets: [PeerTarget]
     private let region: String?
     private let own: [Peer]
 
     /// - Parameters:
-    ///   - words: the command line as the shell splits it, the program first, quotes and all.
-    ///   - index: the word that is being completed; what it says so far does not count.
+    ///   - words: the command line as the shell splits it, including the program and any quotes.
+    ///   - index: the word that is being completed, which is ignored.
     public init(words: [String], index: Int, environment: [String: String]) {
         let line = CommandLineWords(words, completing: index, home: environment["HOME"])
         let file = line.value(of: "--config") ?? line.checkedFile ?? environment["PRODHA_CONFIG"]
@@ -46,9 +41,7 @@ public struct Suggestions: Sendable {
 
     /// The regions of the file, its own one first.
     public var regions: [Suggestion] {
-        var names: [String] = []
-        for case let name? in targets.map(\.region) where !names.contains(name) { names.append(name) }
-        return names.map { name in
+        targets.compactMap(\.region).uniqued().map { name in
             Suggestion(word: name, note: counted(targets.count { $0.region == name }, "peer"))
         }
     }
@@ -78,7 +71,7 @@ public struct Suggestions: Sendable {
     }
 
     private static func directory(of file: String, _ environment: [String: String]) -> PeerDirectory? {
-        // A pipe or a terminal would be waited for.
+        // Reading a pipe or a terminal would block.
         var status = stat()
         guard stat(file, &status) == 0, status.st_mode & S_IFMT == S_IFREG else { return nil }
         return ConfigurationLoader.load(file: file, environment: environment, purpose: .tool).directory
@@ -94,7 +87,7 @@ private struct CommandLineWords {
         self.words = words.enumerated().map { $0 == index ? nil : Self.literal($1, home: home) }
     }
 
-    /// The last one given: `--config FILE`, `--config=FILE`, and that in three words, as bash has it.
+    /// The option's last value: `--config FILE` or `--config=FILE`, which bash splits into three words.
     func value(of option: String) -> String? {
         var value: String?
         for (place, word) in words.enumerated() {
@@ -115,7 +108,7 @@ private struct CommandLineWords {
         }
     }
 
-    /// What the shell makes of a word's quotes and backslashes, and of `~/` in front.
+    /// Removes quotes and backslashes and expands a leading `~/`, as the shell would.
     private static func literal(_ word: String, home: String?) -> String {
         var result = ""
         var quote: Character?

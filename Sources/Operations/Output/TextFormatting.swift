@@ -2,6 +2,8 @@
 
 import API
 
+// Helpers that format numbers, lists and paragraphs for command output.
+
 /// "1 error", "2 errors".
 func counted(_ number: Int, _ noun: String, _ plural: String? = nil) -> String {
     "\(number) \(number == 1 ? noun : plural ?? noun + "s")"
@@ -31,10 +33,18 @@ func span(_ duration: Double) -> String {
     }
 }
 
-/// A row of tab-separated values. A tab or a line break within a field would be its end.
-func tsvRow(_ fields: [String]) -> String {
-    fields.map { printable($0, limit: .max) }.joined(separator: "\t") + "\n"
+/// "1, 2 and 3", in ascending order.
+func idList(_ ids: some Sequence<Int>) -> String { enumeration(ids.sorted().map(String.init)) }
+
+/// The fields of a TSV line. Nil is an empty field.
+typealias TSVRow = [(any CustomStringConvertible)?]
+
+/// Tabs and line breaks within a field are replaced, because they would end it.
+func tsvRow(_ fields: TSVRow) -> String {
+    fields.map { printable($0?.description ?? "", limit: .max) }.joined(separator: "\t") + "\n"
 }
+
+func tsvTable(_ header: [String], _ rows: [TSVRow]) -> String { tsvRow(header) + rows.map(tsvRow).joined() }
 
 /// "0.8 s": a production gap.
 func tenths(_ milliseconds: Double) -> String {
@@ -52,5 +62,38 @@ func grouped(_ number: Int64) -> String {
     return (number < 0 ? "-" : "") + text
 }
 
-/// A sentence as part of another one: without its full stop.
+/// Removes the full stop, so that a sentence can become part of another.
 func clause(_ sentence: String) -> String { sentence.hasSuffix(".") ? String(sentence.dropLast()) : sentence }
+
+/// Breaks text between words into lines of at most `width` characters; a longer word is broken too.
+func wrapped(_ text: String, width: Int, indent: Int = 0) -> [String] {
+    let margin = spaces(indent)
+    var lines: [String] = []
+    var line = ""
+    for part in text.split(separator: " ") {
+        var word = String(part)
+        if !line.isEmpty, line.count + 1 + word.count > width {
+            lines.append(line)
+            line = ""
+        }
+        let start = line.isEmpty ? (lines.isEmpty ? "" : margin) : line + " "
+        while start.count + word.count > width, word.count > 1, line.isEmpty, width > indent + 1 {
+            lines.append(margin + word.prefix(width - indent))
+            word = String(word.dropFirst(width - indent))
+        }
+        line = (line.isEmpty ? (lines.isEmpty ? "" : margin) : line + " ") + word
+    }
+    return line.isEmpty && !lines.isEmpty ? lines : lines + [line]
+}
+
+/// Puts `head` before the first line, and indents the other lines by its width.
+func hanging(_ head: String, _ lines: [String]) -> [String] {
+    lines.enumerated().map { ($0 == 0 ? head : spaces(head.count)) + $1 }
+}
+
+func spaces(_ count: Int) -> String { String(repeating: " ", count: max(0, count)) }
+
+extension [String] {
+    /// The elements as lines, each ending in a line break.
+    public var joinedLines: String { map { $0 + "\n" }.joined() }
+}

@@ -3,7 +3,7 @@ import API
 import FoundationEssentials
 import Vocabulary
 
-/// What is printed as JSON or YAML: a tree whose keys keep their order.
+/// A JSON or YAML document whose members keep their order. `TreeValue.swift` shows how to build one.
 public indirect enum Tree: Hashable, Sendable {
     case null
     case bool(Bool)
@@ -25,23 +25,12 @@ public indirect enum Tree: Hashable, Sendable {
 
     public enum JSONLayout: Sendable { case lines, oneLine }
 
-    /// - Parameter layout: that which whoever carries out the command wants.
-    public func json(_ layout: JSONLayout = Invocation.current.jsonLayout) -> String {
-        var text = ""
-        writeJSON(to: &text, layout, indent: 0)
-        return text
-    }
+    public func json(_ layout: JSONLayout = Invocation.current.jsonLayout) -> String { json(layout, margin: "") }
+    public func yaml() -> String { (yamlBlock ?? [yamlInline]).joinedLines }
 
-    public func yaml() -> String {
-        var text = ""
-        writeYAML(to: &text, indent: 0)
-        return text
-    }
-
-    /// A document of the API as it is on the wire, its keys in alphabetical order.
     init(_ document: some Document) { self.init(encoding: document) }
 
-    /// The same for a part of one.
+    /// Converts an API document, or a part of one, to its wire form, with the members in alphabetical order.
     init(encoding part: some Encodable) {
         do {
             self.init(try JSONDecoder().decode(JSONValue.self, from: try JSONEncoder.ofDocuments().encode(part)))
@@ -71,106 +60,64 @@ public indirect enum Tree: Hashable, Sendable {
         self = value.map { Int64(exactly: $0.value).map { .integer($0) } ?? .number($0.value) } ?? .null
     }
 
-    /// The same in both formats. A number that JSON lacks is null.
-    private var scalar: String? {
-        switch self {
+    private func json(_ layout: JSONLayout, margin: String) -> String {
+        let inner = margin + "  "
+        func joined(_ items: [String]) -> String {
+            if layout == .oneLine || items.isEmpty { return items.joined(separator: ", ") }
+            return items.map { "\n" + inner + $0 }.joined(separator: ",") + "\n" + margin
+        }
+        return switch self {
         case .null: "null"
-        case .bool(let value): value ? "true" : "false"
+        case .bool(let value): String(value)
         case .integer(let value): String(value)
-        case .number(let value): value.isFinite ? "\(value)" : "null"
-        case .string, .list, .map: nil
-        }
-    }
-
-    private func writeJSON(to text: inout String, _ layout: JSONLayout, indent: Int) {
-        func items<Item>(_ open: String, _ close: String, _ items: [Item], _ write: (Item) -> Void) {
-            text += open
-            for (index, item) in items.enumerated() {
-                if index > 0 { text += layout == .oneLine ? ", " : "," }
-                if layout == .lines { text += "\n" + String(repeating: " ", count: indent + 2) }
-                write(item)
-            }
-            if layout == .lines, !items.isEmpty { text += "\n" + String(repeating: " ", count: indent) }
-            text += close
-        }
-        switch self {
-        case .null, .bool, .integer, .number: text += scalar ?? "null"
-        case .string(let value): text += Self.quoted(value)
-        case .list(let values):
-            items("[", "]", values) { $0.writeJSON(to: &text, layout, indent: indent + 2) }
+        case .number(let value): value.isFinite ? String(value) : "null"
+        case .string(let value): quoted(value)
+        case .list(let values): "[\(joined(values.map { $0.json(layout, margin: inner) }))]"
         case .map(let fields):
-            items("{", "}", fields) { field in
-                text += Self.quoted(field.key) + ": "
-                field.value.writeJSON(to: &text, layout, indent: indent + 2)
-            }
+            "{\(joined(fields.map { quoted($0.key) + ": " + $0.value.json(layout, margin: inner) }))}"
         }
     }
 
-    private func writeYAML(to text: inout String, indent: Int) {
-        let margin = String(repeating: " ", count: indent)
+    /// The YAML lines of a list or map. Nil for scalars and empty collections, which are written inline.
+    private var yamlBlock: [String]? {
         switch self {
-        case .null, .bool, .integer, .number: text += (scalar ?? "null") + "\n"
-        case .string(let value): text += Self.plainOrQuoted(value) + "\n"
-        case .list(let values) where values.isEmpty: text += "[]\n"
-        case .map(let fields) where fields.isEmpty: text += "{}\n"
-        case .list(let values):
-            for value in values {
-                text += margin + "- "
-                value.writeNested(to: &text, indent: indent + 2)
+        case .list(let values) where !values.isEmpty:
+            values.flatMap { hanging("- ", $0.yamlBlock ?? [$0.yamlInline]) }
+        case .map(let fields) where !fields.isEmpty:
+            fields.flatMap { field in
+                let key = Tree.string(field.key).yamlInline
+                guard let block = field.value.yamlBlock else { return ["\(key): \(field.value.yamlInline)"] }
+                return ["\(key):"] + block.map { "  " + $0 }
             }
-        case .map(let fields):
-            for field in fields {
-                text += margin + Self.plainOrQuoted(field.key) + ":"
-                text += field.value.isBlock ? "\n" : " "
-                field.value.writeYAML(to: &text, indent: indent + 2)
-            }
+        default: nil
         }
     }
 
-    /// After a dash: the first key stands on the dash's line.
-    private func writeNested(to text: inout String, indent: Int) {
-        guard isBlock else { return writeYAML(to: &text, indent: indent) }
-        var block = ""
-        writeYAML(to: &block, indent: indent)
-        text += block.dropFirst(indent)
+    /// JSON is valid YAML. Quotes are omitted only for words that no YAML reader can take for another type.
+    private var yamlInline: String {
+        let reserved = ["y", "n", "yes", "no", "on", "off", "true", "false", "null", "nan", "inf"]
+        guard case .string(let text) = self, text.first?.isLetter == true, !reserved.contains(text.lowercased()),
+            text.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_" || $0 == "-") })
+        else { return json(.oneLine) }
+        return text
     }
+}
 
-    private var isBlock: Bool {
-        switch self {
-        case .list(let values): !values.isEmpty
-        case .map(let fields): !fields.isEmpty
-        case .null, .bool, .integer, .number, .string: false
+/// Quotes a string for JSON or YAML.
+func quoted(_ value: String) -> String {
+    var text = "\""
+    for scalar in value.unicodeScalars {
+        switch scalar {
+        case "\"": text += "\\\""
+        case "\\": text += "\\\\"
+        case "\n": text += "\\n"
+        case "\r": text += "\\r"
+        case "\t": text += "\\t"
+        case "\u{0}"..."\u{1f}", "\u{7f}"..."\u{9f}", "\u{2028}", "\u{2029}", "\u{feff}":
+            let digits = String(scalar.value, radix: 16)
+            text += "\\u" + String(repeating: "0", count: 4 - digits.count) + digits
+        default: text.unicodeScalars.append(scalar)
         }
     }
-
-    /// A JSON string, which is a YAML string too.
-    static func quoted(_ value: String) -> String {
-        var text = "\""
-        for scalar in value.unicodeScalars {
-            switch scalar {
-            case "\"": text += "\\\""
-            case "\\": text += "\\\\"
-            case "\n": text += "\\n"
-            case "\r": text += "\\r"
-            case "\t": text += "\\t"
-            case "\u{0}"..."\u{1f}", "\u{7f}"..."\u{9f}", "\u{2028}", "\u{2029}", "\u{feff}":
-                let digits = String(scalar.value, radix: 16)
-                text += "\\u" + String(repeating: "0", count: 4 - digits.count) + digits
-            default: text.unicodeScalars.append(scalar)
-            }
-        }
-        return text + "\""
-    }
-
-    /// Only words that no YAML reader can take for anything else stay bare.
-    private static func plainOrQuoted(_ value: String) -> String {
-        let isWord =
-            value.unicodeScalars.first.map { ("a"..."z").contains($0) || ("A"..."Z").contains($0) } == true
-            && value.unicodeScalars.allSatisfy {
-                ("a"..."z").contains($0) || ("A"..."Z").contains($0) || ("0"..."9").contains($0) || $0 == "_"
-                    || $0 == "-"
-            }
-        let reserved: Set<String> = ["y", "n", "yes", "no", "on", "off", "true", "false", "null", "nan", "inf"]
-        return isWord && !reserved.contains(value.lowercased()) ? value : quoted(value)
-    }
+    return text + "\""
 }

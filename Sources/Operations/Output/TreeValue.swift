@@ -28,11 +28,14 @@ extension String: TreeValue {
     public var document: Tree { .string(self) }
 }
 
+extension UInt64: TreeValue {
+    public var document: Tree { .integer(Int64(clamping: self)) }
+}
+
 extension Bool: TreeValue {}
 extension Int: TreeValue {}
 extension Int32: TreeValue {}
 extension Int64: TreeValue {}
 extension UInt32: TreeValue {}
-extension UInt64: TreeValue {}
 extension Milliseconds: TreeValue {}
 extension UTCInstant: TreeValue {}

@@ -3,20 +3,14 @@
 import FoundationEssentials
 import Glibc
 
-/// A group's own certificate authority in a folder: `ca.pem`, its key `ca.key`, and for each peer the openssl configuration of
-/// its certificates.
+/// A group's own certificate authority, kept in a folder: `ca.pem`, its key `ca.key`, and an openssl configuration for
+/// each peer.
 public struct CertificateAuthority: Sendable {
     static let days = 3650
     /// The longest validity that browsers and libraries accept.
     public static let usualDaysOfPeers = 825
 
     let folder: String
-
-    /// PEM.
-    struct Pair: Sendable {
-        var certificate: [UInt8]
-        var key: [UInt8]
-    }
 
     func file(_ name: String) -> String { "\(folder)/\(name)" }
 
@@ -42,7 +36,7 @@ public struct CertificateAuthority: Sendable {
             subjectKeyIdentifier = hash
 
             """
-        try write(settings, "ca.cnf")
+        try NewFile.write(file("ca.cnf"), Array(settings.utf8))
         try openssl(
             ["req", "-x509", "-new"] + Self.newKey + [
                 "-config", file("ca.cnf"), "-extensions", "certificate", "-days", "\(Self.days)", "-keyout",
@@ -69,13 +63,13 @@ public struct CertificateAuthority: Sendable {
             subjectAltName = \(isAddress ? "IP" : "DNS"):\(host), DNS:localhost, IP:127.0.0.1, IP:::1
 
             """
-        try write(settings, "\(machine.name).cnf")
+        try NewFile.write(file("\(machine.name).cnf"), Array(settings.utf8))
     }
 
-    /// A new key and a certificate for it.
-    func issue(_ name: String, days: Int) throws(CommandError) -> Pair {
+    /// Creates a key and a certificate for a peer, and returns them as files for its archive.
+    func issue(_ name: String, days: Int) throws(CommandError) -> [Tar.Entry] {
         guard access(file("\(name).cnf"), R_OK) == 0 else {
-            throw .cannotWrite("\(folder) knows no peer \(name), but \(try known().joined(separator: ", "))")
+            throw .cannotWrite("\(folder) knows no peer \(name), but \(try enrolledPeers().joined(separator: ", "))")
         }
         let parts = ["key", "csr", "pem"].map { file(".new.\($0)") }
         defer { for part in parts { unlink(part) } }
@@ -87,10 +81,13 @@ public struct CertificateAuthority: Sendable {
             "x509", "-req", "-in", parts[1], "-CA", file("ca.pem"), "-CAkey", file("ca.key"), "-set_serial", serial,
             "-days", "\(days)", "-extfile", settings, "-extensions", "certificate", "-out", parts[2],
         ])
-        return Pair(certificate: try read(".new.pem"), key: try read(".new.key"))
+        return [
+            Tar.Entry(name: "tls/peer.pem", bytes: try read(".new.pem"), access: .everybody),
+            Tar.Entry(name: "tls/peer.key", bytes: try read(".new.key"), access: .daemon),
+        ]
     }
 
-    private func known() throws(CommandError) -> [String] {
+    private func enrolledPeers() throws(CommandError) -> [String] {
         let names = (try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []
         let peers = names.filter { $0.hasSuffix(".cnf") && $0 != "ca.cnf" }.map { String($0.dropLast(4)) }.sorted()
         guard !peers.isEmpty else {
@@ -101,14 +98,6 @@ public struct CertificateAuthority: Sendable {
 
     private static let newKey = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes"]
 
-    private func write(_ text: String, _ name: String) throws(CommandError) {
-        do throws(CommandError) {
-            try NewFile.write(file(name)) { write throws(CommandError) in try write(Array(text.utf8)[...]) }
-        } catch {
-            throw .cannotWrite("\(error)")
-        }
-    }
-
     private func openssl(_ arguments: [String]) throws(CommandError) {
         let output = file(".openssl.log")
         defer { unlink(output) }
@@ -118,10 +107,10 @@ public struct CertificateAuthority: Sendable {
         posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0)
         posix_spawn_file_actions_addopen(&actions, STDOUT_FILENO, output, O_WRONLY | O_CREAT | O_TRUNC, 0o600)
         posix_spawn_file_actions_adddup2(&actions, STDOUT_FILENO, STDERR_FILENO)
-        var words = (["openssl"] + arguments).map { strdup($0) } + [nil]
-        defer { for word in words { free(word) } }
+        var argv = (["openssl"] + arguments).map { strdup($0) } + [nil]
+        defer { for argument in argv { free(argument) } }
         var pid: pid_t = 0
-        let number = posix_spawnp(&pid, "openssl", &actions, nil, &words, environ)
+        let number = posix_spawnp(&pid, "openssl", &actions, nil, &argv, environ)
         guard number == 0 else {
             throw .cannotWrite(
                 "prodha needs openssl for certificates, and it cannot be run (\(String(cString: strerror(number)))); install it"
@@ -130,8 +119,8 @@ public struct CertificateAuthority: Sendable {
         var status: Int32 = 0
         while waitpid(pid, &status, 0) < 0, errno == EINTR {}
         guard status == 0 else {
-            let said = (try? read(".openssl.log")).map { String(decoding: $0.prefix(2000), as: UTF8.self) } ?? ""
-            throw .cannotWrite("openssl \(arguments[0]) failed: \(said)")
+            let log = (try? read(".openssl.log")).map { String(decoding: $0.prefix(2000), as: UTF8.self) } ?? ""
+            throw .cannotWrite("openssl \(arguments[0]) failed: \(log)")
         }
     }
 }

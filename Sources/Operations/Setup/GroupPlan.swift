@@ -12,7 +12,7 @@ public struct GroupPlan: Hashable, Sendable {
         /// Where its peer listens for other peers.
         public var address: HostPort
         public var site: String?
-        /// It has no nodeos.
+        /// A witness has no nodeos.
         public var isWitness = false
 
         /// Used in file names and as the subject of its certificate.
@@ -29,11 +29,11 @@ public struct GroupPlan: Hashable, Sendable {
     /// The first one is active.
     public let regions: [Region]
     public var machines: [Machine] { regions.flatMap(\.machines) }
-    /// Those with a nodeos.
+    /// The machines that run a nodeos.
     public var guarded: [Machine] { machines.filter { !$0.isWitness } }
 
     /// - Parameters:
-    ///   - regions: each as `east=bp1.example.net,bp2.example.net:8988,[2001:db8::3]:8988`. `SITE/HOST` says where a host stands.
+    ///   - regions: each like `east=bp1.example.net,[2001:db8::3]:8988`. `SITE/HOST` gives a host's site.
     ///   - witnesses: hosts of peers without a nodeos.
     public init(_ regions: [String], witnesses: [String] = []) throws(CommandError) {
         var plan: [Region] = []
@@ -90,9 +90,6 @@ public struct GroupPlan: Hashable, Sendable {
 
     // MARK: - Files
 
-    /// Where an archive is unpacked.
-    static let folder = UsualFile.folder
-
     /// `group.yaml` of one machine.
     public func configuration(of machine: Machine, beside nodeos: GuardedNodeos? = nil) -> String {
         guard let region = regions.first(where: { $0.name == machine.region }) else {
@@ -100,7 +97,7 @@ public struct GroupPlan: Hashable, Sendable {
         }
         var lines = [
             "# Peer \(machine.id) of region \(region.name). prodha(5) describes the keys.",
-            "region: \(Self.quoted(region.name))",
+            "region: \(quoted(region.name))",
             "self: \(machine.id)",
         ]
         if nodeos != nil {
@@ -111,44 +108,40 @@ public struct GroupPlan: Hashable, Sendable {
         }
         lines += ["leader_election_quorum_size: \(region.quorum)", "", "peers:"]
         lines += region.machines.map { machine in
-            let site = machine.site.map { ", site: \(Self.quoted($0))" } ?? ""
+            let site = machine.site.map { ", site: \(quoted($0))" } ?? ""
             let witness = machine.isWitness ? ", witness: true" : ""
-            return "  - {id: \(machine.id), address: \(Self.quoted("\(machine.address)"))\(site)\(witness)}"
+            return "  - {id: \(machine.id), address: \(quoted("\(machine.address)"))\(site)\(witness)}"
         }
         if regions.count > 1 {
             lines += ["", "regions:"]
             for region in regions {
-                lines += ["  - name: \(Self.quoted(region.name))", "    peers:"]
+                lines += ["  - name: \(quoted(region.name))", "    peers:"]
                 lines += region.machines.map {
-                    "      - {id: \($0.id), api: \(Self.quoted("https://\(Self.api($0))"))}"
+                    "      - {id: \($0.id), api: \(quoted("https://\(Self.api($0))"))}"
                 }
             }
         }
         lines += [
-            "", "require_tls: true", "enable_ssl: true", "server_cert_file: \(Self.folder)/tls/peer.pem",
-            "server_key_file: \(Self.folder)/tls/peer.key", "root_cert_file: \(Self.folder)/tls/ca.pem",
-            "allowed_ssl_subject_names: [\(region.machines.map { Self.quoted($0.name) }.joined(separator: ", "))]",
+            "", "require_tls: true", "enable_ssl: true", "server_cert_file: \(UsualFile.folder)/tls/peer.pem",
+            "server_key_file: \(UsualFile.folder)/tls/peer.key", "root_cert_file: \(UsualFile.folder)/tls/ca.pem",
+            "allowed_ssl_subject_names: [\(region.machines.map { quoted($0.name) }.joined(separator: ", "))]",
             "", "api:",
         ]
         if regions.count > 1 {
             let everywhere = HostPort(host: "0.0.0.0", port: Self.api(machine).port)
             lines += [
-                "  listen: \(Self.quoted("\(everywhere)"))          # the other regions ask here",
-                "  tls:", "    cert_file: \(Self.folder)/tls/peer.pem", "    key_file: \(Self.folder)/tls/peer.key",
-                "    ca_file: \(Self.folder)/tls/ca.pem",
+                "  listen: \(quoted("\(everywhere)"))          # the other regions ask here",
+                "  tls:", "    cert_file: \(UsualFile.folder)/tls/peer.pem",
+                "    key_file: \(UsualFile.folder)/tls/peer.key",
+                "    ca_file: \(UsualFile.folder)/tls/ca.pem",
             ]
         }
-        lines.append("  token_file: \(Self.folder)/operator.token")
+        lines.append("  token_file: \(UsualFile.folder)/operator.token")
         if let nodeos { lines += ["", "nodeos:"] + nodeos.block(for: machine, in: self) }
-        return lines.map { $0 + "\n" }.joined()
+        return lines.joinedLines
     }
 
     private static func api(_ machine: Machine) -> HostPort {
         HostPort(host: machine.address.host, port: machine.address.port + 1000)
-    }
-
-    /// Quotes a text for YAML. Hosts, names and keys have no other special characters.
-    static func quoted(_ text: String) -> String {
-        "\"" + text.replacing("\\", with: "\\\\").replacing("\"", with: "\\\"") + "\""
     }
 }

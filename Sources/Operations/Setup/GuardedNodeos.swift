@@ -2,25 +2,25 @@
 
 import Configuration
 
-/// A nodeos's `config.ini`, changed by `prodha setup` so that it works behind the gates, and what prodha has to know of it.
+/// Rewrites nodeos's `config.ini` to work behind the gates, and derives the `nodeos` section of prodha's file from it.
 public struct GuardedNodeos: Hashable, Sendable {
-    /// A key that signs blocks, and who has it.
-    public struct Key: Hashable, Sendable {
-        public enum Place: Hashable, Sendable {
+    /// A block signing key, and where its private key is kept.
+    struct Key: Hashable, Sendable {
+        enum Place: Hashable, Sendable {
             /// The private key, which moves into a file that prodha reads.
             case file(String)
             case keosd(String)
         }
 
-        public var publicKey: String
-        public var place: Place
+        var publicKey: String
+        var place: Place
     }
 
     /// The new `config.ini`.
-    public private(set) var text = ""
+    private(set) var text = ""
     /// Removed lines, with `-` in front, and new ones, with `+`. Without private keys.
-    public private(set) var changes: [String] = []
-    public private(set) var keys: [Key] = []
+    private(set) var changes: [String] = []
+    private(set) var keys: [Key] = []
     /// The values of each option.
     private var values: [String: [String]] = [:]
     private var http: HostPort
@@ -33,7 +33,7 @@ public struct GuardedNodeos: Hashable, Sendable {
         "keosd-provider-timeout": "300",
     ]
     private static let plugins = ["chain_api_plugin", "producer_api_plugin"]
-    /// With them nodeos would connect to the network past the gate, or refuse the gate.
+    /// With these options, nodeos would bypass the gate or reject it.
     private static let dropped: Set = [
         "p2p-peer-address", "p2p-auto-bp-peer", "p2p-bp-gossip-endpoint", "allowed-connection", "peer-key",
         "p2p-listen-endpoint", "p2p-server-address",
@@ -43,9 +43,9 @@ public struct GuardedNodeos: Hashable, Sendable {
     ///   - config: a `config.ini`.
     ///   - signerPort: the port of prodha's signature gate.
     ///   - keepsFinalizers: whether this machine keeps the finalizer keys. Each nodeos must vote with a key of its own.
-    public init(config: String, signerPort: Int, keepsFinalizers: Bool) throws(CommandError) {
+    init(config: String, signerPort: Int, keepsFinalizers: Bool) throws(CommandError) {
         var kept: [String] = []
-        // By bytes: Swift takes CR and LF for one character.
+        // Split by bytes, because Swift treats CR LF as one character.
         for raw in config.utf8.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false) {
             let line = String(decoding: raw.last == UInt8(ascii: "\r") ? raw.dropLast() : raw, as: UTF8.self)
             guard let (name, value) = Self.option(line) else {
@@ -93,12 +93,12 @@ public struct GuardedNodeos: Hashable, Sendable {
             "signature-provider = \($0.publicKey)=KEOSD:http://127.0.0.1:\(signerPort)/v1/wallet/sign_digest"
         }
         while kept.last?.isEmpty == true { kept.removeLast() }
-        text = (kept + ["", "# Behind prodha's gates:"] + added).map { $0 + "\n" }.joined()
+        text = (kept + ["", "# Behind prodha's gates:"] + added).joinedLines
         changes += added.map { "+ \($0)" }
     }
 
     /// The files with private keys, by name.
-    public var keyFiles: [(name: String, key: String)] {
+    var keyFiles: [(name: String, key: String)] {
         keys.enumerated().compactMap { index, key in
             if case .file(let secret) = key.place { (Self.keyFile(index), secret) } else { nil }
         }
@@ -108,28 +108,28 @@ public struct GuardedNodeos: Hashable, Sendable {
 
     /// The lines below `nodeos:` in prodha's file.
     func block(for machine: GroupPlan.Machine, in plan: GroupPlan) -> [String] {
-        var lines = ["  http: \(GroupPlan.quoted("http://\(http)"))"]
+        var lines = ["  http: \(quoted("http://\(http)"))"]
         if values["enable-stale-production"]?.last != "true" {
             let producers = values["producer-name"] ?? []
-            lines.append("  producers: [\(producers.map(GroupPlan.quoted).joined(separator: ", "))]")
+            lines.append("  producers: [\(producers.map(quoted).joined(separator: ", "))]")
         }
         lines += [
-            "  p2p:", "    node: \(GroupPlan.quoted("127.0.0.1:\(outside.port + 1)"))",
-            "    listen: \(GroupPlan.quoted("\(outside)"))          # where the network connects; until now nodeos's",
+            "  p2p:", "    node: \(quoted("127.0.0.1:\(outside.port + 1)"))",
+            "    listen: \(quoted("\(outside)"))          # where the network connects; until now nodeos's",
             "    peers:",
         ]
         let gates = plan.machines.filter { $0 != machine && !$0.isWitness }.map {
             "\(HostPort(host: $0.address.host, port: outside.port))"
         }
-        lines += (gates + seeds.filter { !gates.contains($0) }).map { "      - \(GroupPlan.quoted($0))" }
+        lines += (gates + seeds.filter { !gates.contains($0) }).map { "      - \(quoted($0))" }
         lines.append("  signer:")
         for (index, key) in keys.enumerated() {
             if index == 1 { lines.append("    keys:") }
             let indent = index == 0 ? "    " : "        "
             lines.append((index == 0 ? indent : "      - ") + "public_key: \(key.publicKey)")
             switch key.place {
-            case .file: lines.append(indent + "key_file: \(GroupPlan.folder)/\(Self.keyFile(index))")
-            case .keosd(let url): lines.append(indent + "keosd_url: \(GroupPlan.quoted(url))")
+            case .file: lines.append(indent + "key_file: \(UsualFile.folder)/\(Self.keyFile(index))")
+            case .keosd(let url): lines.append(indent + "keosd_url: \(quoted(url))")
             }
         }
         return lines
@@ -137,7 +137,7 @@ public struct GuardedNodeos: Hashable, Sendable {
 
     // MARK: - Reading
 
-    /// As nodeos reads a line: what follows `#` is a comment.
+    /// Parses a line as nodeos does: `#` starts a comment.
     private static func option(_ line: String) -> (name: String, value: String)? {
         let text = line.prefix { $0 != "#" }
         guard let equals = text.firstIndex(of: "=") else { return nil }

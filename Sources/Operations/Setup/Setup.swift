@@ -6,13 +6,13 @@ import FoundationEssentials
 /// The files that `prodha setup` will write, with the findings of `prodha validate`.
 public struct Setup: Sendable {
     public let plan: GroupPlan
-    /// Empty when none is given.
+    /// Empty without `--nodeos-config`.
     private(set) var nodeos: [GroupPlan.Machine: GuardedNodeos] = [:]
     public private(set) var findings: [Diagnostic] = []
     /// False if a peer would not run with its files.
     public private(set) var isUsable = true
 
-    /// - Parameter nodeosFiles: none, one for all machines, or one for each that is no witness.
+    /// - Parameter nodeosFiles: none, one for all machines, or one for each machine that is not a witness.
     public init(_ plan: GroupPlan, nodeosFiles: [String]) {
         self.plan = plan
         for (index, machine) in plan.guarded.enumerated() where !nodeosFiles.isEmpty {
@@ -68,7 +68,7 @@ public struct Setup: Sendable {
         if let own = nodeos[first] {
             lines += ["", "nodeos.ini, beside the lines that stay:"] + own.changes.map { "  \($0)" }
         }
-        return lines.map { $0 + "\n" }.joined()
+        return lines.joinedLines
     }
 
     public func nextSteps(in folder: String) -> String {
@@ -89,6 +89,6 @@ public struct Setup: Sendable {
             ]
         }
         lines.append("Keep \(folder) where nobody else can read it: it has the group's keys.")
-        return lines.map { $0 + "\n" }.joined()
+        return lines.joinedLines
     }
 }

@@ -1,0 +1,66 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+import API
+
+// Removes secrets from the peers' answers. This must happen before any text is shortened for display, because the
+// scrubber would not recognise half a secret.
+
+extension Tree {
+    /// Scrubs every string, and masks the values of keys like `password`.
+    func scrubbed(_ scrubber: Scrubber) -> Tree {
+        switch self {
+        case .null, .bool, .integer, .number: return self
+        case .string(let text): return .string(scrubber.scrubbed(text))
+        case .list(let items): return .list(items.map { $0.scrubbed(scrubber) })
+        case .map(let fields):
+            return .map(
+                fields.map { field in
+                    if case .string = field.value, Scrubber.isSecret(field.key) {
+                        return Field(field.key, .string(Scrubber.mark))
+                    }
+                    return Field(scrubber.scrubbed(field.key), field.value.scrubbed(scrubber))
+                })
+        }
+    }
+}
+
+extension LogEntryDocument {
+    /// Only text that an operator typed can contain secrets.
+    func scrubbed(_ scrubber: Scrubber) -> LogEntryDocument {
+        guard region?.act != nil || operation != nil else { return self }
+        let alone = LogDocument(firstIndex: index, lastIndex: index, commitIndex: index, entries: [self])
+        if let clean = try? alone.scrubbed(scrubber).entries.first { return clean }
+        var bare = self
+        (bare.region, bare.operation) = (nil, nil)
+        return bare
+    }
+}
+
+extension PeerFailure {
+    func scrubbed(_ scrubber: Scrubber) -> PeerFailure {
+        switch self {
+        case .refused, .noAnswer, .brokenOff, .otherSchemaVersion, .notListed: self
+        case .cannotConnect(let text): .cannotConnect(scrubber.scrubbed(text))
+        case .garbage(let what): .garbage(scrubber.scrubbed(what))
+        case .httpError(let status, let name, let message):
+            .httpError(
+                status: status, name: name.map { scrubber.scrubbed($0) }, message: scrubber.scrubbed(message))
+        case .someoneElse(let region, let id): .someoneElse(region: scrubber.scrubbed(region), id: id)
+        case .cannotBeCalled(let text): .cannotBeCalled(scrubber.scrubbed(text))
+        }
+    }
+}
+
+extension PeerReport {
+    /// An answer that scrubbing makes malformed becomes a failure.
+    func scrubbed(_ scrubber: Scrubber) -> PeerReport {
+        guard var answer else { return PeerReport(target: target, outcome: outcome.mapError { $0.scrubbed(scrubber) }) }
+        do {
+            answer.status.group = answer.known
+            answer.status = try answer.status.scrubbed(scrubber)
+            answer.known = answer.status.group.take() ?? []
+            return PeerReport(target: target, outcome: .success(answer))
+        } catch {
+            return PeerReport(target: target, outcome: .failure(.garbage("\(error)")))
+        }
+    }
+}

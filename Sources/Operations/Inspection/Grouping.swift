@@ -1,0 +1,19 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+/// Grouping that keeps the order of first appearance, so that output does not change from run to run.
+extension Array {
+    func grouped<Key: Hashable>(by key: (Element) -> Key) -> [(key: Key, elements: [Element])] {
+        let groups = Dictionary(grouping: self, by: key)
+        return map(key).uniqued().map { ($0, groups[$0, default: []]) }
+    }
+}
+
+extension Array where Element: Hashable {
+    func uniqued() -> [Element] {
+        var seen: Set<Element> = []
+        return filter { seen.insert($0).inserted }
+    }
+
+    /// The first value wins a tie.
+    var mostFrequent: Element? { grouped { $0 }.max { $0.elements.count < $1.elements.count }?.key }
+}

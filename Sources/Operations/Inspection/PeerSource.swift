@@ -1,0 +1,126 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+import API
+import Configuration
+
+/// A peer to send requests to.
+public struct PeerTarget: Hashable, Sendable {
+    public enum Origin: Hashable, Sendable {
+        /// The configuration file lists the peer.
+        case file
+        /// The operator gave its API address.
+        case given
+        /// Another peer reported it.
+        case derived
+    }
+
+    /// If only an API address was given, `region` and `id` are nil until the peer has answered.
+    public var region: String?
+    public var id: Int?
+    /// Nil if another peer reported this one without an API address.
+    public var api: ServiceURL?
+    public var origin: Origin
+
+    public init(region: String?, id: Int?, api: ServiceURL?, origin: Origin) {
+        self.region = region
+        self.id = id
+        self.api = api
+        self.origin = origin
+    }
+
+    /// "peer 2", or the API address while the id is unknown.
+    public var name: String { id.map { "peer \($0)" } ?? api?.place ?? "a peer" }
+    /// The operator named this API, in a file or an option. Only such APIs receive the token.
+    var isNamed: Bool { origin == .file || origin == .given }
+
+    func isSamePeer(as other: PeerTarget) -> Bool { region == other.region && id == other.id }
+}
+
+/// The peers that a command starts with, and the settings for calling them.
+public struct PeerSource: Hashable, Sendable {
+    /// The peers of the default region come first.
+    public var targets: [PeerTarget]
+    /// The only target is an API address, and the rest of the group is discovered from its answer.
+    public var isSeed = false
+    /// The configuration file that `targets` was read from.
+    public var file: String?
+    /// The configuration file's quorum size, by region.
+    var quorum: [String: Int] = [:]
+    /// The CA of the APIs' certificates.
+    var authorityFile: String?
+    var tokenFile: String?
+
+    /// All peers of all regions in a configuration file.
+    public static func directory(_ directory: PeerDirectory) -> PeerSource {
+        // Whoever can read the tokens of this machine's peer may operate it. Other files describe other machines.
+        PeerSource(
+            targets: directory.targets, file: directory.file, quorum: [directory.regionName: directory.quorumSize],
+            authorityFile: directory.apiAuthorityFile,
+            tokenFile: UsualFile.isUsual(directory.file) ? directory.apiTokenFile : nil)
+    }
+
+    public static func api(_ url: ServiceURL) -> PeerSource {
+        PeerSource(targets: [PeerTarget(region: nil, id: nil, api: url, origin: .given)], isSeed: true)
+    }
+
+    /// The same settings for a fixed list of peers.
+    public func with(_ targets: [PeerTarget]) -> PeerSource {
+        PeerSource(targets: targets, quorum: quorum, authorityFile: authorityFile, tokenFile: tokenFile)
+    }
+}
+
+/// The console passes its peers as JSON to the process that runs a region switch.
+extension PeerSource {
+    private struct Stored: Document {
+        struct Target: Document {
+            var region: String?
+            var id: Int?
+            var api: String?
+            var isNamed: Bool
+        }
+
+        var targets: [Target]
+        var quorum: [String: Int]
+        var authorityFile: String?
+        var tokenFile: String?
+    }
+
+    public func json() -> [UInt8] {
+        let list = targets.map {
+            Stored.Target(region: $0.region, id: $0.id, api: $0.api?.description, isNamed: $0.isNamed)
+        }
+        return Stored(targets: list, quorum: quorum, authorityFile: authorityFile, tokenFile: tokenFile).json()
+    }
+
+    public init?(json: some Sequence<UInt8>) {
+        guard let stored = try? Stored(json: json) else { return nil }
+        targets = stored.targets.map { target in
+            let api = target.api.flatMap { try? TargetChoice.url($0, from: "api") }
+            return PeerTarget(
+                region: target.region, id: target.id, api: api, origin: target.isNamed ? .given : .derived)
+        }
+        quorum = stored.quorum
+        authorityFile = stored.authorityFile
+        tokenFile = stored.tokenFile
+    }
+}
+
+extension PeerDirectory {
+    /// All peers, those of the file's own region first.
+    public var targets: [PeerTarget] {
+        let own = peers.map { PeerTarget(region: regionName, id: $0.id, api: $0.api, origin: .file) }
+        let others = regions.filter { $0.name != regionName }.flatMap { region in
+            region.peers.map { PeerTarget(region: region.name, id: $0.id, api: $0.api, origin: .file) }
+        }
+        return own + others
+    }
+}
+
+extension StatusDocument {
+    /// The other members of this peer's group.
+    public var neighbours: [PeerTarget] {
+        peers.prefix(ClusterView.maxHearsay).map { other in
+            let api = other.api.flatMap { try? ServiceURL(parsing: $0) }
+            return PeerTarget(region: peer.region, id: other.id, api: api, origin: .derived)
+        }
+    }
+}
