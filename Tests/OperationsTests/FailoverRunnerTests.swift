@@ -104,7 +104,7 @@ extension CommittedBlock {
             let end = try #require(fakes[region].ended.first)
             #expect(end.result == .done && end.id == outcome.id)
             #expect(fakes[region].enders.first == "alice@ops-1")
-            #expect(end.gapMS == Int(proof.gapMS), "\(region)")
+            #expect(end.gapMS == proof.gapMS, "\(region)")
         }
         let steps = outcome.steps.map(\.step)
         #expect(steps.starts(with: ["begin", "stop", "hand over", "activate"]), "\(steps)")
