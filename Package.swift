@@ -24,7 +24,7 @@ let layers: [Target] = [
     .systemLibrary(name: "CSecp256k1", providers: [.apt(["libsecp256k1-dev"])]),
     .target(name: "Keys", dependencies: ["Antelope", "CSecp256k1", product("Crypto", "swift-crypto")]),
     .systemLibrary(name: "CYAML", providers: [.apt(["libyaml-dev"])]),
-    .target(name: "Configuration", dependencies: ["CYAML", "Keys"]),
+    .target(name: "Configuration", dependencies: ["CYAML", "Keys", "Vocabulary"]),
     .target(name: "ProducerHA", dependencies: ["Antelope", "Raft", "Vocabulary"]),
     .systemLibrary(name: "CSQLite", providers: [.apt(["libsqlite3-dev"])]),
     .target(
@@ -36,13 +36,6 @@ let layers: [Target] = [
             "Configuration", "Raft", product("DequeModule", "swift-collections"), product("Logging", "swift-log"),
             product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"), product("NIOSSL", "swift-nio-ssl"),
             product("NIOTLS", "swift-nio"),
-        ]),
-    .systemLibrary(name: "CRabbitMQ", providers: [.apt(["librabbitmq-dev"])]),
-    .target(
-        name: "AMQP",
-        dependencies: [
-            "CRabbitMQ", product("Logging", "swift-log"), product("NIOConcurrencyHelpers", "swift-nio"),
-            product("NIOCore", "swift-nio"),
         ]),
     .target(
         name: "HTTP",
@@ -69,7 +62,15 @@ let layers: [Target] = [
     .target(
         name: "Queue",
         dependencies: [
-            "Antelope", "Keys", "Raft", "Transactions", product("DequeModule", "swift-collections"),
+            "Antelope", "Keys", "Raft", "Transactions", "Vocabulary", product("DequeModule", "swift-collections"),
+        ]),
+    .systemLibrary(name: "CRabbitMQ", providers: [.apt(["librabbitmq-dev"])]),
+    .target(
+        name: "AMQP",
+        dependencies: [
+            "CRabbitMQ", "Configuration", "Queue", product("Logging", "swift-log"),
+            product("NIOConcurrencyHelpers", "swift-nio"),
+            product("NIOCore", "swift-nio"),
         ]),
     .target(
         name: "Node",
@@ -151,7 +152,7 @@ let tests: [Target] = [
             product("NIOHTTP1", "swift-nio"), product("NIOPosix", "swift-nio"),
         ]),
     .testTarget(name: "TransactionsTests", dependencies: ["Antelope", "CZlib", "Raft", "Transactions"]),
-    .testTarget(name: "QueueTests", dependencies: ["Antelope", "Keys", "Queue", "Raft", "Transactions"]),
+    .testTarget(name: "QueueTests", dependencies: ["Antelope", "Keys", "Queue", "Raft", "Transactions", "Vocabulary"]),
     .testTarget(
         name: "NodeTests",
         dependencies: [
@@ -177,7 +178,7 @@ let tests: [Target] = [
     .testTarget(
         name: "AMQPTests",
         dependencies: [
-            "AMQP", "BrokerHarness", "CRabbitMQ", "Harness", product("Logging", "swift-log"),
+            "AMQP", "BrokerHarness", "CRabbitMQ", "Configuration", "Harness", "Queue", product("Logging", "swift-log"),
             product("NIOConcurrencyHelpers", "swift-nio"), product("NIOCore", "swift-nio"),
             product("NIOPosix", "swift-nio"),
         ]),

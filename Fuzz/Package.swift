@@ -31,7 +31,7 @@ let package = Package(
         .systemLibrary(name: "CSecp256k1", path: "Layers/CSecp256k1", providers: [.apt(["libsecp256k1-dev"])]),
         layer("Keys", ["Antelope", "CSecp256k1"]),
         .systemLibrary(name: "CYAML", path: "Layers/CYAML", providers: [.apt(["libyaml-dev"])]),
-        layer("Configuration", ["CYAML", "Keys"]),
+        layer("Configuration", ["CYAML", "Keys", "Vocabulary"]),
         layer("ProducerHA", ["Antelope", "Raft", "Vocabulary"]),
         // What reads bytes, without the links themselves: those would bring TLS, and double the time to build.
         layer(
@@ -44,7 +44,7 @@ let package = Package(
         layer("Gate", ["API", "Antelope", "Configuration", "HTTP", "Keys", "ProducerHA", "Raft"]),
         .systemLibrary(name: "CZlib", path: "Layers/CZlib", providers: [.apt(["zlib1g-dev"])]),
         layer("Transactions", ["Antelope", "CZlib", "Raft"]),
-        layer("Queue", ["Antelope", "Keys", "Raft", "Transactions"]),
+        layer("Queue", ["Antelope", "Keys", "Raft", "Transactions", "Vocabulary"]),
         layer("API", ["Vocabulary"]),
         layer("Failover", ["Vocabulary"]),
         layer("Operations", ["Vocabulary", "API", "CZlib", "Configuration", "Failover", "HTTP"]),

@@ -1,9 +1,9 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
-import Transactions
 
 @testable import Queue
+@testable import Transactions
 
 extension Target {
     /// A choice of the reader, then what it reads: a body of a client, a zlib stream, a packed transaction, an answer of
@@ -18,9 +18,9 @@ extension Target {
         case calls.count + 2: checkReply(rest)
         case calls.count + 3: checkPeerCall(rest)
         case let call:
-            let body = TransactionBody(rest, of: calls[call])
+            let body = calls[call].transaction(in: rest)
             // What stands around it does not matter.
-            check(TransactionBody(rest + [0x20], of: calls[call]) == body, "with a space behind it: \(text(rest))")
+            check(calls[call].transaction(in: rest + [0x20]) == body, "with a space behind it: \(text(rest))")
         }
     }
 }
@@ -31,8 +31,8 @@ extension Target {
         do throws(QueueMessage.Malformed) {
             let message = try QueueMessage(bytes)
             // nodeos reads the same transaction out of what it is given.
-            let body = TransactionBody(message.body, of: .sendTransaction)
-            check(body.transaction == message.transaction, "\(text(message.body))")
+            let body = TransactionCall.sendTransaction.transaction(in: message.body)
+            check(body == message.transaction, "\(text(message.body))")
             check(message.body.allSatisfy { (0x20..<0x7f).contains($0) }, "\(text(message.body))")
         } catch {
             checkSentence(error.description)

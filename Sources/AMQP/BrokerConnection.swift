@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import CRabbitMQ
+import Configuration
 import Glibc
 import NIOCore
 
@@ -14,16 +15,14 @@ final class BrokerConnection {
 
     private let settings: AMQPSettings
     private let link: BrokerLink
-    private let role: BrokerThread.Role
     private let state: amqp_connection_state_t
     private let deadline: NIODeadline
 
     /// Nil if there is no memory.
-    init?(_ settings: AMQPSettings, _ link: BrokerLink, _ role: BrokerThread.Role) {
+    init?(_ settings: AMQPSettings, _ link: BrokerLink) {
         guard let state = amqp_new_connection() else { return nil }
         self.settings = settings
         self.link = link
-        self.role = role
         self.state = state
         deadline = .now() + settings.connectTimeout
     }
@@ -33,12 +32,12 @@ final class BrokerConnection {
 
     var socket: Int32 { amqp_get_sockfd(state) }
 
-    /// The value that both sides agreed on.
+    /// The heartbeat interval that both sides agreed on.
     var heartbeatSeconds: Int { max(1, Int(amqp_get_heartbeat(state))) }
 
     // MARK: - Opening
 
-    func open() throws(AMQPCloseReason) {
+    func open(as role: BrokerThread.Role) throws(AMQPCloseReason) {
         try connect()
         try logIn()
         do throws(AMQPCloseReason) {
@@ -54,7 +53,9 @@ final class BrokerConnection {
         }
     }
 
-    private var place: String { "\(settings.address.host):\(settings.address.port)" }
+    private var host: String { settings.address.endpoint.host }
+    private var hostIsIPAddress: Bool { (try? SocketAddress(ipAddress: host, port: 0)) != nil }
+    private var endpoint: String { "\(host):\(settings.address.endpoint.port)" }
 
     /// The remaining time for connecting.
     private func timeLeft() throws(AMQPCloseReason) -> timeval {
@@ -68,75 +69,63 @@ final class BrokerConnection {
     }
 
     private func connect() throws(AMQPCloseReason) {
-        let socket: OpaquePointer
-        switch settings.address.security {
-        case .plain:
-            guard let plain = amqp_tcp_socket_new(state) else { throw .cannotConnect("no memory is left for a socket") }
-            socket = plain
-        case .tls:
-            guard let secure = amqp_ssl_socket_new(state) else { throw .cannotConnect("OpenSSL cannot be used") }
-            socket = secure
-            try setUp(secure)
+        guard let socket = settings.address.isTLS ? try makeTLSSocket() : amqp_tcp_socket_new(state) else {
+            throw .cannotConnect("no memory is left for a socket")
         }
         var time = try timeLeft()
-        let status = amqp_socket_open_noblock(socket, settings.address.host, Int32(settings.address.port), &time)
+        let status = amqp_socket_open_noblock(socket, host, Int32(settings.address.endpoint.port), &time)
         guard status == AMQP_STATUS_OK.rawValue else { throw .cannotConnect(whyNotConnected(status)) }
         guard link.adopt(amqp_get_sockfd(state)) else {
             throw .cannotConnect("no file descriptor is left: \(String(cString: strerror(errno)))")
         }
     }
 
-    private func setUp(_ socket: OpaquePointer) throws(AMQPCloseReason) {
-        let tls = settings.tls
+    private func makeTLSSocket() throws(AMQPCloseReason) -> OpaquePointer {
+        guard let tls = settings.tls else { throw .cannotConnect("amqps needs amqp.root_cert_file") }
+        guard let socket = amqp_ssl_socket_new(state) else { throw .cannotConnect("OpenSSL cannot be used") }
         crabbitmq_refuse_passphrase(socket)
         amqp_ssl_socket_set_ssl_versions(socket, AMQP_TLSv1_2, AMQP_TLSvLATEST)
-        amqp_ssl_socket_set_verify_peer(socket, tls.peerVerification == .required ? 1 : 0)
-        let isNamed = !settings.address.hasIPAddress
-        amqp_ssl_socket_set_verify_hostname(socket, tls.hostNameVerification == .required && isNamed ? 1 : 0)
-        if tls.hostNameVerification == .required, !isNamed,
-            crabbitmq_expect_ip_address(socket, settings.address.host) == 0
-        {
-            throw .cannotConnect(
-                "OpenSSL cannot compare the broker's certificate with \(settings.address.host): give the broker's name")
+        amqp_ssl_socket_set_verify_peer(socket, 1)
+        // librabbitmq compares only names with the certificate. OpenSSL compares IP addresses.
+        amqp_ssl_socket_set_verify_hostname(socket, hostIsIPAddress ? 0 : 1)
+        if hostIsIPAddress, crabbitmq_expect_ip_address(socket, host) == 0 {
+            throw .cannotConnect("OpenSSL cannot compare the broker's certificate with \(host): give the broker's name")
         }
-        if tls.peerVerification == .required {
-            let file = tls.rootsFile ?? AMQPSettings.TLS.systemRoots
-            guard amqp_ssl_socket_set_cacert(socket, file) == AMQP_STATUS_OK.rawValue else {
-                throw .cannotConnect("\(file) cannot be read, or holds no root certificate in PEM form")
-            }
+        guard amqp_ssl_socket_set_cacert(socket, tls.rootFile) == AMQP_STATUS_OK.rawValue else {
+            throw .cannotConnect("\(tls.rootFile) cannot be read, or holds no root certificate in PEM form")
         }
-        if let identity = tls.identity {
-            let status = amqp_ssl_socket_set_key(socket, identity.certificateFile, identity.keyFile)
-            guard status == AMQP_STATUS_OK.rawValue else {
+        if let certificate = tls.certificateFile, let key = tls.keyFile {
+            guard amqp_ssl_socket_set_key(socket, certificate, key) == AMQP_STATUS_OK.rawValue else {
                 throw .cannotConnect(
-                    "\(identity.certificateFile) and \(identity.keyFile) cannot be read, are not in PEM form, do not "
-                        + "belong together, or the key needs a passphrase")
+                    "\(certificate) and \(key) cannot be read, are not in PEM form, do not belong together, or the key "
+                        + "needs a passphrase")
             }
         }
+        return socket
     }
 
     private func whyNotConnected(_ status: Int32) -> String {
-        let host = settings.address.host
         switch amqp_status_enum(status) {
         case AMQP_STATUS_HOSTNAME_RESOLUTION_FAILED:
             return "no address was found for the name \(host): check the broker's address and the name service"
         case AMQP_STATUS_TIMEOUT:
-            return "\(place) did not answer in time: check that the broker's host runs and what filters lie between"
+            return "\(endpoint) did not answer in time: check that the broker's host is up, and the firewalls"
         case AMQP_STATUS_SSL_PEER_VERIFY_FAILED:
-            return "the certificate of \(place) does not descend from the roots in "
-                + "\(settings.tls.rootsFile ?? AMQPSettings.TLS.systemRoots), or its time is over"
-                + (settings.address.hasIPAddress ? ", or it is not for that IP address" : "")
+            return "the certificate of \(endpoint) does not descend from the roots in "
+                + "\(settings.tls?.rootFile ?? "amqp.root_cert_file"), or it has expired"
+                + (hostIsIPAddress ? ", or it is not for that IP address" : "")
         case AMQP_STATUS_SSL_HOSTNAME_VERIFY_FAILED:
             return
-                "the certificate of \(place) is for another host than \(host): the address must have a name that is in "
+                "the certificate of \(endpoint) is for another host than \(host): the address must have a name that is in "
                 + "the certificate"
         case AMQP_STATUS_SSL_CONNECTION_FAILED, AMQP_STATUS_SSL_ERROR:
-            return "no TLS connection with \(place): check that this is the broker's port for TLS (most often 5671)"
+            return "no TLS connection with \(endpoint): check that this is the broker's port for TLS (most often 5671)"
         case AMQP_STATUS_SOCKET_ERROR:
             // librabbitmq does not keep the operating system's reason.
-            return "the connection to \(place) was refused, or there is no way to it: check that the broker runs and "
+            return
+                "the connection to \(endpoint) was refused, or there is no way to it: check that the broker runs and "
                 + "listens there, and the network"
-        default: return "no connection to \(place): \(BrokerReply.text(status))"
+        default: return "no connection to \(endpoint): \(BrokerReply.text(status))"
         }
     }
 
@@ -168,36 +157,30 @@ final class BrokerConnection {
     private func whyNotLoggedIn(_ status: Int32) -> String {
         switch amqp_status_enum(status) {
         case AMQP_STATUS_TIMEOUT, AMQP_STATUS_HEARTBEAT_TIMEOUT:
-            "\(place) took the connection and did not answer in time: check that a broker listens there, and that it is "
+            "\(endpoint) took the connection and did not answer in time: check that a broker listens there, and that it is "
                 + "not overloaded"
         case AMQP_STATUS_CONNECTION_CLOSED, AMQP_STATUS_SOCKET_ERROR, AMQP_STATUS_SOCKET_CLOSED:
-            "\(place) took the connection and closed it during the login: check that this is the broker's port for "
-                + "connections \(settings.address.security == .tls ? "with" : "without") TLS"
+            "\(endpoint) took the connection and closed it during the login: check that this is the broker's port for "
+                + "connections \(settings.address.isTLS ? "with" : "without") TLS"
         case AMQP_STATUS_SSL_ERROR:
-            "\(place) ended the TLS connection during the login: check whether it wants a certificate from this side"
+            "\(endpoint) ended the TLS connection during the login: check whether it wants a certificate from this side"
         case AMQP_STATUS_BROKER_UNSUPPORTED_SASL_METHOD:
             "the broker does not allow to log in by user and password (the mechanism PLAIN)"
         default:
-            "what listens at \(place) does not speak AMQP 0-9-1: \(BrokerReply.text(status)); check the port"
+            "what listens at \(endpoint) does not speak AMQP 0-9-1: \(BrokerReply.text(status)); check the port"
         }
     }
 
     private func countConsumers() throws(AMQPCloseReason) -> Int {
-        var count = 0
-        // Passive: does not create the queue.
-        try expect("look for queue \(settings.queue)") {
-            withBytes(settings.queue) {
-                let answer = amqp_queue_declare(state, Self.channel, $0, 1, 0, 0, 0, amqp_empty_table)
-                count = Int(answer?.pointee.consumer_count ?? 0)
-            }
+        let answer = try expect("look for queue \(settings.queue)") {
+            // Passive: does not create the queue.
+            withBytes(settings.queue) { amqp_queue_declare(state, Self.channel, $0, 1, 0, 0, 0, amqp_empty_table) }
         }
-        return count
+        return Int(answer?.pointee.consumer_count ?? 0)
     }
 
     private func consume() throws(AMQPCloseReason) {
-        try expect("set the prefetch") {
-            amqp_basic_qos(state, Self.channel, 0, UInt16(settings.prefetch), 0)
-        }
+        try expect("set the prefetch") { amqp_basic_qos(state, Self.channel, 0, UInt16(settings.queueSize), 0) }
         // Quorum queues permit several consumers in spite of the exclusive flag. An earlier consumer may have messages
         // that come first.
         guard try countConsumers() == 0 else { throw .queueBusy("another consumer has queue \(settings.queue)") }
@@ -218,13 +201,15 @@ final class BrokerConnection {
         }
     }
 
-    private func expect<Answer>(_ task: String, _ call: () -> Answer) throws(AMQPCloseReason) {
+    /// Makes a synchronous call to the broker, and explains its failure.
+    @discardableResult
+    private func expect<Answer>(_ task: String, _ call: () -> Answer) throws(AMQPCloseReason) -> Answer {
         var time = try timeLeft()
         amqp_set_rpc_timeout(state, &time)
-        _ = call()
+        let answer = call()
         let reply = BrokerReply(amqp_get_rpc_reply(state))
         switch reply {
-        case .normal: break
+        case .normal: return answer
         case .channelClosed(404, _):
             throw .queueMissing(
                 "there is no queue \(settings.queue) in the virtual host \(settings.address.virtualHost): \(reply); it must "
@@ -237,9 +222,9 @@ final class BrokerConnection {
         case .channelClosed, .connectionClosed:
             throw .cannotConnect("the broker refused to \(task): \(reply)")
         case .failed(AMQP_STATUS_TIMEOUT.rawValue):
-            throw .cannotConnect("\(place) took the login and then did not answer in time, when asked to \(task)")
+            throw .cannotConnect("\(endpoint) took the login and then did not answer in time, when asked to \(task)")
         case .failed:
-            throw .cannotConnect("the connection to \(place) broke when the broker was asked to \(task): \(reply)")
+            throw .cannotConnect("the connection to \(endpoint) broke when the broker was asked to \(task): \(reply)")
         }
     }
 
@@ -264,34 +249,23 @@ final class BrokerConnection {
     func reject(_ tag: UInt64) throws(AMQPCloseReason) { try check(amqp_basic_reject(state, Self.channel, tag, 0)) }
 
     func publish(_ publication: BrokerLink.Publication) throws(AMQPCloseReason) {
-        let texts = CopiedTexts()
         var properties = amqp_basic_properties_t()
         properties._flags = amqp_flags_t(
             AMQP_BASIC_CONTENT_TYPE_FLAG | AMQP_BASIC_HEADERS_FLAG | AMQP_BASIC_DELIVERY_MODE_FLAG)
         // A durable queue keeps the message when the broker restarts.
         properties.delivery_mode = UInt8(AMQP_DELIVERY_PERSISTENT.rawValue)
-        properties.content_type = texts.copy(publication.contentType)
-        if let correlationID = publication.correlationID {
-            properties._flags |= amqp_flags_t(AMQP_BASIC_CORRELATION_ID_FLAG)
-            properties.correlation_id = texts.copy(correlationID)
-        }
-        var entries = publication.headers.map { key, value in
-            var entry = amqp_table_entry_t()
-            entry.key = texts.copy(key)
-            entry.value.kind = UInt8(AMQP_FIELD_KIND_UTF8.rawValue)
-            entry.value.value.bytes = texts.copy(value)
-            return entry
-        }
-        let status = entries.withUnsafeMutableBufferPointer { entries in
-            properties.headers = amqp_table_t(num_entries: Int32(entries.count), entries: entries.baseAddress)
-            return publication.body.withUnsafeBytes { body in
-                // librabbitmq does not change it.
-                let bytes = amqp_bytes_t(len: body.count, bytes: UnsafeMutableRawPointer(mutating: body.baseAddress))
-                return amqp_basic_publish(
-                    state, Self.channel, amqp_empty_bytes, texts.copy(publication.queue), 0, 0, &properties, bytes)
+        if publication.correlationID != nil { properties._flags |= amqp_flags_t(AMQP_BASIC_CORRELATION_ID_FLAG) }
+        let status = withBytes(publication.contentType) { contentType in
+            withBytes(publication.correlationID ?? "") { correlationID in
+                properties.content_type = contentType
+                properties.correlation_id = correlationID
+                return withBytes(publication.queue) { queue in
+                    publication.body.withUnsafeBytes {
+                        amqp_basic_publish(state, Self.channel, amqp_empty_bytes, queue, 0, 0, &properties, .init($0))
+                    }
+                }
             }
         }
-        withExtendedLifetime(texts) {}
         try check(status)
     }
 
@@ -315,35 +289,26 @@ final class BrokerConnection {
         case AMQP_STATUS_OK: break
         case AMQP_STATUS_HEARTBEAT_TIMEOUT:
             throw .lost(
-                "the broker at \(place) was silent for \(2 * heartbeatSeconds) s (its heartbeats are missing): check that "
+                "the broker at \(endpoint) was silent for \(2 * heartbeatSeconds) s (its heartbeats are missing): check that "
                     + "it runs, and the network")
         case AMQP_STATUS_CONNECTION_CLOSED, AMQP_STATUS_SOCKET_ERROR, AMQP_STATUS_SOCKET_CLOSED, AMQP_STATUS_SSL_ERROR:
             throw .lost(
-                "the connection to the broker at \(place) broke (\(BrokerReply.text(status))): check that the broker runs, "
+                "the connection to the broker at \(endpoint) broke (\(BrokerReply.text(status))): check that the broker runs, "
                     + "its log, and the network")
-        default: throw .lost("the connection to the broker at \(place) failed: \(BrokerReply.text(status))")
+        default: throw .lost("the connection to the broker at \(endpoint) failed: \(BrokerReply.text(status))")
         }
     }
 
     private func withBytes<Result>(_ text: String, _ body: (amqp_bytes_t) -> Result) -> Result {
-        var text = text
-        return text.withUTF8 {
-            // librabbitmq does not change it.
-            body(amqp_bytes_t(len: $0.count, bytes: UnsafeMutableRawPointer(mutating: $0.baseAddress)))
-        }
+        Array(text.utf8).withUnsafeBytes { body(amqp_bytes_t($0)) }
     }
 }
 
-/// Copies of texts for C functions, valid as long as this object exists.
-private final class CopiedTexts {
-    private var copies: [UnsafeMutableRawBufferPointer] = []
-
-    func copy(_ text: String) -> amqp_bytes_t {
-        let copy = UnsafeMutableRawBufferPointer.allocate(byteCount: max(1, text.utf8.count), alignment: 1)
-        copy.copyBytes(from: text.utf8)
-        copies.append(copy)
-        return amqp_bytes_t(len: text.utf8.count, bytes: copy.baseAddress)
+extension amqp_bytes_t {
+    /// Borrows the buffer. librabbitmq does not change it.
+    init(_ buffer: UnsafeRawBufferPointer) {
+        self.init(len: buffer.count, bytes: UnsafeMutableRawPointer(mutating: buffer.baseAddress))
     }
 
-    deinit { for copy in copies { copy.deallocate() } }
+    var buffer: UnsafeRawBufferPointer { UnsafeRawBufferPointer(start: bytes, count: len) }
 }

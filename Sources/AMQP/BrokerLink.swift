@@ -4,7 +4,7 @@ import Glibc
 import NIOConcurrencyHelpers
 import NIOCore
 
-/// Shared by a session's event loop and one of its threads.
+/// The mailbox through which the event loop passes calls to a `BrokerThread`, and interrupts it if it hangs.
 final class BrokerLink: Sendable {
     enum Call: Sendable {
         case acknowledge(UInt64)
@@ -16,29 +16,25 @@ final class BrokerLink: Sendable {
     struct Publication: Sendable {
         let queue: String
         let correlationID: String?
-        let headers: [String: String]
         let contentType: String
         let body: [UInt8]
     }
 
     private struct Shared {
         var calls: [Call] = []
-        var isWoken = false
         var isClosing = false
         var isShut = false
         /// A duplicate of the broker's socket. librabbitmq may close its own at any time, and the number could then
         /// belong to another file. -1: none.
         var socket: Int32 = -1
-        /// When the current call of librabbitmq started that may write. Nil: the thread waits in `poll`, or has ended.
+        /// When the thread entered librabbitmq, where it may hang. Nil while it waits in `poll`, and after it has
+        /// ended.
         var busySince: NIODeadline?
-        var hasEnded = false
     }
 
     private let box = NIOLockedValueBox(Shared())
-    /// Readable if there are calls. -1: the process has no file descriptor left.
-    let wakeDescriptor: Int32
-
-    init() { wakeDescriptor = crabbitmq_eventfd() }
+    /// An eventfd that is readable while calls are pending; -1 if the process has no file descriptor left.
+    let wakeDescriptor = crabbitmq_eventfd()
 
     deinit {
         if wakeDescriptor >= 0 { Glibc.close(wakeDescriptor) }
@@ -46,21 +42,19 @@ final class BrokerLink: Sendable {
 
     // MARK: - For the event loop
 
-    /// False: too many calls wait already.
+    /// Returns false if `limit` calls are pending already.
     func submit(_ call: Call, limit: Int) -> Bool {
-        let (isTaken, mustWake) = box.withLockedValue { shared in
-            guard shared.calls.count < limit else { return (false, false) }
+        box.withLockedValue { shared in
+            guard shared.calls.count < limit else { return false }
+            if shared.calls.isEmpty { eventfd_write(wakeDescriptor, 1) }
             shared.calls.append(call)
             if case .close = call { shared.isClosing = true }
-            defer { shared.isWoken = true }
-            return (true, !shared.isWoken)
+            return true
         }
-        if mustWake {
-            var one: UInt64 = 1
-            _ = write(wakeDescriptor, &one, 8)
-        }
-        return isTaken
     }
+
+    /// Asks the thread to close the connection properly, after the pending calls.
+    func requestClose() { _ = submit(.close, limit: .max) }
 
     /// Closes the broker's socket, now or as soon as there is one. The thread finds the connection broken. This is the
     /// only way to end a write to a broker that does not read.
@@ -71,10 +65,9 @@ final class BrokerLink: Sendable {
         }
     }
 
-    var busySince: NIODeadline? { box.withLockedValue { $0.busySince } }
-
-    /// The thread has closed the connection and does nothing more.
-    var hasEnded: Bool { box.withLockedValue { $0.hasEnded } }
+    func isBusy(longerThan limit: TimeAmount) -> Bool {
+        box.withLockedValue(\.busySince).map { .now() - $0 > limit } ?? false
+    }
 
     // MARK: - For the thread
 
@@ -82,17 +75,14 @@ final class BrokerLink: Sendable {
 
     func takeCalls() -> [Call] {
         box.withLockedValue { shared in
-            if shared.isWoken {
-                var count: UInt64 = 0
-                _ = read(wakeDescriptor, &count, 8)
-                shared.isWoken = false
-            }
+            var count: eventfd_t = 0
+            eventfd_read(wakeDescriptor, &count)
             defer { shared.calls = [] }
             return shared.calls
         }
     }
 
-    /// Stores the broker's socket. False: no file descriptor is left.
+    /// Keeps a duplicate of the broker's socket. Returns false if no file descriptor is left.
     func adopt(_ socket: Int32) -> Bool {
         box.withLockedValue { shared in
             shared.socket = fcntl(socket, F_DUPFD_CLOEXEC, 0)
@@ -101,7 +91,7 @@ final class BrokerLink: Sendable {
         }
     }
 
-    /// The connection is closed, and waiting calls are dropped.
+    /// Closes the duplicate and drops pending calls.
     func release() {
         box.withLockedValue { shared in
             if shared.socket >= 0 {
@@ -111,7 +101,6 @@ final class BrokerLink: Sendable {
             shared.socket = -1
             shared.busySince = nil
             shared.calls = []
-            shared.hasEnded = true
         }
     }
 

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import CRabbitMQ
 
+/// The result of a synchronous librabbitmq call, or the broker's reason for closing a channel or connection.
 enum BrokerReply: CustomStringConvertible {
     case normal
     /// The broker closed the channel (AMQP 0-9-1, section 1.2: 403 ACCESS_REFUSED, 404 NOT_FOUND, ...).
@@ -19,9 +20,7 @@ enum BrokerReply: CustomStringConvertible {
 
     /// `method` must be `channel.close` or `connection.close`.
     init(closing method: amqp_method_t) {
-        func text(_ bytes: amqp_bytes_t) -> String {
-            String(decoding: UnsafeRawBufferPointer(start: bytes.bytes, count: bytes.len), as: UTF8.self)
-        }
+        func text(_ bytes: amqp_bytes_t) -> String { String(decoding: bytes.buffer, as: UTF8.self) }
         switch (method.id, method.decoded) {
         case (crabbitmq_channel_close, let decoded?):
             let close = decoded.assumingMemoryBound(to: amqp_channel_close_t.self).pointee

@@ -1,8 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import CRabbitMQ
+import Configuration
 import Glibc
 import Logging
 import NIOCore
+import Queue
 
 /// A thread of a session. It connects, and then alternately reads from the broker and carries out the event loop's
 /// calls.
@@ -16,7 +18,7 @@ struct BrokerThread: Sendable {
 
     enum Event: Sendable {
         case opened
-        case delivered(AMQPDelivery)
+        case delivered(OrderedQueue.Delivery)
         /// The broker has stored or refused this publication, or all up to it.
         case settled(UInt64, isMultiple: Bool, isRefused: Bool)
         case closed(AMQPCloseReason)
@@ -32,9 +34,12 @@ struct BrokerThread: Sendable {
     /// Frames that are read before the calls get their turn.
     private static let maxFramesAtOnce = 256
 
-    /// Starts the thread; the reason if that fails.
-    func start() -> String? {
-        guard link.wakeDescriptor >= 0 else { return String(cString: strerror(errno)) }
+    func start() {
+        func fail(_ code: Int32) {
+            let reason = "no thread or no file descriptor is left: \(String(cString: strerror(code)))"
+            report([.closed(.cannotConnect(reason))])
+        }
+        guard link.wakeDescriptor >= 0 else { return fail(errno) }
         final class Box {
             let thread: BrokerThread
             init(_ thread: BrokerThread) { self.thread = thread }
@@ -50,10 +55,9 @@ struct BrokerThread: Sendable {
             }, argument.toOpaque())
         guard code == 0 else {
             argument.release()
-            return String(cString: strerror(code))
+            return fail(code)
         }
         pthread_detach(thread)
-        return nil
     }
 
     private func run() {
@@ -64,12 +68,12 @@ struct BrokerThread: Sendable {
     }
 
     private func session() -> AMQPCloseReason {
-        guard let connection = BrokerConnection(settings, link, role) else {
+        guard let connection = BrokerConnection(settings, link) else {
             return .cannotConnect("no memory is left for a connection to \(settings.address)")
         }
         defer { connection.destroy() }
         do throws(AMQPCloseReason) {
-            try connection.open()
+            try connection.open(as: role)
             report([.opened])
             try serve(connection)
             connection.close()
@@ -92,7 +96,7 @@ struct BrokerThread: Sendable {
                 link.noteBusy()
                 guard let frame = try connection.nextFrame() else { break }
                 frames += 1
-                if let event = try take(frame, connection, &assembly) { events.append(event) }
+                if let event = try handle(frame, connection, &assembly) { events.append(event) }
                 connection.forget(frame)
             }
             if !events.isEmpty { report(events) }
@@ -107,39 +111,39 @@ struct BrokerThread: Sendable {
             }
             if frames < Self.maxFramesAtOnce {
                 link.noteIdle()
-                waitForSomething(connection)
+                waitForWork(connection)
             }
         }
     }
 
-    private func take(
+    private func handle(
         _ frame: amqp_frame_t, _ connection: BrokerConnection, _ assembly: inout DeliveryAssembly
     ) throws(AMQPCloseReason) -> Event? {
-        let isMethod = Int32(frame.frame_type) == AMQP_FRAME_METHOD
-        switch frame.channel {
-        case BrokerConnection.channel where isMethod && frame.payload.method.id == crabbitmq_basic_cancel:
+        let method = Int32(frame.frame_type) == AMQP_FRAME_METHOD ? frame.payload.method.id : nil
+        switch (frame.channel, method) {
+        case (BrokerConnection.channel, crabbitmq_basic_cancel):
             throw .lost(
                 "the broker ended the consumption of queue \(settings.queue): it was deleted, or its node is gone")
-        case BrokerConnection.channel where isMethod && frame.payload.method.id == crabbitmq_basic_ack:
+        case (BrokerConnection.channel, crabbitmq_basic_ack):
             guard let decoded = frame.payload.method.decoded else { break }
             let confirm = decoded.assumingMemoryBound(to: amqp_basic_ack_t.self).pointee
             return .settled(confirm.delivery_tag, isMultiple: confirm.multiple != 0, isRefused: false)
-        case BrokerConnection.channel where isMethod && frame.payload.method.id == crabbitmq_basic_nack:
+        case (BrokerConnection.channel, crabbitmq_basic_nack):
             guard let decoded = frame.payload.method.decoded else { break }
             let refusal = decoded.assumingMemoryBound(to: amqp_basic_nack_t.self).pointee
             return .settled(refusal.delivery_tag, isMultiple: refusal.multiple != 0, isRefused: true)
-        case BrokerConnection.channel where isMethod && frame.payload.method.id == crabbitmq_channel_close:
+        case (BrokerConnection.channel, crabbitmq_channel_close):
             throw .lost("the broker closed the channel: \(BrokerReply(closing: frame.payload.method))")
-        case BrokerConnection.channel: return try assembly.take(frame).map { .delivered($0) }
-        case 0 where isMethod && frame.payload.method.id == crabbitmq_connection_close:
+        case (BrokerConnection.channel, _): return try assembly.add(frame).map { .delivered($0) }
+        case (0, crabbitmq_connection_close):
             let reason = BrokerReply(closing: frame.payload.method)
             connection.agreeToClose()
             throw .lost("the broker closed the connection: \(reason)")
-        case 0 where isMethod && frame.payload.method.id == crabbitmq_connection_blocked:
+        case (0, crabbitmq_connection_blocked):
             logger.warning(
                 "the broker accepts no replies, because it is short of memory or disk",
                 metadata: ["broker": "\(settings.address)"])
-        case 0 where isMethod && frame.payload.method.id == crabbitmq_connection_unblocked:
+        case (0, crabbitmq_connection_unblocked):
             logger.notice("the broker accepts replies again", metadata: ["broker": "\(settings.address)"])
         default: break
         }
@@ -147,7 +151,7 @@ struct BrokerThread: Sendable {
     }
 
     /// Waits for data, a call, or the next check of the heartbeats.
-    private func waitForSomething(_ connection: BrokerConnection) {
+    private func waitForWork(_ connection: BrokerConnection) {
         var descriptors = [
             pollfd(fd: connection.socket, events: Int16(POLLIN), revents: 0),
             pollfd(fd: link.wakeDescriptor, events: Int16(POLLIN), revents: 0),

@@ -12,7 +12,7 @@ import NIOCore
 /// Their number is limited by the prefetch: while acknowledgements wait, the broker delivers nothing more.
 struct HeldAcknowledgements {
     /// Much longer than a working broker takes.
-    static let patience = TimeAmount.seconds(10)
+    static let confirmTimeout = TimeAmount.seconds(10)
 
     private struct Publication {
         var number: UInt64
@@ -22,7 +22,7 @@ struct HeldAcknowledgements {
 
     /// The number of publications so far. They are numbered from 1.
     private(set) var published: UInt64 = 0
-    /// In rising order.
+    /// Ordered by number.
     private var unconfirmed: [Publication] = []
     private var held: [(tag: UInt64, after: UInt64)] = []
 
@@ -42,14 +42,12 @@ struct HeldAcknowledgements {
 
     /// - Returns: the queues whose replies were not confirmed in time.
     mutating func giveUp(at now: NIODeadline) -> [String] {
-        guard let first = unconfirmed.first, now - first.since > Self.patience else { return [] }
-        return take { now - $0.since > Self.patience }
+        take { now - $0.since > Self.confirmTimeout }
     }
 
-    private mutating func take(_ isMeant: (Publication) -> Bool) -> [String] {
-        let queues = unconfirmed.filter(isMeant).map(\.queue)
-        if !queues.isEmpty { unconfirmed.removeAll(where: isMeant) }
-        return queues
+    private mutating func take(where matches: (Publication) -> Bool) -> [String] {
+        defer { unconfirmed.removeAll(where: matches) }
+        return unconfirmed.filter(matches).map(\.queue)
     }
 
     mutating func hold(_ tag: UInt64) { held.append((tag, published)) }

@@ -2,22 +2,22 @@
 
 import Vocabulary
 
-/// The answer of `transaction`: what one peer knows of a transaction at this moment.
+/// The response of `transaction`: what one peer currently knows about a transaction.
 public struct TransactionDocument: Document {
     public var schemaVersion = SchemaVersion.current
     public var transactionID: String
     public var state: TransactionState
-    /// The committed block that holds it; null unless `committed`, like the two below.
+    /// The block that contains the transaction. The three members are null unless the state is `committed`.
     @Nullable public var blockNum: UInt32?
     @Nullable public var blockID: String?
     @Nullable public var blockTime: UTCInstant?
-    /// What that block says of it: `executed`, `delayed`, ...
+    /// The status in the block's receipt: `executed`, `delayed`, ...
     @Nullable public var receiptStatus: String?
     /// Null unless `waiting`: whether a nodeos may have it.
     @Nullable public var handedIn: Bool?
     /// Null when this peer does not know it.
     @Nullable public var expiration: UTCInstant?
-    /// The committed blocks that it is not in; null when `committed`, and when none is known.
+    /// The committed blocks that were searched without success; null if it is `committed` or no block is known.
     @Nullable public var notInBlocks: BlockRange?
 
     public init(transactionID: String, state: TransactionState) {
@@ -26,11 +26,11 @@ public struct TransactionDocument: Document {
     }
 }
 
-/// Committed blocks that follow one another.
+/// A range of consecutive committed blocks.
 public struct BlockRange: Codable, Hashable, Sendable {
     public var from: UInt32
     public var to: UInt32
-    /// The time of the last of them.
+    /// The timestamp of block `to`.
     public var toTime: UTCInstant
 
     public init(from: UInt32, to: UInt32, toTime: UTCInstant) {
@@ -61,18 +61,18 @@ extension StatusDocument {
         public var waitingBytes: Int
         public var handedIn: UInt64
         public var committed: UInt64
-        /// nodeos said no.
+        /// Transactions that nodeos refused.
         public var rejected: UInt64
         public var expired: UInt64
-        /// Clients that were told so.
+        /// Clients that were told that the result is unknown.
         public var unknown: UInt64
-        /// Hand-ins beyond the bounds.
+        /// Transactions that were refused because too many were waiting.
         public var overloaded: UInt64
-        /// Hand-overs to a nodeos of one that had been handed over before.
+        /// How often a transaction was sent to a nodeos again.
         public var repeated: UInt64
-        /// The oldest block whose transactions are known here; null: none is.
+        /// The oldest block whose transactions this peer has indexed, if any.
         @Nullable public var knownFromBlockNum: UInt32?
-        /// null: none is configured.
+        /// Null if no message queue is configured.
         @Nullable public var queue: Queue?
 
         public init(
@@ -93,17 +93,15 @@ extension StatusDocument {
             self.queue = queue
         }
     }
-}
 
-extension StatusDocument {
     /// The message queue that transactions come from. Counts begin with the process, on this peer.
     public struct Queue: Codable, Hashable, Sendable {
         public enum State: String, Codable, Hashable, Sendable, CaseIterable {
-            /// Another peer's turn, or nobody's: this peer does not produce.
+            /// This peer does not produce, so it does not consume.
             case idle
             case connecting
             case consuming
-            /// It should be consumed, and cannot be: see `reason`. Tried again and again.
+            /// This peer should consume but cannot, and keeps trying; see `reason`.
             case failing
         }
 
@@ -115,17 +113,17 @@ extension StatusDocument {
         public var state: State
         /// Why it is not consumed; null unless failing, or stopped by an operator.
         @Nullable public var reason: String?
-        /// Delivered, and not done.
+        /// Messages that were delivered and are still in progress.
         public var waiting: Int
         public var delivered: UInt64
-        /// Of those, delivered before, to this or another peer.
+        /// Messages that had been delivered before, to any peer.
         public var redelivered: UInt64
         public var committed: UInt64
-        /// nodeos said no, or they expired; answered with the error.
+        /// Messages that nodeos refused or that expired. Their reply contains the error.
         public var failed: UInt64
-        /// No transaction; dropped.
+        /// Messages that were dropped because they are not transactions.
         public var rejected: UInt64
-        /// Given back at the end of a session.
+        /// Messages that returned to the queue when a session ended.
         public var requeued: UInt64
 
         public init(

@@ -1,14 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Vocabulary
+
 /// The `amqp` object: the message queue that transactions come from. The keys are those of EOSIO-Taurus's amqp_trx_plugin,
 /// without their `amqp-trx-` and with `_` for `-`.
 public struct QueueSettings: Hashable, Sendable {
-    public enum AckMode: String, Hashable, Sendable, CaseIterable {
-        case inBlock = "in_block"
-        case executed
-        case received
-    }
-
     public enum ReplyFormat: String, Hashable, Sendable, CaseIterable {
         case json
         /// The binary form of EOSIO-Taurus.

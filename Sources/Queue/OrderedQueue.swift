@@ -4,6 +4,7 @@ import Antelope
 import DequeModule
 import Raft
 import Transactions
+import Vocabulary
 
 /// The messages of one session with the broker that are not done yet. A value without clock or I/O: events and the time
 /// go in, actions come out.
@@ -18,38 +19,23 @@ import Transactions
 ///
 /// Any irregularity ends the session. The queue then delivers everything again, in order.
 public struct OrderedQueue: Sendable {
-    /// When the broker may forget a message, with the names of EOSIO-Taurus.
-    public enum AckMode: String, Hashable, Sendable, CaseIterable {
-        /// Immediately. A peer's crash loses messages in progress.
-        case received
-        /// When nodeos has executed the transaction into the current block. A peer's crash loses transactions that are
-        /// not in a committed block.
-        case executed
-        /// When a committed block contains the transaction. Nothing is lost.
-        case inBlock = "in_block"
-    }
-
+    /// A message from the broker.
     public struct Delivery: Hashable, Sendable {
+        /// Numbers a session's deliveries from 1.
         public var tag: UInt64
         /// Nil: the message was too long.
         public var body: [UInt8]?
-        /// The broker has delivered the message before.
+        /// The broker has delivered the message before, to any consumer. May be missing after a broker crashed.
         public var isRedelivered: Bool
+        /// The queue for the reply, and the id that the reply must carry.
         public var replyTo: String?
         public var correlationID: String?
         /// The header `block-uuid-msg`: a queue that wants to be told about the block.
         public var blockQueue: String?
 
-        public init(
-            tag: UInt64, body: [UInt8]?, isRedelivered: Bool = false, replyTo: String? = nil,
-            correlationID: String? = nil, blockQueue: String? = nil
-        ) {
+        public init(tag: UInt64, isRedelivered: Bool) {
             self.tag = tag
-            self.body = body
             self.isRedelivered = isRedelivered
-            self.replyTo = replyTo
-            self.correlationID = correlationID
-            self.blockQueue = blockQueue
         }
     }
 
@@ -69,7 +55,7 @@ public struct OrderedQueue: Sendable {
         case execute(body: [UInt8], packed: Checksum256)
         case publish(QueueReply)
         case acknowledge(UInt64)
-        /// Do not put it back into the queue.
+        /// Drop the message instead of returning it to the queue.
         case reject(UInt64, why: String)
         /// End the session for this reason. Later events are ignored.
         case end(why: String)
@@ -102,24 +88,22 @@ public struct OrderedQueue: Sendable {
         /// without it.
         case executed(NodeosReply?, blocks: Int)
         /// nodeos reports a duplicate.
-        case doubled(blocks: Int)
+        case duplicate(blocks: Int)
     }
 
     private struct Item {
-        let tag: UInt64
-        /// Empty once nodeos has executed it.
+        /// Kept without its body.
+        let delivery: Delivery
+        /// The request for nodeos. Empty once nodeos has executed it.
         var body: [UInt8]
         let packed: Checksum256
-        let replyTo: String?
-        let correlationID: String?
-        let blockQueue: String?
         let since: Instant
         var phase = Phase.queued
         /// The mode permits acknowledging it before it is done.
-        var isForgettable = false
+        var mayAcknowledge = false
         var isAcknowledged = false
         /// nodeos reported a duplicate once, but none of the following blocks contained it.
-        var wasDoubled = false
+        var wasDuplicate = false
         /// The block was committed before nodeos's response arrived.
         var place: CommittedTransaction?
         /// The id as nodeos computes it, because nodeos makes the block.
@@ -128,23 +112,23 @@ public struct OrderedQueue: Sendable {
 
     /// Blocks that may be committed without a transaction that nodeos has executed: the one that was being signed, the
     /// one in progress, and one more whose production was delayed.
-    static let blocksWithout = 4
+    static let maxBlocksLate = 4
 
     /// Limit for nodeos's responses that are kept until the commit, in bytes.
-    static let mostReplyBytes = 64 << 20
+    static let maxReplyBytes = 64 << 20
 
     public let mode: AckMode
     /// The most messages that are acknowledged but not done, so that a long queue is not loaded into memory completely.
     public let limit: Int
     /// The number of such messages.
-    private var forgotten = 0
+    private var earlyAcknowledgements = 0
     public private(set) var counters = Counters()
     public private(set) var isOver = false
     private var items: Deque<Item> = []
     private var replyBytes = 0
     private var actions: [Action] = []
     /// Queues that were told about this block, so that each is told once.
-    private var told: (block: BlockID, queues: Set<String>)?
+    private var notified: (block: BlockID, queues: Set<String>)?
 
     public init(mode: AckMode, limit: Int, counters: Counters = Counters()) {
         self.mode = mode
@@ -154,19 +138,19 @@ public struct OrderedQueue: Sendable {
 
     public var waiting: Int { items.count }
 
-    /// - known: returns the place of a transaction that a committed block contains.
+    /// - Parameter known: looks up a transaction in the committed blocks.
     public mutating func step(
         _ event: Event, at now: Instant, known: (TransactionID) -> CommittedTransaction?
     ) -> [Action] {
         guard !isOver else { return [] }
         switch event {
-        case .delivered(let delivery): take(delivery, now)
-        case .outcome(let outcome): end(outcome, now, known)
+        case .delivered(let delivery): accept(delivery, now)
+        case .outcome(let outcome): executionEnded(outcome, now, known)
         case .committed(let block): committed(block, now)
         case .gap: end(why: "blocks are missing here")
         }
         sendNext(now, known)
-        if mode != .inBlock { forgetSome() }
+        if mode != .inBlock { acknowledgeEarly() }
         defer { actions = [] }
         return actions
     }
@@ -181,28 +165,26 @@ public struct OrderedQueue: Sendable {
 
     // MARK: - Messages
 
-    private mutating func take(_ delivery: Delivery, _ now: Instant) {
+    private mutating func accept(_ delivery: Delivery, _ now: Instant) {
         counters.delivered += 1
         if delivery.isRedelivered { counters.redelivered += 1 }
-        let message: QueueMessage
         do {
-            message = try QueueMessage(delivery.body)
+            var delivery = delivery
+            let message = try QueueMessage(delivery.body.take())
+            items.append(
+                Item(
+                    delivery: delivery, body: message.body, packed: message.packed, since: now,
+                    mayAcknowledge: mode == .received, id: message.transaction.id))
         } catch {
             counters.rejected += 1
-            return actions.append(.reject(delivery.tag, why: "\(error)"))
+            actions.append(.reject(delivery.tag, why: "\(error)"))
         }
-        items.append(
-            Item(
-                tag: delivery.tag, body: message.body, packed: message.packed, replyTo: delivery.replyTo,
-                correlationID: delivery.correlationID, blockQueue: delivery.blockQueue, since: now,
-                id: message.transaction.id))
-        if mode == .received { items[items.count - 1].isForgettable = true }
     }
 
-    private mutating func forgetSome() {
-        for index in items.indices where items[index].isForgettable && !items[index].isAcknowledged {
-            guard forgotten < limit else { return }
-            forgotten += 1
+    private mutating func acknowledgeEarly() {
+        for index in items.indices where items[index].mayAcknowledge && !items[index].isAcknowledged {
+            guard earlyAcknowledgements < limit else { return }
+            earlyAcknowledgements += 1
             acknowledge(index)
         }
     }
@@ -210,7 +192,7 @@ public struct OrderedQueue: Sendable {
     private mutating func acknowledge(_ index: Int) {
         guard !items[index].isAcknowledged else { return }
         items[index].isAcknowledged = true
-        actions.append(.acknowledge(items[index].tag))
+        actions.append(.acknowledge(items[index].delivery.tag))
     }
 
     private mutating func end(why: String) {
@@ -233,7 +215,7 @@ public struct OrderedQueue: Sendable {
         }
     }
 
-    private mutating func end(
+    private mutating func executionEnded(
         _ outcome: TransactionTracker.Outcome, _ now: Instant, _ known: (TransactionID) -> CommittedTransaction?
     ) {
         guard let index = items.firstIndex(where: { $0.phase == .sending }) else { return }
@@ -251,15 +233,15 @@ public struct OrderedQueue: Sendable {
         case .executed(let id):
             items[index].id = id
             items[index].body = []
-            if mode == .executed { items[index].isForgettable = true }
+            if mode == .executed { items[index].mayAcknowledge = true }
             keep(reply, for: index)
             if let place = items[index].place ?? known(id) { commit(index, place, now) }
         case .duplicate:
             if let place = items[index].place ?? known(items[index].id) { return commit(index, place, now) }
             // It is in a block that this peer does not know, or nodeos has another idea of what a duplicate is.
-            if items[index].wasDoubled { return fail(index, reply, now) }
-            if mode == .executed { items[index].isForgettable = true }
-            items[index].phase = .doubled(blocks: 0)
+            if items[index].wasDuplicate { return fail(index, reply, now) }
+            if mode == .executed { items[index].mayAcknowledge = true }
+            items[index].phase = .duplicate(blocks: 0)
         case .expired, .refused:
             if let place = items[index].place { return commit(index, place, now) }
             fail(index, reply, now)
@@ -268,7 +250,7 @@ public struct OrderedQueue: Sendable {
 
     /// If there is no room for the trace, the reply contains only what the block says.
     private mutating func keep(_ reply: NodeosReply, for index: Int) {
-        let fits = replyBytes + reply.body.count <= Self.mostReplyBytes
+        let fits = replyBytes + reply.body.count <= Self.maxReplyBytes
         items[index].phase = .executed(fits ? reply : nil, blocks: 0)
         if fits { replyBytes += reply.body.count }
     }
@@ -282,11 +264,10 @@ public struct OrderedQueue: Sendable {
 
     private mutating func committed(_ block: CommittedBlock, _ now: Instant) {
         guard block.isWhole else { return end(why: "block \(block.reference.number) cannot be read") }
-        let receipts = Dictionary(block.receipts.map { ($0.id, $0) }) { first, _ in first }
+        let places = Dictionary(block.transactions.map { ($0.receipt.id, $0) }) { first, _ in first }
         var index = 0
         while index < items.count {
-            if let receipt = receipts[items[index].id] {
-                let place = CommittedTransaction(block: block.reference, receipt: receipt)
+            if let place = places[items[index].id] {
                 // nodeos's response with the trace will follow.
                 if items[index].phase != .sending {
                     commit(index, place, now)
@@ -297,17 +278,15 @@ public struct OrderedQueue: Sendable {
             switch items[index].phase {
             case .queued, .sending: break
             case .executed(let reply, let blocks):
-                guard blocks + 1 < Self.blocksWithout else {
-                    return end(
-                        why:
-                            "transaction \(items[index].id) was executed, and none of \(Self.blocksWithout) blocks has it"
-                    )
+                guard blocks + 1 < Self.maxBlocksLate else {
+                    let id = items[index].id
+                    return end(why: "transaction \(id) was executed, and none of \(Self.maxBlocksLate) blocks has it")
                 }
                 items[index].phase = .executed(reply, blocks: blocks + 1)
-            case .doubled(let blocks):
-                let isEnough = blocks + 1 >= Self.blocksWithout
-                items[index].phase = isEnough ? .queued : .doubled(blocks: blocks + 1)
-                items[index].wasDoubled = isEnough
+            case .duplicate(let blocks):
+                let isEnough = blocks + 1 >= Self.maxBlocksLate
+                items[index].phase = isEnough ? .queued : .duplicate(blocks: blocks + 1)
+                items[index].wasDuplicate = isEnough
             }
             index += 1
         }
@@ -317,9 +296,9 @@ public struct OrderedQueue: Sendable {
         counters.committed += 1
         var reply: NodeosReply?
         if case .executed(let answer, _) = items[index].phase { reply = answer }
-        if let queue = items[index].blockQueue {
-            if told?.block != place.block.id { told = (place.block.id, []) }
-            if told?.queues.insert(queue).inserted == true {
+        if let queue = items[index].delivery.blockQueue {
+            if notified?.block != place.block.id { notified = (place.block.id, []) }
+            if notified?.queues.insert(queue).inserted == true {
                 actions.append(
                     .publish(QueueReply(queue: queue, correlationID: nil, body: QueueReply.block(place.block))))
             }
@@ -330,10 +309,10 @@ public struct OrderedQueue: Sendable {
     /// The reply is sent first. If this peer fails in between, it is sent twice instead of never.
     private mutating func finish(_ index: Int, _ ending: Ending, _ body: [UInt8], _ now: Instant) {
         let item = items[index]
-        if let queue = item.replyTo {
-            actions.append(.publish(QueueReply(queue: queue, correlationID: item.correlationID, body: body)))
+        if let queue = item.delivery.replyTo {
+            actions.append(.publish(QueueReply(queue: queue, correlationID: item.delivery.correlationID, body: body)))
         }
-        if item.isAcknowledged { forgotten -= 1 } else { acknowledge(index) }
+        if item.isAcknowledged { earlyAcknowledgements -= 1 } else { acknowledge(index) }
         if case .executed(let reply?, _) = item.phase { replyBytes -= reply.body.count }
         items.remove(at: index)
         actions.append(.done(item.id, ending, after: now - item.since))

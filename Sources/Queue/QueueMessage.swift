@@ -61,7 +61,6 @@ struct QueueMessage {
         let head =
             #"{"signatures":[\#(signatures)],"compression":"\#(message.compression)","packed_context_free_data":""#
         var body = Array(head.utf8)
-        body.reserveCapacity(body.count + 2 * (data.count + message.transaction.count) + 64)
         body.append(hex: data)
         body += #"","packed_trx":""#.utf8
         body.append(hex: message.transaction)

@@ -3,26 +3,22 @@
 import Antelope
 import Transactions
 
-/// A reply to the queue in `reply_to` or in the header `block-uuid-msg`. The body is JSON unless `packed` converted it.
+/// A reply to the queue in `reply_to` or in the header `block-uuid-msg`. The body is JSON.
 public struct QueueReply: Hashable, Sendable {
     public var queue: String
     public var correlationID: String?
     public var body: [UInt8]
-}
 
-extension QueueReply {
-    /// The same reply in the binary format of EOSIO-Taurus's clients.
-    public var packed: QueueReply {
-        var reply = self
+    /// The body in the binary format of EOSIO-Taurus's clients.
+    public var packedBody: [UInt8] {
         do throws(InvalidJSON) {
-            reply.body = try PackedReply.pack(body)
+            return try PackedReply.pack(body)
         } catch {
-            reply.body = PackedReply.pack(code: 0, "the answer cannot be put into this form: \(error)")
+            return PackedReply.pack(code: 0, "the answer cannot be put into this form: \(error)")
         }
-        return reply
     }
 
-    /// The transaction is in a committed block: nodeos's response, or what the block says, and the block.
+    /// The reply for a committed transaction: nodeos's response, or else its receipt, together with the block.
     static func committed(_ place: CommittedTransaction, _ reply: NodeosReply?) -> [UInt8] {
         let known = NodeosReply(status: 202, body: Array(place.inNodeosForm.utf8))
         let answer = reply?.adding(place.block) ?? known

@@ -3,17 +3,12 @@
 import Antelope
 import DequeModule
 
+/// The part of a committed block that matters for transactions: its identity and its receipts.
 public struct CommittedBlock: Hashable, Sendable {
     public struct Reference: Hashable, Sendable {
         public var number: UInt32
         public var id: BlockID
         public var slot: BlockTimestamp
-
-        public init(number: UInt32, id: BlockID, slot: BlockTimestamp) {
-            self.number = number
-            self.id = id
-            self.slot = slot
-        }
     }
 
     public struct Receipt: Hashable, Sendable {
@@ -23,34 +18,24 @@ public struct CommittedBlock: Hashable, Sendable {
         public var cpuUsage: UInt32
         /// In words of 8 bytes.
         public var netUsage: UInt32
-
-        public init(id: TransactionID, status: TransactionReceipt.Status, cpuUsage: UInt32, netUsage: UInt32) {
-            self.id = id
-            self.status = status
-            self.cpuUsage = cpuUsage
-            self.netUsage = netUsage
-        }
     }
 
     public var reference: Reference
-    public var receipts: [Receipt]
-    /// The ids of all its transactions are known.
-    public var isWhole: Bool
+    public var receipts: [Receipt] = []
+    /// False if the ids of some transactions could not be read.
+    public var isWhole = true
 
-    public init(_ reference: Reference, receipts: [Receipt], isWhole: Bool = true) {
-        self.reference = reference
-        self.receipts = receipts
-        self.isWhole = isWhole
-    }
+    /// Its transactions, in order.
+    public var transactions: [CommittedTransaction] { receipts.map { .init(block: reference, receipt: $0) } }
+}
 
+extension CommittedBlock {
     /// Reads a packed block. Nil if its header cannot be read.
     public init?(packed bytes: [UInt8]) {
         let block = try? SignedBlock(parsing: bytes)
         guard let header = block?.header ?? (try? BlockHeader(parsingPrefixOf: bytes)) else { return nil }
         reference = Reference(number: header.number, id: header.id, slot: header.timestamp)
-        receipts = []
-        isWhole = true
-        // Without transactions.
+        // The block has no transactions.
         if header.transactionRoot == .zero { return }
         guard let block else {
             isWhole = false
@@ -77,31 +62,27 @@ public struct CommittedBlock: Hashable, Sendable {
     }
 }
 
+/// A transaction's receipt, and the committed block that contains it.
 public struct CommittedTransaction: Hashable, Sendable {
     public var block: CommittedBlock.Reference
     public var receipt: CommittedBlock.Receipt
-
-    public init(block: CommittedBlock.Reference, receipt: CommittedBlock.Receipt) {
-        self.block = block
-        self.receipt = receipt
-    }
 }
 
 /// The transactions of the latest committed blocks by id. It covers all blocks from `first` on, without gaps, and no
 /// others.
 public struct CommittedTransactions: Sendable {
-    /// The most transactions (about 30 MB) and blocks that are kept. The oldest blocks are removed.
-    public let limit: Int
-    public let blockLimit: Int
+    /// How many transactions (about 30 MB) and blocks are kept. The oldest blocks are removed first.
+    private let limit: Int
+    private let blockLimit: Int
 
     private struct Place {
-        /// Counts the appended blocks. Prepended blocks count down from there.
+        /// The block's sequence number. Appending counts up, and prepending counts down.
         var block: Int
         var receipt: Int
     }
 
     private var blocks: Deque<CommittedBlock> = []
-    /// The number of `blocks.first`, in the same count.
+    /// The sequence number of `blocks.first`.
     private var firstPlace = 0
     private var places: [TransactionID: Place] = [:]
     private var receiptCount = 0
@@ -135,7 +116,7 @@ public struct CommittedTransactions: Sendable {
         while receiptCount > limit || blocks.count > blockLimit, blocks.count > 1 { dropFirst() }
     }
 
-    /// Adds the block that was committed before `first`. False: there is no room for it or earlier blocks.
+    /// Adds the block that was committed before `first`. Returns false if it is incomplete or there is no room.
     @discardableResult
     public mutating func prepend(_ block: CommittedBlock) -> Bool {
         guard block.isWhole, receiptCount + block.receipts.count <= limit, blocks.count < blockLimit else {
@@ -150,13 +131,7 @@ public struct CommittedTransactions: Sendable {
         return true
     }
 
-    /// Blocks before the next one are missing.
-    public mutating func removeAll() {
-        blocks = []
-        firstPlace = 0
-        places = [:]
-        receiptCount = 0
-    }
+    public mutating func removeAll() { self = Self(limit: limit, blockLimit: blockLimit) }
 
     private mutating func dropFirst() {
         let block = blocks.removeFirst()
@@ -169,7 +144,7 @@ public struct CommittedTransactions: Sendable {
 }
 
 extension CommittedTransaction {
-    /// In the format of nodeos's response, but without the trace, which this peer does not have.
+    /// A response in nodeos's format, but without the trace, which this peer does not have.
     public var inNodeosForm: String {
         let time = block.slot.description.dropLast()
         return """

@@ -6,11 +6,11 @@ import CZlib
 /// Decompresses transactions that a wallet compressed with zlib.
 public enum Inflate {
     /// The most bytes that nodeos decompresses of one transaction (`transaction.cpp`, `read_limiter`).
-    public static let greatestSize = 1 << 20
+    public static let maxSize = 1 << 20
 
     /// Nil if `bytes` are not a complete zlib stream, or contain more than `limit` bytes. Like nodeos, ignores bytes
     /// after the stream. Allocates little more than `limit`.
-    public static func inflate(_ bytes: ArraySlice<UInt8>, limit: Int = greatestSize) -> [UInt8]? {
+    public static func inflate(_ bytes: ArraySlice<UInt8>, limit: Int = maxSize) -> [UInt8]? {
         var stream = z_stream()
         guard inflateInit_(&stream, ZLIB_VERSION, Int32(MemoryLayout<z_stream>.size)) == Z_OK else { return nil }
         defer { inflateEnd(&stream) }

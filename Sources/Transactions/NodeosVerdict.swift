@@ -26,53 +26,53 @@ public enum NodeosVerdict: Hashable, Sendable {
     case refused
 
     public init(_ reply: NodeosReply) {
-        let verdict = (200..<300).contains(reply.status) ? Self.success(reply.body) : Self.failure(reply.body)
-        self = verdict ?? .refused
+        let isSuccess = (200..<300).contains(reply.status)
+        self = (try? isSuccess ? Self.success(reply.body) : Self.failure(reply.body)) ?? .refused
     }
 
-    private static func success(_ body: [UInt8]) -> NodeosVerdict? {
+    private static func success(_ body: [UInt8]) throws(InvalidJSON) -> NodeosVerdict {
         var id: TransactionID?
         var hasFailed = false
-        do throws(InvalidJSON) {
-            var scanner = JSONScanner(body)
-            try scanner.object { scanner, name throws(InvalidJSON) in
-                switch name {
-                case "transaction_id": id = TransactionID(hex: try scanner.string())
-                case "processed":
+        var scanner = JSONScanner(body)
+        try scanner.object { scanner, name throws(InvalidJSON) in
+            switch name {
+            case "transaction_id": id = TransactionID(hex: try scanner.string())
+            case "processed":
+                if scanner.null() { return }
+                try scanner.member("except") { scanner throws(InvalidJSON) in
                     if scanner.null() { return }
-                    try scanner.object { scanner, name throws(InvalidJSON) in
-                        guard name == "except" else { return try scanner.skip() }
-                        if scanner.null() { return }
-                        hasFailed = true
-                        try scanner.skip()
-                    }
-                default: try scanner.skip()
+                    hasFailed = true
+                    try scanner.skip()
                 }
+            default: try scanner.skip()
             }
-            try scanner.end()
-        } catch {
-            return nil
         }
-        return hasFailed ? nil : id.map { .executed($0) }
+        try scanner.end()
+        guard let id, !hasFailed else { return .refused }
+        return .executed(id)
     }
 
-    private static func failure(_ body: [UInt8]) -> NodeosVerdict? {
+    private static func failure(_ body: [UInt8]) throws(InvalidJSON) -> NodeosVerdict {
         var code: UInt64 = 0
-        do throws(InvalidJSON) {
-            var scanner = JSONScanner(body)
-            try scanner.object { scanner, name throws(InvalidJSON) in
-                guard name == "error" else { return try scanner.skip() }
-                try scanner.object { scanner, name throws(InvalidJSON) in
-                    if name == "code" { code = try scanner.integer() } else { try scanner.skip() }
-                }
-            }
-        } catch {
-            return nil
+        var scanner = JSONScanner(body)
+        try scanner.member("error") { scanner throws(InvalidJSON) in
+            try scanner.member("code") { scanner throws(InvalidJSON) in code = try scanner.integer() }
         }
         switch code {
         case 3_040_008: return .duplicate
         case 3_040_005: return .expired
-        default: return nil
+        default: return .refused
+        }
+    }
+}
+
+extension JSONScanner {
+    /// Reads one member of an object, and skips the others.
+    package mutating func member(_ wanted: String, _ read: (inout JSONScanner) throws(InvalidJSON) -> Void)
+        throws(InvalidJSON)
+    {
+        try object { scanner, name throws(InvalidJSON) in
+            if name == wanted { try read(&scanner) } else { try scanner.skip() }
         }
     }
 }
@@ -84,7 +84,7 @@ extension NodeosReply {
         adding(#""block_num":\#(block.number),"block_id":"\#(block.id.hex)""#)
     }
 
-    /// The same with any members.
+    /// The response with these JSON members appended. Nil unless it is an object.
     public func adding(_ members: String) -> NodeosReply? {
         func isText(_ byte: UInt8) -> Bool { ![0x20, 0x09, 0x0a, 0x0d].contains(byte) }
         guard let end = body.lastIndex(where: isText), body[end] == UInt8(ascii: "}"),

@@ -7,7 +7,7 @@ public enum PeerCall: Hashable, Sendable {
     case transaction(TransactionCall, body: [UInt8])
     /// Asks for the peer's status, as in the HTTP API.
     case status
-    /// Asks for leadership, and for writing this log record of who wanted it.
+    /// Asks the leader to transfer leadership to the caller, and to log this record of who requested it.
     case handOver(record: [UInt8])
     /// An API call that this peer forwards: a `ForwardedCall`.
     case request([UInt8])
@@ -16,7 +16,7 @@ public enum PeerCall: Hashable, Sendable {
     private static let statusCode: UInt8 = 2
     private static let handOverCode: UInt8 = 3
     private static let requestCode: UInt8 = 4
-    /// Before the response to a request.
+    /// The first byte of the response to `request`.
     private static let answerCode: UInt8 = 6
 
     public func encoded() -> [UInt8] {

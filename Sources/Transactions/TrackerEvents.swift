@@ -3,12 +3,14 @@
 import Antelope
 import Raft
 
+/// The inputs, outputs and limits of the tracker.
 extension TransactionTracker {
     /// Numbers the waiting clients.
     public typealias Ticket = UInt64
     /// Numbers the attempts to give a transaction to a nodeos.
     public typealias Attempt = UInt64
 
+    /// What a client waits for.
     public enum Wait: Hashable, Sendable {
         /// A nodeos has executed the transaction into its current block.
         case executed
@@ -16,6 +18,7 @@ extension TransactionTracker {
         case committed
     }
 
+    /// A client's request to get a transaction into the chain.
     public struct HandIn: Hashable, Sendable {
         public var ticket: Ticket
         public var call: TransactionCall
@@ -25,14 +28,11 @@ extension TransactionTracker {
         public var wait: Wait
         public var deadline: Instant
 
-        public init(
-            ticket: Ticket, call: TransactionCall, body: [UInt8], transaction: UnpackedTransaction?, wait: Wait,
-            deadline: Instant
-        ) {
+        public init(ticket: Ticket, call: TransactionCall, body: [UInt8], wait: Wait, deadline: Instant) {
             self.ticket = ticket
             self.call = call
             self.body = body
-            self.transaction = transaction
+            transaction = call.transaction(in: body)
             self.wait = wait
             self.deadline = deadline
         }
@@ -49,11 +49,12 @@ extension TransactionTracker {
         }
     }
 
+    /// The result of one attempt.
     public enum Outcome: Hashable, Sendable {
         case answered(NodeosReply)
         /// No nodeos has received it, for this reason.
         case notTaken(String)
-        /// A nodeos may have received it; why this is unknown.
+        /// A nodeos may have received it. The text says why there is no response.
         case unknown(String)
     }
 
@@ -81,7 +82,7 @@ extension TransactionTracker {
         /// A transaction was finished. For the log.
         case ended(TransactionID?, Ending, after: Duration)
         /// This many transactions were given to a new leader again. For the log.
-        case givenAgain(Int, Leader)
+        case resent(Int, Leader)
     }
 
     public enum Ending: Hashable, Sendable { case committed, rejected, expired, unknown }
@@ -111,8 +112,9 @@ extension TransactionTracker {
         public var since: CommittedBlock.Reference
     }
 
+    /// What is known about a transaction when its client's time is up.
     public struct Unknown: Hashable, Sendable {
-        /// Nil: neither the body nor a nodeos's response told the id.
+        /// Nil if the id could be read neither from the body nor from a response of nodeos.
         public var id: TransactionID?
         public var expiration: UInt32?
         /// A nodeos may have it.
@@ -125,6 +127,7 @@ extension TransactionTracker {
         public var isShuttingDown: Bool
     }
 
+    /// A range of committed blocks, including both ends.
     public struct ClosedReferences: Hashable, Sendable {
         public var first: CommittedBlock.Reference
         public var last: CommittedBlock.Reference
@@ -146,7 +149,7 @@ extension TransactionTracker {
     }
 
     public struct Bounds: Hashable, Sendable {
-        /// Waiting transactions, and waiting clients.
+        /// How many transactions may wait, and how many clients.
         public var waiting = 10_000
         /// All their bodies together, in bytes.
         public var bytes = 64 << 20
@@ -154,22 +157,22 @@ extension TransactionTracker {
         public var replyBytes = 128 << 20
         /// Attempts in progress.
         public var attempts = 64
-        /// Time before the next attempt after the leader did not accept one: the first and the longest.
+        /// The pause after the leader did not accept a transaction. It doubles up to the second value.
         public var firstBackoff = Duration.milliseconds(20)
-        public var greatestBackoff = Duration.milliseconds(250)
+        public var maxBackoff = Duration.milliseconds(250)
         /// Time before a transaction is sent again that a nodeos executed, but no block contains: nodeos may have been
         /// restarted. It doubles up to the second value.
-        public var again = Duration.seconds(3)
-        public var greatestAgain = Duration.seconds(24)
-        /// The same if it is unknown whether a nodeos received it.
-        public var againIfUnknown = Duration.milliseconds(250)
+        public var resendDelay = Duration.seconds(3)
+        public var maxResendDelay = Duration.seconds(24)
+        /// The time before a transaction is sent again if it is unknown whether a nodeos received it.
+        public var resendDelayIfUnknown = Duration.milliseconds(250)
         /// After an earlier attempt, a refusal is final only after this many committed blocks: the one that a peer may
         /// lack, and the next.
         public var blocksAfterRefusal = 2
         /// Remembered expired transactions.
         public var expired = 20_000
         /// The longest time until expiration that the chain accepts, in seconds (`max_transaction_lifetime`).
-        public var greatestLifetime: UInt32 = 3600
+        public var maxLifetime: UInt32 = 3600
 
         public init() {}
     }

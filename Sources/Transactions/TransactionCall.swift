@@ -1,10 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 //
-// Transactions that wait until a committed block contains them. Only then the client gets its response. If the leader
-// changes, they are given to the new one again; the chain refuses duplicates.
+// Transactions that wait until a committed block contains them. Only then does the client get its response. If the
+// leader changes, they are given to the new one again; the chain refuses duplicates.
 //
 // Read in this order: TransactionCall, NodeosVerdict, CommittedTransactions, TrackerEvents, TransactionTracker,
-// PeerCall.
+// TrackerAttempts, TrackerCommits, PeerCall.
 
 import Antelope
 
@@ -18,34 +18,24 @@ public enum TransactionCall: String, Hashable, Sendable, CaseIterable {
 
     /// Largest body in bytes: nodeos's default for `max-body-size`.
     public static let longestBody = 2 << 20
-}
 
-/// The body of such a call, as far as it can be read here. Other bodies are sent to nodeos as well, and its response
-/// then contains the id.
-public struct TransactionBody: Hashable, Sendable {
-    /// Nil: the body is not in the packed form, or cannot be read.
-    public let transaction: UnpackedTransaction?
-
-    public init(_ body: [UInt8], of call: TransactionCall) {
-        transaction = (try? Self.packed(in: body, of: call)).flatMap { packed in
-            UnpackedTransaction(packed.bytes[...], packed.compression)
-        }
+    /// Reads the transaction from a request body. Nil if the body is not in the packed form or cannot be read. Such a
+    /// body is sent to nodeos all the same, and the id is taken from its response.
+    public func transaction(in body: [UInt8]) -> UnpackedTransaction? {
+        (try? packed(in: body)).flatMap { UnpackedTransaction($0.bytes[...], $0.compression) }
     }
 
     private typealias Packed = (compression: PackedTransaction.Compression, bytes: [UInt8])
 
-    private static func packed(in body: [UInt8], of call: TransactionCall) throws(InvalidJSON) -> Packed {
+    private func packed(in body: [UInt8]) throws(InvalidJSON) -> Packed? {
         var scanner = JSONScanner(body)
         var packed: Packed?
-        switch call {
-        case .pushTransaction, .sendTransaction: packed = try members(&scanner)
+        switch self {
+        case .pushTransaction, .sendTransaction: packed = try Self.members(&scanner)
         case .sendTransaction2:
-            try scanner.object { scanner, name throws(InvalidJSON) in
-                if name == "transaction" { packed = try members(&scanner) } else { try scanner.skip() }
-            }
+            try scanner.member("transaction") { scanner throws(InvalidJSON) in packed = try Self.members(&scanner) }
         }
         try scanner.end()
-        guard let packed else { throw scanner.invalid("a transaction") }
         return packed
     }
 
@@ -63,7 +53,7 @@ public struct TransactionBody: Hashable, Sendable {
         return (compression, bytes)
     }
 
-    /// By name or number.
+    /// Accepts the compression's name or its number.
     private static func compression(
         _ scanner: inout JSONScanner
     ) throws(InvalidJSON) -> PackedTransaction.Compression {

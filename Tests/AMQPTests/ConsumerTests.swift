@@ -82,13 +82,13 @@ extension BrokerTests {
             var request = BrokerMessage("request")
             request.replyTo = replies
             request.correlationID = Array("nr-1 é".utf8)
-            request.headers = ["who": "a requester", "empty": ""]
+            request.headers = ["block-uuid-msg": "blocks", "who": "a requester", "empty": ""]
             try await broker.publish([request], to: queue)
             let session = try TestSession(port: broker.port, queue: queue) { delivery, consumer in
                 do {
                     try consumer.publish(
                         to: delivery.replyTo ?? "", correlationID: delivery.correlationID,
-                        headers: ["status": "202", "für": "dich"], contentType: "application/json", body: delivery.body)
+                        contentType: "application/json", body: delivery.body ?? [])
                 } catch {
                     Issue.record("\(error)")
                 }
@@ -96,12 +96,12 @@ extension BrokerTests {
             }
             try await session.delivered(1)
             let delivery = session.deliveries[0]
-            #expect(delivery.headers == ["who": "a requester", "empty": ""], "headers that are no texts are left out")
+            #expect(delivery.blockQueue == "blocks")
             #expect(!delivery.isRedelivered)
             let reply = try await value("the reply") { try await broker.take(from: replies).first }
             #expect(reply.text == "request")
             #expect(reply.correlationID == request.correlationID)
-            #expect(reply.headers == ["status": "202", "für": "dich"])
+            #expect(reply.headers == [:])
             #expect(reply.contentType == "application/json")
             try await session.close()
         }
@@ -131,7 +131,7 @@ extension BrokerTests {
             let session = try TestSession(port: relay.port, queue: queue) { delivery, consumer in
                 do {
                     try consumer.publish(
-                        to: replies, correlationID: nil, headers: [:], contentType: "text/plain", body: delivery.body)
+                        to: replies, correlationID: nil, contentType: "text/plain", body: delivery.body ?? [])
                 } catch {
                     Issue.record("\(error)")
                 }
@@ -161,7 +161,7 @@ extension BrokerTests {
             let session = try TestSession(port: broker.port, queue: queue) { delivery, consumer in
                 do {
                     try consumer.publish(
-                        to: replies, correlationID: nil, headers: [:], contentType: "text/plain", body: delivery.body)
+                        to: replies, correlationID: nil, contentType: "text/plain", body: delivery.body ?? [])
                 } catch {
                     Issue.record("\(error)")
                 }
@@ -186,7 +186,7 @@ extension BrokerTests {
             let session = try TestSession(port: broker.port, queue: queue, prefetch: 1) { delivery, consumer in
                 do {
                     try consumer.publish(
-                        to: "nobody", correlationID: "1", headers: [:], contentType: "text/plain", body: [1])
+                        to: "nobody", correlationID: "1", contentType: "text/plain", body: [1])
                 } catch {
                     Issue.record("\(error)")
                 }
@@ -205,26 +205,22 @@ extension BrokerTests {
             try await session.onLoop { consumer in
                 let long = String(repeating: "x", count: 256)
                 func publish(
-                    to name: String? = nil, id: String? = nil, headers: [String: String] = [:], type: String = "",
+                    to name: String? = nil, id: String? = nil, type: String = "",
                     body: [UInt8] = []
                 ) throws(AMQPPublishError) {
                     try consumer.publish(
-                        to: name ?? queue, correlationID: id, headers: headers, contentType: type, body: body)
+                        to: name ?? queue, correlationID: id, contentType: type, body: body)
                 }
                 #expect(throws: AMQPPublishError.self) { try publish(to: long) }
                 #expect(throws: AMQPPublishError.self) { try publish(id: long) }
                 #expect(throws: AMQPPublishError.self) { try publish(type: long) }
-                #expect(throws: AMQPPublishError.self) { try publish(headers: [long: ""]) }
-                #expect(throws: AMQPPublishError.self) {
-                    try publish(headers: ["a": String(repeating: "x", count: 2048)])
-                }
                 #expect(throws: AMQPPublishError.self) {
                     try publish(body: [UInt8](repeating: 0, count: AMQPConsumer.maxBodyBytes + 1))
                 }
                 // The longest of everything goes.
                 let longest = String(repeating: "x", count: 255)
                 try publish(
-                    id: longest, headers: [longest: String(repeating: "x", count: 2048 - 6 - 255)], type: longest,
+                    id: longest, type: longest,
                     body: [UInt8](repeating: 7, count: AMQPConsumer.maxBodyBytes))
             }
             try await session.delivered(1)
@@ -248,8 +244,7 @@ extension BrokerTests {
             try await session.delivered(sizes.count)
             for (delivery, body) in zip(session.deliveries, bodies) {
                 let isTooLarge = body.count > limit
-                #expect(delivery.isTooLarge == isTooLarge, "\(body.count) bytes")
-                #expect(delivery.body == (isTooLarge ? [] : body), "\(body.count) bytes, came: \(delivery.body.count)")
+                #expect(delivery.body == (isTooLarge ? nil : body), "\(body.count) bytes")
             }
             try await session.close()
             #expect(try await broker.depth(queue) == 0)
@@ -315,14 +310,6 @@ extension BrokerTests {
 
         @Test func theyComeBackInOrderAfterAClose() async throws {
             try await messagesComeBackInOrder { session, _ in try await session.close() }
-        }
-
-        @Test func theyComeBackInOrderWhenTheConsumerIsGivenUp() async throws {
-            try await messagesComeBackInOrder { session, _ in
-                session.giveUp()
-                let reason = try await session.ended()
-                #expect(reason == .asked)
-            }
         }
 
         @Test func theyComeBackInOrderWhenTheConsumerIsKilled() async throws {

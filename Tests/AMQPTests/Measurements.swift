@@ -27,8 +27,8 @@ extension BrokerTests {
                     guard delivery.tag <= part else { return }
                     if isReplying {
                         try? consumer.publish(
-                            to: "nobody", correlationID: "1", headers: ["a": "b"], contentType: "application/json",
-                            body: delivery.body)
+                            to: "nobody", correlationID: "1", contentType: "application/json",
+                            body: delivery.body ?? [])
                     }
                     consumer.acknowledge(delivery.tag)
                 }

@@ -25,8 +25,8 @@ extension BrokerTests {
             let session = try TestSession(port: broker.port, queue: queue) { delivery, consumer in
                 do {
                     try consumer.publish(
-                        to: delivery.replyTo ?? "", correlationID: nil, headers: [:], contentType: "text/plain",
-                        body: delivery.body)
+                        to: delivery.replyTo ?? "", correlationID: nil, contentType: "text/plain",
+                        body: delivery.body ?? [])
                 } catch { Issue.record("\(error)") }
                 consumer.acknowledge(delivery.tag)
             }
@@ -85,8 +85,8 @@ extension BrokerTests {
                 Issue.record("\(refused.events)")
                 return
             }
-            var settings = try AMQPSettings(
-                address: AMQPAddress(host: "127.0.0.1", port: broker.port, password: "guest", virtualHost: "/"),
+            var settings = AMQPSettings(
+                host: "127.0.0.1", port: broker.port, password: "guest", virtualHost: "/",
                 queue: queue, prefetch: 10)
             settings.isExclusive = false
             let session = TestSession(settings)

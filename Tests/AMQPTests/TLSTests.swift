@@ -6,6 +6,7 @@ import NIOCore
 import Testing
 
 @testable import BrokerHarness
+@testable import Configuration
 @testable import Harness
 
 extension BrokerTests {
@@ -22,17 +23,18 @@ extension BrokerTests {
             try await broker.publish(
                 numbers(0..<500) + [BrokerMessage(body: .init(repeating: 1, count: 1 << 20))], to: "q")
             let port = try #require(broker.tlsPort)
-            let identity = AMQPSettings.TLS.Identity(
-                certificateFile: files.file("client.pem"), keyFile: files.file("client.key"))
+            func tls(roots: String, key: String = "client.key") -> QueueSettings.TLS {
+                .init(rootFile: roots, certificateFile: files.file("client.pem"), keyFile: files.file(key))
+            }
 
-            func session(_ host: String, _ tls: AMQPSettings.TLS) throws -> TestSession {
-                try TestSession(
+            func session(_ host: String, _ tls: QueueSettings.TLS) throws -> TestSession {
+                TestSession(
                     AMQPSettings(
-                        address: AMQPAddress(security: .tls, host: host, port: port), queue: "q", prefetch: 50,
+                        host: host, port: port, queue: "q", prefetch: 50,
                         connectTimeout: .seconds(60), tls: tls)
                 ) { delivery, consumer in consumer.acknowledge(delivery.tag) }
             }
-            func refused(_ host: String, _ tls: AMQPSettings.TLS, _ words: String...) async throws {
+            func refused(_ host: String, _ tls: QueueSettings.TLS, _ words: String...) async throws {
                 let session = try session(host, tls)
                 guard case .cannotConnect(let text) = try await session.ended() else {
                     Issue.record("\(session.events)")
@@ -41,26 +43,17 @@ extension BrokerTests {
                 for word in words { #expect(text.contains(word), "\(text)") }
             }
 
-            let right = AMQPSettings.TLS(rootsFile: files.file("root.pem"), identity: identity)
-            try await refused("localhost", .init(rootsFile: files.file("other.pem"), identity: identity), "descend")
-            try await refused("localhost", .init(identity: identity), "descend", AMQPSettings.TLS.systemRoots)
+            let right = tls(roots: files.file("root.pem"))
+            try await refused("localhost", tls(roots: files.file("other.pem")), "descend")
+            try await refused("localhost", tls(roots: systemRoots), "descend", systemRoots)
             try await refused("127.0.0.1", right, "not for that IP address")
-            try await refused("localhost", .init(rootsFile: files.file("root.pem")), "certificate from this side")
-            try await refused("localhost", .init(rootsFile: files.file("no-such.pem")), "no-such.pem")
-            let mixed = AMQPSettings.TLS.Identity(
-                certificateFile: files.file("client.pem"), keyFile: files.file("server.key"))
+            try await refused("localhost", .init(rootFile: files.file("root.pem")), "certificate from this side")
+            try await refused("localhost", .init(rootFile: files.file("no-such.pem")), "no-such.pem")
             try await refused(
-                "localhost", .init(rootsFile: files.file("root.pem"), identity: mixed), "belong together")
-
-            let loose = AMQPSettings.TLS(
-                identity: identity, peerVerification: .off, hostNameVerification: .off)
-            let unverified = try session("127.0.0.1", loose)
-            try await unverified.opened()
-            try await unverified.close()
+                "localhost", tls(roots: files.file("root.pem"), key: "server.key"), "belong together")
 
             let good = try session("localhost", right)
-            let before = unverified.deliveries.count
-            try await good.delivered(501 - before)
+            try await good.delivered(501)
             try await good.close()
             #expect(try await broker.depth("q") == 0)
         }
@@ -75,11 +68,11 @@ extension BrokerTests {
                     keyFile: files.file("server.key"), wantsCertificate: false))
             try await broker.declare("q")
             try await broker.publish(numbers(0..<3), to: "q")
-            let session = try TestSession(
+            let session = TestSession(
                 AMQPSettings(
-                    address: AMQPAddress(security: .tls, host: "127.0.0.1", port: try #require(broker.tlsPort)),
+                    host: "127.0.0.1", port: try #require(broker.tlsPort),
                     queue: "q", prefetch: 50, connectTimeout: .seconds(60),
-                    tls: .init(rootsFile: files.file("root.pem")))
+                    tls: .init(rootFile: files.file("root.pem")))
             ) { delivery, consumer in consumer.acknowledge(delivery.tag) }
             try await session.delivered(3)
             try await session.close()

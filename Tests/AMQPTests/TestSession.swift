@@ -1,23 +1,25 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import AMQP
 import Foundation
 import Logging
 import NIOConcurrencyHelpers
 import NIOCore
 import NIOPosix
+import Queue
 import Testing
 
+@testable import AMQP
 @testable import BrokerHarness
+@testable import Configuration
 @testable import Harness
 
 /// A consumer and all that it has reported.
 final class TestSession: Sendable {
     /// What to do with a delivery, on the event loop.
-    typealias Answer = @Sendable (AMQPDelivery, AMQPConsumer) -> Void
+    typealias Answer = @Sendable (OrderedQueue.Delivery, AMQPConsumer) -> Void
 
     private struct State {
-        var consumer: AMQPConsumer?
+        var consumer: NIOLoopBound<AMQPConsumer>?
         var events: [AMQPEvent] = []
     }
 
@@ -35,9 +37,9 @@ final class TestSession: Sendable {
                     state.events.append(event)
                     return state.consumer
                 }
-                if case .delivered(let delivery) = event, let consumer { answer(delivery, consumer) }
+                if case .delivered(let delivery) = event, let consumer { answer(delivery, consumer.value) }
             }
-            state.withLockedValue { $0.consumer = consumer }
+            state.withLockedValue { $0.consumer = NIOLoopBound(consumer, eventLoop: Self.loop) }
         }.wait()
     }
 
@@ -47,8 +49,8 @@ final class TestSession: Sendable {
         password: String = "guest", vhost: String = "/", answer: @escaping Answer = { _, _ in }
     ) throws {
         self.init(
-            try AMQPSettings(
-                address: AMQPAddress(host: "127.0.0.1", port: port, password: password, virtualHost: vhost),
+            AMQPSettings(
+                host: "127.0.0.1", port: port, password: password, virtualHost: vhost,
                 queue: queue,
                 prefetch: prefetch, heartbeatSeconds: heartbeat, connectTimeout: connectTimeout), answer: answer)
     }
@@ -56,8 +58,8 @@ final class TestSession: Sendable {
     func onLoop(_ body: @escaping @Sendable (AMQPConsumer) throws -> Void) async throws {
         let state = state
         try await Self.loop.submit {
-            guard let consumer = state.withLockedValue({ $0.consumer }) else { throw BrokerError("it was given up") }
-            try body(consumer)
+            guard let consumer = state.withLockedValue({ $0.consumer }) else { throw BrokerError("it has not started") }
+            try body(consumer.value)
         }.get()
     }
 
@@ -66,19 +68,16 @@ final class TestSession: Sendable {
     /// Of events.
     var count: Int { state.withLockedValue { $0.events.count } }
 
-    var deliveries: [AMQPDelivery] {
+    var deliveries: [OrderedQueue.Delivery] {
         events.compactMap { if case .delivered(let delivery) = $0 { delivery } else { nil } }
     }
 
-    var texts: [String] { deliveries.map { String(decoding: $0.body, as: UTF8.self) } }
+    var texts: [String] { deliveries.map { String(decoding: $0.body ?? [], as: UTF8.self) } }
 
     var closed: AMQPCloseReason? {
         for case .closed(let reason) in events { return reason }
         return nil
     }
-
-    /// Lets go of the consumer without closing it.
-    func giveUp() { state.withLockedValue { $0.consumer = nil } }
 
     func opened() async throws {
         try await eventually("the session opens") {
@@ -117,3 +116,24 @@ func newQueue() -> String { "queue-\(UUID().uuidString)" }
 
 func numbers(_ range: Range<Int>) -> [BrokerMessage] { range.map { BrokerMessage("\($0)") } }
 func texts(_ range: Range<Int>) -> [String] { range.map { "\($0)" } }
+
+let systemRoots = "/etc/ssl/certs/ca-certificates.crt"
+
+extension AMQPSettings {
+    init(
+        host: String, port: Int, password: String = "guest", virtualHost: String = "/", queue: String, prefetch: Int,
+        heartbeatSeconds: Int = 2, connectTimeout: TimeAmount = .seconds(5), tls: QueueSettings.TLS? = nil
+    ) {
+        var settings = QueueSettings()
+        settings.address.endpoint = .init(host: host, port: port)
+        settings.address.isTLS = tls != nil
+        settings.address.password = password
+        settings.address.virtualHost = virtualHost
+        settings.queue = queue
+        settings.queueSize = prefetch
+        settings.heartbeatSeconds = heartbeatSeconds
+        settings.tls = tls
+        self.init(settings, connectionName: "prodha")
+        self.connectTimeout = connectTimeout
+    }
+}

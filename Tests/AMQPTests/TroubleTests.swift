@@ -7,6 +7,7 @@ import NIOCore
 import Testing
 
 @testable import BrokerHarness
+@testable import Configuration
 @testable import Harness
 
 extension BrokerTests {
@@ -67,8 +68,8 @@ extension BrokerTests {
         }
 
         @Test func aNameThatIsNotKnown() async throws {
-            let settings = try AMQPSettings(
-                address: AMQPAddress(host: "no-such-host.invalid", port: 5672), queue: "q", prefetch: 1)
+            let settings = AMQPSettings(
+                host: "no-such-host.invalid", port: 5672, queue: "q", prefetch: 1)
             try await expect(TestSession(settings), "no-such-host.invalid")
         }
 
@@ -83,9 +84,9 @@ extension BrokerTests {
         @Test func aListenerThatSaysNothingWhereTLSIsWanted() async throws {
             let listener = try LoopbackServer { connection in waitForEnd(connection) }
             defer { listener.stop() }
-            let settings = try AMQPSettings(
-                address: AMQPAddress(security: .tls, host: "127.0.0.1", port: listener.port), queue: "q", prefetch: 1,
-                connectTimeout: .milliseconds(300))
+            let settings = AMQPSettings(
+                host: "127.0.0.1", port: listener.port, queue: "q", prefetch: 1,
+                connectTimeout: .milliseconds(300), tls: .init(rootFile: systemRoots))
             try await expect(TestSession(settings), "did not answer in time")
         }
 
@@ -117,9 +118,9 @@ extension BrokerTests {
 
         @Test func aListenerThatSpeaksNoTLS() async throws {
             let broker = try await Broker.shared()
-            let settings = try AMQPSettings(
-                address: AMQPAddress(security: .tls, host: "127.0.0.1", port: broker.port), queue: "q", prefetch: 1,
-                connectTimeout: .seconds(60))
+            let settings = AMQPSettings(
+                host: "127.0.0.1", port: broker.port, queue: "q", prefetch: 1,
+                connectTimeout: .seconds(60), tls: .init(rootFile: systemRoots))
             try await expect(TestSession(settings), "TLS")
         }
 
@@ -210,7 +211,7 @@ extension BrokerTests {
             try await stuck.onLoop { consumer in
                 for _ in 0..<8 {
                     try consumer.publish(
-                        to: "nobody", correlationID: nil, headers: [:], contentType: "",
+                        to: "nobody", correlationID: nil, contentType: "",
                         body: [UInt8](repeating: 0, count: AMQPConsumer.maxBodyBytes))
                 }
             }
@@ -231,7 +232,7 @@ extension BrokerTests {
                 try String(contentsOf: broker.log, encoding: .utf8).contains("memory resource limit alarm set")
             }
             try await session.onLoop { consumer in
-                try consumer.publish(to: "nobody", correlationID: nil, headers: [:], contentType: "", body: [1])
+                try consumer.publish(to: "nobody", correlationID: nil, contentType: "", body: [1])
                 for tag in 1...10 { consumer.acknowledge(UInt64(tag)) }
             }
             // Once the reply is given up.
@@ -256,7 +257,7 @@ extension BrokerTests {
             try await session.onLoop { consumer in
                 for _ in 0..<4 {
                     try consumer.publish(
-                        to: "nobody", correlationID: nil, headers: [:], contentType: "",
+                        to: "nobody", correlationID: nil, contentType: "",
                         body: [UInt8](repeating: 0, count: AMQPConsumer.maxBodyBytes))
                 }
             }
@@ -276,7 +277,7 @@ extension BrokerTests {
             try await session.onLoop { consumer in
                 for _ in 0..<10 {
                     try consumer.publish(
-                        to: "nobody", correlationID: nil, headers: [:], contentType: "",
+                        to: "nobody", correlationID: nil, contentType: "",
                         body: [UInt8](repeating: 0, count: AMQPConsumer.maxBodyBytes))
                 }
             }
@@ -288,23 +289,18 @@ extension BrokerTests {
             let queue = newQueue()
             try await broker.declare(queue)
             try await broker.publish(numbers(0..<5), to: queue)
-            func cycle(_ number: Int) async throws {
+            func cycle() async throws {
                 let session = try await BrokerTests.Consumers().openWhenFree(broker.port, queue, isAcknowledging: false)
                 try await session.delivered(5)
-                if number.isMultiple(of: 2) {
-                    try await session.close()
-                } else {
-                    session.giveUp()
-                    #expect(try await session.ended() == .asked)
-                }
+                try await session.close()
                 let refused = try TestSession(port: broker.port, queue: "nothing-here")
                 try await refused.ended()
             }
             // What is set up once and stays.
-            for number in 0..<2 { try await cycle(number) }
+            for _ in 0..<2 { try await cycle() }
             try await eventually("the threads have ended") { threads(named: "prodha-amqp") == 0 }
             let before = try openFiles()
-            for number in 0..<50 { try await cycle(number) }
+            for _ in 0..<50 { try await cycle() }
             try await eventually("the threads have ended") { threads(named: "prodha-amqp") == 0 }
             try await eventually("the file descriptors are closed") {
                 let now = try openFiles()

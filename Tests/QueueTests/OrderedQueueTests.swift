@@ -4,7 +4,9 @@ import Antelope
 import Queue
 import Raft
 import Testing
-import Transactions
+import Vocabulary
+
+@testable import Transactions
 
 @Suite struct OrderedQueueTests {
     private let samples = (0..<8).map { Sample(UInt16($0)) }
@@ -39,8 +41,8 @@ import Transactions
         #expect(stage.queue.waiting == 0 && stage.queue.counters.committed == 1)
     }
 
-    @Test(arguments: OrderedQueue.AckMode.allCases)
-    func theModeSaysWhenTheBrokerForgetsAndNotWhenTheClientHears(_ mode: OrderedQueue.AckMode) throws {
+    @Test(arguments: AckMode.allCases)
+    func theModeSaysWhenTheBrokerForgetsAndNotWhenTheClientHears(_ mode: AckMode) throws {
         let stage = Stage(mode)
         stage.deliver(1, samples[0], replyTo: "r")
         #expect(stage.acknowledged == (mode == .received ? [1] : []))
@@ -52,8 +54,8 @@ import Transactions
     }
 
     /// The broker gives more for each one that it may forget: without a bound the whole queue would come.
-    @Test(arguments: [OrderedQueue.AckMode.received, .executed])
-    func whatTheBrokerHasForgottenIsBounded(_ mode: OrderedQueue.AckMode) throws {
+    @Test(arguments: [AckMode.received, .executed])
+    func whatTheBrokerHasForgottenIsBounded(_ mode: AckMode) throws {
         let stage = Stage(mode, limit: 2)
         for tag in 0..<5 { stage.deliver(UInt64(tag + 1), samples[tag]) }
         for sample in samples[0..<5] { stage.step(.outcome(sample.executed)) }

@@ -7,10 +7,11 @@ import Testing
 /// The bytes are those that EOSIO-Taurus's types describe (`amqp_trace_types.hpp`, `ship_protocol.hpp`).
 @Suite struct PackedReplyTests {
     private func packed(_ json: String) -> String {
-        let reply = QueueReply(queue: "r", correlationID: "c", body: Array(json.utf8)).packed
+        let reply = QueueReply(queue: "r", correlationID: "c", body: Array(json.utf8))
         #expect(reply.queue == "r" && reply.correlationID == "c")
         let digits = Array("0123456789abcdef".utf8)
-        return String(decoding: reply.body.flatMap { [digits[Int($0 >> 4)], digits[Int($0 & 15)]] }, as: UTF8.self)
+        return String(
+            decoding: reply.packedBody.flatMap { [digits[Int($0 >> 4)], digits[Int($0 & 15)]] }, as: UTF8.self)
     }
 
     private let id = String(repeating: "ab", count: 32)

@@ -2,9 +2,10 @@
 
 import Queue
 import Raft
-import Transactions
+import Vocabulary
 
 @testable import Antelope
+@testable import Transactions
 
 /// A transaction without actions, told from others by its number.
 struct Sample {
@@ -44,7 +45,7 @@ struct Sample {
 
 func block(_ number: UInt32, _ samples: [Sample] = [], isWhole: Bool = true) throws -> CommittedBlock {
     CommittedBlock(
-        try reference(number), receipts: samples.map { receipt($0) }, isWhole: isWhole)
+        reference: try reference(number), receipts: samples.map { receipt($0) }, isWhole: isWhole)
 }
 
 func reference(_ number: UInt32) throws -> CommittedBlock.Reference {
@@ -74,7 +75,7 @@ final class Stage {
     private(set) var ended: String?
     var known: [TransactionID: CommittedTransaction] = [:]
 
-    init(_ mode: OrderedQueue.AckMode = .inBlock, limit: Int = 1000) { queue = OrderedQueue(mode: mode, limit: limit) }
+    init(_ mode: AckMode = .inBlock, limit: Int = 1000) { queue = OrderedQueue(mode: mode, limit: limit) }
 
     func step(_ event: OrderedQueue.Event) {
         if case .committed(let block) = event {
@@ -109,4 +110,17 @@ final class Stage {
 
 extension QueueReply {
     var text: String { String(decoding: body, as: UTF8.self) }
+}
+
+extension OrderedQueue.Delivery {
+    init(
+        tag: UInt64, body: [UInt8]?, isRedelivered: Bool = false, replyTo: String? = nil,
+        correlationID: String? = nil, blockQueue: String? = nil
+    ) {
+        self.init(tag: tag, isRedelivered: isRedelivered)
+        self.body = body
+        self.replyTo = replyTo
+        self.correlationID = correlationID
+        self.blockQueue = blockQueue
+    }
 }

@@ -10,7 +10,7 @@ import Testing
     private let stage = Stage()
 
     private func block(_ number: UInt32, _ transactions: ClosedRange<UInt64>) -> CommittedBlock {
-        CommittedBlock(stage.reference(number), receipts: transactions.map(receipt))
+        CommittedBlock(reference: stage.reference(number), receipts: transactions.map(receipt))
     }
 
     private func prepend(_ block: CommittedBlock, to index: inout CommittedTransactions) -> Bool {
@@ -47,9 +47,9 @@ import Testing
 
     @Test func blocksWithoutTransactionsAreBoundedToo() {
         var index = CommittedTransactions(limit: 1000, blockLimit: 3)
-        for number: UInt32 in 1...10 { index.append(CommittedBlock(stage.reference(number), receipts: [])) }
+        for number: UInt32 in 1...10 { index.append(CommittedBlock(reference: stage.reference(number), receipts: [])) }
         #expect(index.first == stage.reference(8) && index.last == stage.reference(10))
-        #expect(!prepend(CommittedBlock(stage.reference(7), receipts: []), to: &index))
+        #expect(!prepend(CommittedBlock(reference: stage.reference(7), receipts: []), to: &index))
     }
 
     /// One that was put off has a receipt when it comes and one when it is carried out.
@@ -71,11 +71,11 @@ import Testing
     @Test func afterABlockThatCannotBeReadItBeginsAnew() {
         var index = CommittedTransactions()
         index.append(block(10, 1...1))
-        index.append(CommittedBlock(stage.reference(11), receipts: [], isWhole: false))
+        index.append(CommittedBlock(reference: stage.reference(11), receipts: [], isWhole: false))
         #expect(index.first == nil && index[id(1)] == nil)
         index.append(block(12, 2...2))
         #expect(index.first == stage.reference(12))
-        #expect(!prepend(CommittedBlock(stage.reference(11), receipts: [], isWhole: false), to: &index))
+        #expect(!prepend(CommittedBlock(reference: stage.reference(11), receipts: [], isWhole: false), to: &index))
     }
 }
 
@@ -121,7 +121,7 @@ import Testing
                     case .unknown: #expect(stage.now >= client.deadline, "seed \(seed)")
                     case .overloaded: #expect(stage.tracker.counters.overloaded > 0, "seed \(seed)")
                     }
-                case .ended, .givenAgain: break
+                case .ended, .resent: break
                 }
             }
             #expect(stage.tracker.waiting <= bounds.waiting, "seed \(seed)")

@@ -18,7 +18,7 @@ private func deflated(_ bytes: [UInt8]) -> [UInt8] {
 }
 
 private func read(_ text: String, _ call: TransactionCall = .pushTransaction) -> UnpackedTransaction? {
-    TransactionBody(Array(text.utf8), of: call).transaction
+    call.transaction(in: Array(text.utf8))
 }
 
 /// What the real nodeos said of this transaction, tried by hand: its id, and the same id with bytes behind it.
@@ -111,7 +111,7 @@ private let recorded = (
         #expect(Inflate.inflate(bomb[...]) == nil)
         #expect(read(body(hex(bomb), #""zlib""#)) == nil)
         // To the byte.
-        let most = [UInt8](repeating: 7, count: Inflate.greatestSize)
+        let most = [UInt8](repeating: 7, count: Inflate.maxSize)
         #expect(Inflate.inflate(deflated(most)[...]) == most)
         #expect(Inflate.inflate(deflated(most + [7])[...]) == nil)
         #expect(Inflate.inflate(deflated([])[...]) == [])

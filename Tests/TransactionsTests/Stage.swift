@@ -28,16 +28,16 @@ final class Stage {
         _ ticket: UInt64, _ transaction: UnpackedTransaction?, body: [UInt8]? = nil,
         wait: TransactionTracker.Wait = .committed, timeout: Duration = .seconds(30)
     ) -> [TransactionTracker.Action] {
-        step(
-            .handedIn(
-                .init(
-                    ticket: ticket, call: .sendTransaction, body: body ?? transaction.map(bodyOf) ?? [],
-                    transaction: transaction, wait: wait, deadline: now + timeout)))
+        var handIn = TransactionTracker.HandIn(
+            ticket: ticket, call: .sendTransaction, body: body ?? transaction.map(bodyOf) ?? [],
+            wait: wait, deadline: now + timeout)
+        handIn.transaction = transaction
+        return step(.handedIn(handIn))
     }
 
     @discardableResult
     func commit(_ number: UInt32, _ transactions: [UInt64]) -> [TransactionTracker.Action] {
-        step(.committed(CommittedBlock(reference(number), receipts: transactions.map(receipt))))
+        step(.committed(CommittedBlock(reference: reference(number), receipts: transactions.map(receipt))))
     }
 
     func reference(_ number: UInt32) -> CommittedBlock.Reference {

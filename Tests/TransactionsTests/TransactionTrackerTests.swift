@@ -177,7 +177,7 @@ import Testing
         #expect(stage.step(.leader(nil)) == [])
         let actions = stage.step(.leader(stage.leader(3)))
         #expect(stage.sends(actions) == [1, 2, 3, 4])
-        #expect(actions.contains(.givenAgain(3, stage.leader(3))))
+        #expect(actions.contains(.resent(3, stage.leader(3))))
     }
 
     @Test func aNewTermOfTheSameLeaderIsAnotherLeader() {
@@ -334,7 +334,7 @@ import Testing
             if isGap {
                 stage.step(.gap)
             } else {
-                stage.step(.committed(CommittedBlock(stage.reference(500), receipts: [], isWhole: false)))
+                stage.step(.committed(CommittedBlock(reference: stage.reference(500), receipts: [], isWhole: false)))
             }
             stage.commit(1005, [])
             #expect(stage.answers(stage.commit(1011, [])) == [:], "gap \(isGap)")
@@ -508,7 +508,7 @@ import Testing
             stage.step(.outcome(number, executed(number)))
             stage.commit(UInt32(number), [number])
         }
-        #expect(stage.tracker.alarmCount <= 4 * 10 + 1)
+        #expect(stage.tracker.alarms.count <= 4 * 10 + 1)
         #expect(stage.tracker.waiting == 0)
     }
 }

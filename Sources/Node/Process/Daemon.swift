@@ -105,7 +105,7 @@ public enum Daemon {
             if !configuration.otherRegions.isEmpty {
                 node.attach(RegionBeacon(configuration.otherRegions, security: security.regions, node: node))
             }
-            if let queue = configuration.amqp { node.transactions.attach(try QueueService(queue, node: node)) }
+            if let queue = configuration.amqp { node.transactions.attach(QueueService(queue, node: node)) }
             mailbox.node = NIOLoopBound(node, eventLoop: eventLoop)
             let links = PeerLinks(
                 eventLoop: eventLoop, settings: settings.links, owner: node, logger: logger,

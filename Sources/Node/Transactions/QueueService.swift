@@ -14,7 +14,6 @@ import Transactions
 /// decides what happens to the messages. Runs on the node's event loop.
 final class QueueService {
     private struct Session {
-        let number: UInt64
         let consumer: AMQPConsumer
         /// The counters at the start of the session.
         let counters: OrderedQueue.Counters
@@ -23,10 +22,11 @@ final class QueueService {
         var isClosing = false
     }
 
-    private struct Trouble {
+    /// Why the queue cannot be consumed, and since when.
+    private struct Failure {
         var reason: AMQPCloseReason
         let since: Instant
-        /// It was logged that the problem lasts.
+        /// The error about a lasting failure has been logged.
         var isReported = false
     }
 
@@ -35,18 +35,17 @@ final class QueueService {
     private var brokerSettings: AMQPSettings
     private var session: Session?
     private var queue: OrderedQueue
-    private var lastSession: UInt64 = 0
     /// Set while the queue should be consumed but is not.
-    private var trouble: Trouble?
+    private var failure: Failure?
     private var nextAttempt: Instant?
     private var timer: Scheduled<Void>?
     private var rejections = OnceAMinute()
     private var lossWarnings = OnceAMinute()
     private var lostReplies: UInt64 = 0
     /// Consecutive sessions that received messages but finished none.
-    private var fruitless = 0
-    /// With the default interval of half a second: 32 s.
-    private static let mostDoublings = 6
+    private var stalledSessions = 0
+    /// How often the retry interval is doubled at most. The default of half a second grows to 32 s.
+    private static let maxDoublings = 6
     /// An operator stopped the consumption here. Another peer that produces may consume the queue.
     private var isHeld: Bool
     private var isStopped = false
@@ -60,12 +59,13 @@ final class QueueService {
 
     private let events = EventQueue<OrderedQueue.Event>()
 
-    init(_ settings: QueueSettings, node: Node) throws(AttachmentError) {
+    init(_ settings: QueueSettings, node: Node) {
         self.node = node
         self.settings = settings
         isHeld = settings.startsStopped
-        brokerSettings = try AMQPSettings(settings, peer: "\(node.settings.region)/\(node.settings.raft.id)")
-        queue = OrderedQueue(mode: OrderedQueue.AckMode(settings.ackMode), limit: settings.queueSize)
+        brokerSettings = AMQPSettings(
+            settings, connectionName: "prodha \(node.settings.region)/\(node.settings.raft.id)")
+        queue = OrderedQueue(mode: settings.ackMode, limit: settings.queueSize)
     }
 
     // MARK: - Sessions
@@ -77,11 +77,11 @@ final class QueueService {
         let mayConsume = !isHeld && node.visibleObstacle(at: now) == nil && !node.transactions.isLoading
         if mayConsume { return open(now) }
         // Another peer produces, or none.
-        trouble = nil
+        failure = nil
         close()
     }
 
-    /// Applies until the next call or the end of the process.
+    /// Stops or resumes consumption at this peer. The setting does not survive a restart.
     func hold(_ isHeld: Bool) {
         guard isHeld != self.isHeld else { return }
         self.isHeld = isHeld
@@ -95,14 +95,9 @@ final class QueueService {
     private func open(_ now: Instant) {
         guard session == nil else { return }
         if let nextAttempt, now < nextAttempt { return wake(in: nextAttempt - now) }
-        lastSession += 1
-        let number = lastSession
-        let service = NIOLoopBound(self, eventLoop: node.eventLoop)
-        let consumer = AMQPConsumer(brokerSettings, eventLoop: node.eventLoop, logger: node.logger) { event in
-            service.value.heard(event, in: number)
-        }
+        let consumer = AMQPConsumer(brokerSettings, eventLoop: node.eventLoop, logger: node.logger, handler: received)
         queue = OrderedQueue(mode: queue.mode, limit: queue.limit, counters: queue.counters)
-        session = Session(number: number, consumer: consumer, counters: queue.counters)
+        session = Session(consumer: consumer, counters: queue.counters)
     }
 
     private func close() {
@@ -132,17 +127,15 @@ final class QueueService {
         return promise.futureResult
     }
 
-    private func heard(_ event: AMQPEvent, in number: UInt64) {
-        guard session?.number == number else { return }
+    /// The event is always the current session's, because a new one is opened only after `.closed`.
+    private func received(_ event: AMQPEvent) {
         switch event {
         case .opened:
             session?.isOpen = true
             guard session?.isClosing == false else { return }
-            trouble = nil
+            failure = nil
             node.logger.notice("consumes the queue \(settings.queue) of \(settings.address)")
-        case .delivered(let delivery):
-            guard session?.isClosing == false else { return }
-            handle(.delivered(OrderedQueue.Delivery(delivery)))
+        case .delivered(let delivery): handle(.delivered(delivery))
         case .repliesLost(let queues, let why):
             lostReplies += UInt64(queues.count)
             guard let queue = queues.last, lossWarnings.isDue(Clock.now()) else { return }
@@ -153,14 +146,14 @@ final class QueueService {
         }
     }
 
-    /// Each session without progress counts against its messages, because a quorum queue drops messages that were
-    /// delivered too often (`x-delivery-limit`, 20).
+    /// Backs off after sessions without progress, because a quorum queue drops messages that were delivered too often
+    /// (`x-delivery-limit`, 20).
     private func pause(after session: Session?) -> Duration {
         let counters = queue.counters
-        let isFruitless =
+        let isStalled =
             counters.delivered > (session?.counters.delivered ?? 0) && counters.done == session?.counters.done
-        fruitless = isFruitless ? min(fruitless + 1, Self.mostDoublings) : 0
-        return settings.retryInterval * (1 << fruitless)
+        stalledSessions = isStalled ? min(stalledSessions + 1, Self.maxDoublings) : 0
+        return settings.retryInterval * (1 << stalledSessions)
     }
 
     private func ended(_ reason: AMQPCloseReason) {
@@ -168,8 +161,7 @@ final class QueueService {
         let pause = pause(after: session)
         queue.close()
         session = nil
-        stopped?.succeed()
-        stopped = nil
+        stopped.take()?.succeed()
         let now = Clock.now()
         nextAttempt = now + pause
         if case .singleActive = reason, brokerSettings.isExclusive {
@@ -182,20 +174,20 @@ final class QueueService {
         if reason == .asked {
             if wasOpen { node.logger.notice("stopped consuming the queue \(settings.queue)") }
         } else {
-            note(reason, now)
+            recordFailure(reason, now)
         }
         follow()
     }
 
     /// Logs a problem when it begins, and again if it lasts.
-    private func note(_ reason: AMQPCloseReason, _ now: Instant) {
-        var trouble = trouble ?? Trouble(reason: reason, since: now)
-        let isNew = self.trouble == nil
-        let time = now - trouble.since
-        let isLasting = time >= settings.retryTimeout && !trouble.isReported
-        trouble.reason = reason
-        if isLasting { trouble.isReported = true }
-        self.trouble = trouble
+    private func recordFailure(_ reason: AMQPCloseReason, _ now: Instant) {
+        var failure = failure ?? Failure(reason: reason, since: now)
+        let isNew = self.failure == nil
+        let time = now - failure.since
+        let isLasting = time >= settings.retryTimeout && !failure.isReported
+        failure.reason = reason
+        if isLasting { failure.isReported = true }
+        self.failure = failure
         if isLasting {
             node.logger.error(
                 """
@@ -213,12 +205,8 @@ final class QueueService {
 
     // MARK: - The queue
 
-    /// Must be called in the order of the log.
-    func committed(_ block: CommittedBlock) { handle(.committed(block)) }
-
-    func gap() { handle(.gap) }
-
-    private func handle(_ event: OrderedQueue.Event) {
+    /// Committed blocks must be passed in the order of the log.
+    func handle(_ event: OrderedQueue.Event) {
         node.eventLoop.preconditionInEventLoop()
         guard let session, !session.isClosing else { return }
         let index = node.transactions.tracker.index
@@ -232,14 +220,15 @@ final class QueueService {
         case .execute(let body, let packed):
             given.insert(packed)
             node.transactions.execute(.sendTransaction, body).assumeIsolated().whenSuccess { [weak self] outcome in
-                guard self?.session?.number == session.number else { return }
+                guard self?.session?.consumer === session.consumer else { return }
                 self?.handle(.outcome(outcome))
             }
         case .publish(let reply): publish(reply, session)
         case .acknowledge(let tag): session.consumer.acknowledge(tag)
         case .reject(let tag, let why):
             session.consumer.reject(tag)
-            warnOfRejection(why)
+            guard rejections.isDue(Clock.now()) else { return }
+            node.logger.warning("rejected a message of the queue \(settings.queue) that is not a transaction: \(why)")
         case .end(let why):
             node.logger.warning("the queue \(settings.queue) will deliver its messages again: \(why)")
             close()
@@ -254,19 +243,14 @@ final class QueueService {
         let (type, body) =
             switch settings.replyFormat {
             case .json: ("application/json", reply.body)
-            case .packed: ("application/octet-stream", reply.packed.body)
+            case .packed: ("application/octet-stream", reply.packedBody)
             }
         do throws(AMQPPublishError) {
             try session.consumer.publish(
-                to: reply.queue, correlationID: reply.correlationID, headers: [:], contentType: type, body: body)
+                to: reply.queue, correlationID: reply.correlationID, contentType: type, body: body)
         } catch {
             node.logger.warning("cannot send a reply to \(reply.queue): \(error)")
         }
-    }
-
-    private func warnOfRejection(_ why: String) {
-        guard rejections.isDue(Clock.now()) else { return }
-        node.logger.warning("rejected a message of the queue \(settings.queue) that is not a transaction: \(why)")
     }
 
     // MARK: - Status
@@ -275,7 +259,7 @@ final class QueueService {
         switch session {
         case let session? where session.isClosing: .idle
         case let session? where session.isOpen: .consuming
-        default: trouble != nil ? .failing : session == nil ? .idle : .connecting
+        default: failure != nil ? .failing : session == nil ? .idle : .connecting
         }
     }
 
@@ -284,7 +268,7 @@ final class QueueService {
         return StatusDocument.Queue(
             name: settings.queue, broker: "\(settings.address)", ackMode: settings.ackMode.rawValue, state: state,
             reason: state == .failing
-                ? trouble?.reason.description
+                ? failure?.reason.description
                 : isHeld ? "it is stopped at this peer: amqp_trx/start starts it" : nil,
             waiting: queue.waiting,
             delivered: counters.delivered,
@@ -296,62 +280,19 @@ final class QueueService {
         let counters = queue.counters
         page.gauge(
             "prodha_queue_consuming", "1 while this peer consumes the queue.", state == .consuming ? 1 : 0)
-        page.gauge("prodha_queue_failing", "1 while it should and cannot.", state == .failing ? 1 : 0)
+        page.gauge("prodha_queue_failing", "1 while this peer fails to consume the queue.", state == .failing ? 1 : 0)
         page.gauge("prodha_queue_waiting", "Messages that were delivered and are not done.", Double(queue.waiting))
         page.counter("prodha_queue_delivered_total", "Messages delivered.", counters.delivered)
         page.counter(
-            "prodha_queue_redelivered_total", "Of those, delivered before, to this or another peer.",
+            "prodha_queue_redelivered_total", "Messages that had been delivered before, to any peer.",
             counters.redelivered)
-        page.counter("prodha_queue_committed_total", "Of those, held by a committed block.", counters.committed)
-        page.counter("prodha_queue_failed_total", "Of those, refused by nodeos or expired.", counters.failed)
-        page.counter("prodha_queue_rejected_total", "Of those, no transaction.", counters.rejected)
+        page.counter("prodha_queue_committed_total", "Messages whose transaction was committed.", counters.committed)
+        page.counter("prodha_queue_failed_total", "Messages that nodeos refused or that expired.", counters.failed)
+        page.counter("prodha_queue_rejected_total", "Messages that were not transactions.", counters.rejected)
         page.counter(
             "prodha_queue_requeued_total", "Given back to the queue at the end of a session.", counters.requeued)
         page.counter(
             "prodha_queue_replies_lost_total", "Replies that the broker refused or did not confirm.", lostReplies)
         page.histogram("prodha_queue_seconds", "From a message's delivery to the commit of its block.", commitTime)
-    }
-}
-
-extension OrderedQueue.AckMode {
-    fileprivate init(_ mode: QueueSettings.AckMode) {
-        self =
-            switch mode {
-            case .received: .received
-            case .executed: .executed
-            case .inBlock: .inBlock
-            }
-    }
-}
-
-extension OrderedQueue.Delivery {
-    fileprivate init(_ delivery: AMQPDelivery) {
-        self.init(
-            tag: delivery.tag, body: delivery.isTooLarge ? nil : delivery.body, isRedelivered: delivery.isRedelivered,
-            replyTo: delivery.replyTo.flatMap { $0.isEmpty ? nil : $0 }, correlationID: delivery.correlationID,
-            blockQueue: delivery.headers["block-uuid-msg"].flatMap { $0.isEmpty ? nil : $0 })
-    }
-}
-
-extension AMQPSettings {
-    fileprivate init(_ settings: QueueSettings, peer: String) throws(AttachmentError) {
-        let address = settings.address
-        do throws(AMQPSettingsError) {
-            try self.init(
-                address: AMQPAddress(
-                    security: address.isTLS ? .tls : .plain, host: address.endpoint.host, port: address.endpoint.port,
-                    user: address.user, password: address.password, virtualHost: address.virtualHost),
-                queue: settings.queue, prefetch: settings.queueSize, heartbeatSeconds: settings.heartbeatSeconds,
-                tls: settings.tls.map { tls in
-                    TLS(
-                        rootsFile: tls.rootFile,
-                        identity: tls.certificateFile.flatMap { certificate in
-                            tls.keyFile.map { TLS.Identity(certificateFile: certificate, keyFile: $0) }
-                        })
-                },
-                connectionName: "prodha \(peer)")
-        } catch {
-            throw .queue("amqp: \(error)")
-        }
     }
 }

@@ -5,6 +5,7 @@ import ProducerHA
 import Raft
 import Transactions
 
+/// Fills the index of committed transactions from the log when the peer starts.
 extension TransactionService {
     /// Reads the transactions of the log's blocks, from the head down. It reads a few blocks at a time, so that the
     /// event loop and the store can do other work in between.
@@ -15,7 +16,7 @@ extension TransactionService {
         load(through: node.replica.state.index, entries: 16, gaps: gapCount)
     }
 
-    private static let bytesOfAPage = 1 << 20
+    private static let pageBytes = 1 << 20
 
     private func load(through last: LogIndex, entries: UInt64, gaps: UInt64) {
         let base = node.replica.raft.baseIndex
@@ -31,10 +32,10 @@ extension TransactionService {
                 // The entries were dropped from the log in the meantime.
                 guard found.first?.index == first, found.last?.index == last else { return loaded() }
                 for entry in found.reversed() {
-                    guard take(entry) else { return loaded() }
+                    guard addToIndex(entry) else { return loaded() }
                 }
                 let bytes = found.reduce(0) { $0 + $1.payload.count }
-                load(through: first - 1, entries: bytes > Self.bytesOfAPage ? 1 : 16, gaps: gaps)
+                load(through: first - 1, entries: bytes > Self.pageBytes ? 1 : 16, gaps: gaps)
             case .failure(let error):
                 node.logger.warning("cannot read the transactions of blocks up to entry \(last): \(error)")
                 loaded()
@@ -42,8 +43,8 @@ extension TransactionService {
         }
     }
 
-    /// False: no earlier entry is needed.
-    private func take(_ entry: Entry) -> Bool {
+    /// Adds the entry's block to the index. Returns false if no earlier entry is needed.
+    private func addToIndex(_ entry: Entry) -> Bool {
         switch entry.kind {
         case .block:
             // A refused block is in the log but not part of the chain.

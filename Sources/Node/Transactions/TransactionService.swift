@@ -17,12 +17,12 @@ final class TransactionService {
 
     /// Limit for nodeos's response. A paused nodeos does not respond at all.
     static let nodeosTime = TimeAmount.seconds(5)
-    /// The same through another peer.
+    /// Limit for the response if the transaction goes through the leader.
     static let peerTime = Duration.milliseconds(5500)
     /// Largest response of nodeos, in bytes. Traces may be long.
     static let longestReply = 8 << 20
     /// The most transactions in progress at this peer's nodeos: enough for three peers with the most attempts each.
-    static let mostAtNodeos = 192
+    static let maxAtNodeos = 192
 
     unowned let node: Node
     private(set) var tracker = TransactionTracker()
@@ -89,11 +89,7 @@ final class TransactionService {
             // Nobody reads this, but a promise must be completed.
             promises.removeValue(forKey: ticket)?.succeed(.overloaded(waiting: 0, bytes: 0))
         }
-        let handIn = TransactionTracker.HandIn(
-            ticket: ticket, call: call, body: body, transaction: TransactionBody(body, of: call).transaction,
-            wait: wait,
-            deadline: Clock.now() + timeout)
-        handle(.handedIn(handIn))
+        handle(.handedIn(.init(ticket: ticket, call: call, body: body, wait: wait, deadline: Clock.now() + timeout)))
         return promise.futureResult
     }
 
@@ -126,7 +122,7 @@ final class TransactionService {
                 continue
             }
             handle(.committed(block))
-            queue?.committed(block)
+            queue?.handle(.committed(block))
         }
     }
 
@@ -153,7 +149,7 @@ final class TransactionService {
     private func gap(_ event: TransactionTracker.Event = .gap) {
         gapCount += 1
         handle(event)
-        queue?.gap()
+        queue?.handle(.gap)
     }
 
     func loaded() {
@@ -161,7 +157,7 @@ final class TransactionService {
         queue?.follow()
     }
 
-    /// Adds a block from the log that is older than all known ones. False: there is no room for it.
+    /// Adds a block from the log that is older than all known ones. Returns false if there is no room for it.
     func prepend(_ bytes: [UInt8]) -> Bool {
         guard let block = CommittedBlock(packed: bytes) else { return false }
         guard let first = tracker.index.first, block.reference.number < first.number else { return true }
@@ -197,7 +193,7 @@ final class TransactionService {
             node.logger.debug(
                 "transaction \(ending)",
                 metadata: ["id": "\(id.map { "\($0)" } ?? "not known")", "after_ms": "\(time.inMilliseconds)"])
-        case .givenAgain(let count, let leader):
+        case .resent(let count, let leader):
             node.logger.notice("sent \(count) waiting transactions to the new leader, peer \(leader.peer)")
         }
     }
@@ -224,41 +220,31 @@ final class TransactionService {
 
     /// Gives a transaction to this peer's own nodeos, if that produces for the group.
     func execute(_ call: TransactionCall, _ body: [UInt8]) -> EventLoopFuture<Outcome> {
-        let loop = node.eventLoop
-        guard let attachment = node.attachment else {
-            return loop.makeSucceededFuture(.notTaken("peer \(node.settings.raft.id) leads and has no nodeos"))
+        func notTaken(_ why: String) -> EventLoopFuture<Outcome> {
+            node.eventLoop.makeSucceededFuture(.notTaken("peer \(node.settings.raft.id) \(why)"))
         }
-        if let obstacle = node.visibleObstacle(at: Clock.now()) {
-            return loop.makeSucceededFuture(
-                .notTaken("peer \(node.settings.raft.id) does not produce now: \(obstacle)"))
-        }
-        guard atNodeos < Self.mostAtNodeos else {
-            return loop.makeSucceededFuture(
-                .notTaken("peer \(node.settings.raft.id) has too many on their way to nodeos"))
-        }
+        guard let attachment = node.attachment else { return notTaken("leads and has no nodeos") }
+        if let obstacle = node.visibleObstacle(at: Clock.now()) { return notTaken("does not produce now: \(obstacle)") }
+        guard atNodeos < Self.maxAtNodeos else { return notTaken("has too many on their way to nodeos") }
         atNodeos += 1
         let term = node.replica.raft.term
         let request = HTTPCall(
             .POST, attachment.settings.http.appending(call.path), headers: ["content-type": "application/json"],
             body: ByteBuffer(bytes: body),
             timeout: Self.nodeosTime, maxAnswerBytes: Self.longestReply, repetition: .harmless)
-        let promise = loop.makePromise(of: Outcome.self)
-        http.send(request).assumeIsolated().whenComplete { [self] result in
-            atNodeos -= 1
-            let outcome: Outcome
-            switch result {
-            case .success(let answer):
-                let reply = NodeosReply(status: Int(answer.status.code), body: Array(answer.body.readableBytesView))
-                outcome = holds(reply, since: term) ? .answered(reply) : .unknown("leadership was lost on the way")
-            case .failure(let error): outcome = Self.outcome(error, of: "nodeos")
+        return http.send(request).assumeIsolated().always { _ in self.atNodeos -= 1 }.map { [self] answer -> Outcome in
+            let reply = NodeosReply(status: Int(answer.status.code), body: Array(answer.body.readableBytesView))
+            return isReliable(reply, since: term) ? .answered(reply) : .unknown("leadership was lost on the way")
+        }.recover { error in
+            switch error as? HTTPClientError {
+            case .badURL(let text), .cannotConnect(let text), .notPassedOn(let text): .notTaken("nodeos: \(text)")
+            default: .unknown("nodeos: \(error)")
             }
-            promise.succeed(outcome)
-        }
-        return promise.futureResult
+        }.nonisolated()
     }
 
     /// A refusal by a nodeos that no longer produces for the group may rest on blocks that the group never commits.
-    private func holds(_ reply: NodeosReply, since term: Term) -> Bool {
+    private func isReliable(_ reply: NodeosReply, since term: Term) -> Bool {
         if case .executed = NodeosVerdict(reply) { return true }
         let raft = node.replica.raft
         return raft.role == .leader && raft.term == term && node.obstacle(at: Clock.now()) == nil
@@ -268,24 +254,11 @@ final class TransactionService {
     private func forward(_ call: TransactionCall, _ body: [UInt8], to peer: PeerID) -> EventLoopFuture<Outcome> {
         let loop = node.eventLoop
         guard let links = node.links else { return loop.makeSucceededFuture(.notTaken("this peer has no links yet")) }
-        let promise = loop.makePromise(of: Outcome.self)
-        let question = PeerCall.transaction(call, body: body).encoded()
-        links.call(question, to: peer, timeout: Self.peerTime).assumeIsolated().whenComplete { result in
-            switch result {
-            case .success(let answer):
-                promise.succeed(
-                    Outcome(encoded: answer) ?? .unknown("peer \(peer) gave an answer that this one cannot read"))
-            case .failure(CallError.notDelivered(let why)): promise.succeed(.notTaken("peer \(peer): \(why)"))
-            case .failure(let error): promise.succeed(.unknown("peer \(peer): \(error)"))
+        return links.call(PeerCall.transaction(call, body: body).encoded(), to: peer, timeout: Self.peerTime)
+            .map { Outcome(encoded: $0) ?? .unknown("peer \(peer) gave an answer that this one cannot read") }
+            .recover { error in
+                if case CallError.notDelivered = error { return .notTaken("peer \(peer): \(error)") }
+                return .unknown("peer \(peer): \(error)")
             }
-        }
-        return promise.futureResult
-    }
-
-    private static func outcome(_ error: any Error, of what: String) -> Outcome {
-        switch error as? HTTPClientError {
-        case .badURL(let text), .cannotConnect(let text), .notPassedOn(let text): .notTaken("\(what): \(text)")
-        case .noAnswer, .closedEarly, .cancelled, .badAnswer, .answerTooLarge, nil: .unknown("\(what): \(error)")
-        }
     }
 }

@@ -1,0 +1,75 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import DequeModule
+import Raft
+
+/// Decides from committed blocks which waiting transactions are committed, rejected or expired.
+extension TransactionTracker {
+    mutating func committed(_ block: CommittedBlock, _ now: Instant) {
+        index.append(block)
+        for place in block.transactions {
+            for key in keys[place.receipt.id] ?? [] {
+                finish(key, .committed, .committed(place, reply: entries[key]?.reply), now)
+            }
+        }
+        if !block.isWhole { noteMissedBlocks() }
+        for (key, entry) in entries {
+            if let refusal = entry.refusal {
+                entries[key]?.refusal?.blocks -= 1
+                if refusal.blocks <= 1 { finish(key, .rejected, .nodeos(refusal.reply), now) }
+            } else if let id = entry.id, let expiration = entry.expiration, isPast(expiration) {
+                expire(key, entry, id, expiration, now)
+            }
+        }
+    }
+
+    mutating func resetIndex() {
+        index.removeAll()
+        noteMissedBlocks()
+    }
+
+    /// Missing blocks may contain any of the transactions.
+    private mutating func noteMissedBlocks() {
+        for key in entries.keys { entries[key]?.wasNew = false }
+    }
+
+    func isPast(_ expiration: UInt32) -> Bool {
+        guard let last = index.last else { return false }
+        return last.slot.unixMilliseconds > Int64(expiration) * 1000
+    }
+
+    /// Reports a transaction as expired only if no block that this peer has not seen can contain it.
+    private mutating func expire(_ key: Key, _ entry: Entry, _ id: TransactionID, _ expiration: UInt32, _ now: Instant)
+    {
+        guard let blocks, isSole, entry.wasNew || covers(expiration, from: blocks.first) else {
+            if entry.clients.isEmpty { finish(key, .unknown, nil, now) }
+            return
+        }
+        let fate = Expired(id: id, expiration: expiration, passedBy: blocks.last, since: blocks.first)
+        if expired.updateValue(fate, forKey: id) == nil { expiredInOrder.append(id) }
+        if expiredInOrder.count > bounds.expired { expired[expiredInOrder.removeFirst()] = nil }
+        finish(key, .expired, .expired(fate), now)
+    }
+
+    /// Whether the blocks before `first` cannot contain a transaction with this expiration, because they are empty or
+    /// too old.
+    private func covers(_ expiration: UInt32, from first: CommittedBlock.Reference) -> Bool {
+        first.number <= 2
+            || first.slot.unixMilliseconds <= (Int64(expiration) - Int64(bounds.maxLifetime)) * 1000
+    }
+
+    var blocks: ClosedReferences? {
+        guard let first = index.first, let last = index.last else { return nil }
+        return ClosedReferences(first: first, last: last)
+    }
+
+    public func fate(of id: TransactionID) -> Fate {
+        if let place = index[id] { return .committed(place) }
+        if let entry = keys[id]?.lazy.compactMap({ entries[$0] }).first {
+            return .waiting(mayBeHandedIn: entry.mayBeHandedIn, expiration: entry.expiration, blocks: blocks)
+        }
+        if let end = expired[id] { return .expired(end) }
+        return .unknown(blocks: blocks)
+    }
+}
