@@ -38,7 +38,7 @@ let package = Package(
             "Transport", ["Configuration", "Raft"],
             without: [
                 "Calls.swift", "Complaints.swift", "Connection.swift", "LinkStatus.swift", "PeerCertificate.swift",
-                "PeerLinks.swift",
+                "PeerLinks.swift", "ConnectionEvents.swift", "Dialing.swift", "RemotePeer.swift",
             ]),
         layer("HTTP", []),
         layer("Gate", ["API", "Antelope", "Configuration", "HTTP", "Keys", "ProducerHA", "Raft"]),

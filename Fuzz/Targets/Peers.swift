@@ -51,7 +51,8 @@ private func checkCalls(_ frames: [Frames.Frame]) {
         do throws(FrameError) {
             guard let taken = try calls.take(part) else { continue }
             check(
-                taken.bytes.count == size && taken.call == part.call && taken.end != .more, "\(taken) of \(size) bytes")
+                taken.bytes.readableBytes == size && taken.call == part.call && taken.end != .more,
+                "\(taken) of \(size) bytes")
         } catch { checkSentence(error.description) }
         size = 0
     }
@@ -100,8 +101,8 @@ private func checkFrame(_ type: FrameType, _ body: ByteBuffer) {
     do throws(FrameError) {
         switch type {
         case .greeting: return try checkGreeting(body)
-        case .ping: written = .frame(try Ping(body: body))
-        case .pong: written = .frame(try Pong(body: body))
+        case .ping: written = .frame(.ping, try Ping(body: body))
+        case .pong: written = .frame(.pong, try Ping(body: body))
         case .report: written = .frame(report: Array(body.readableBytesView))
         case .call, .callAnswer: written = .frame(try CallPart(type: type, body: body))
         case .refusal: return checkNoControls(String(decoding: body.readableBytesView, as: UTF8.self).printable)
@@ -172,4 +173,11 @@ private func checkGreeting(_ body: ByteBuffer) throws(FrameError) {
         greeting.wireVersion > WireFormat.current.versions.upperBound || written.readableBytes == body.readableBytes,
         "\(body.readableBytes - written.readableBytes) bytes more than were read")
     check(try Greeting(body: written) == greeting, "the greeting reads otherwise the second time")
+}
+
+extension Greeting {
+    init(body: ByteBuffer) throws(FrameError) {
+        var reader = BodyReader(body)
+        try self.init(head: GreetingHead(reading: &reader), reading: &reader)
+    }
 }

@@ -56,7 +56,7 @@ struct NodeSettings: Sendable {
         }
         links = LinkSettings(
             id: raft.id, region: region, peers: addresses, quorum: raft.quorum,
-            tls: configuration.tls.map(TLSFiles.init))
+            tls: configuration.tls)
         links.wire = versions.wire
         var names = configuration.apiHostNames + [configuration.apiListen.host]
         if let own = configuration.selfPeer { names += [own.api.host, own.address.host] }

@@ -3,6 +3,7 @@
 import NIOCore
 import Raft
 
+/// What is wrong with the bytes that a connection received.
 package enum FrameError: Error, Hashable, CustomStringConvertible {
     case tooLong(bytes: Int, limit: Int)
     case unknownType(UInt8)
@@ -81,12 +82,12 @@ struct BodyReader {
         return array
     }
 
-    /// A length of four bytes, then the bytes.
+    /// Reads a four-byte length, then the bytes.
     mutating func array() throws(FrameError) -> [UInt8] {
         try array(count: Int(try integer(UInt32.self)))
     }
 
-    /// A length of one byte, then UTF-8 without control characters, so that it is safe in a log line.
+    /// Reads a one-byte length, then UTF-8 without control characters, so that it is safe in a log line.
     mutating func text(_ field: String) throws(FrameError) -> String {
         let count = Int(try integer(UInt8.self))
         guard let text = String(validating: try array(count: count), as: UTF8.self), text.isPrintable else {
@@ -95,14 +96,8 @@ struct BodyReader {
         return text
     }
 
-    /// The rest, without a copy.
-    mutating func slice() throws(FrameError) -> ByteBuffer {
-        guard let slice = bytes.readSlice(length: bytes.readableBytes) else { throw .truncated }
-        return slice
-    }
-
-    /// Whatever is left.
-    mutating func rest() -> [UInt8] { bytes.readBytes(length: bytes.readableBytes) ?? [] }
+    /// The unread bytes, without a copy.
+    var rest: ByteBuffer { bytes.slice() }
 
     func end() throws(FrameError) {
         guard bytes.readableBytes == 0 else { throw .trailing(bytes: bytes.readableBytes) }
@@ -113,11 +108,7 @@ extension String {
     var isPrintable: Bool { unicodeScalars.allSatisfy(\.isPrintable) }
 
     /// The same text without characters that could forge or damage a log line.
-    var printable: String {
-        var text = ""
-        for scalar in unicodeScalars { text.unicodeScalars.append(scalar.isPrintable ? scalar : "?") }
-        return text
-    }
+    var printable: String { String(UnicodeScalarView(unicodeScalars.map { $0.isPrintable ? $0 : "?" })) }
 }
 
 extension Unicode.Scalar {
@@ -130,6 +121,11 @@ extension Unicode.Scalar {
 }
 
 extension ByteBuffer {
+    /// The reason that another peer sent, shortened and made safe for the log.
+    var reason: String {
+        String(decoding: readableBytesView.prefix(LinkLimits.maxRefusalBytes), as: UTF8.self).printable
+    }
+
     mutating func writeText(_ text: String) {
         precondition(text.utf8.count <= 255, "a text of \(text.utf8.count) bytes in a greeting")
         writeInteger(UInt8(text.utf8.count))

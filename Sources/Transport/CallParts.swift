@@ -3,37 +3,33 @@
 import DequeModule
 import NIOCore
 
-// Calls and answers are sent in parts. A part is sent only when the socket accepts it at once, so a Raft message never waits for more
-// than a few parts.
+// Calls and answers are sent in parts. A part is sent only when the socket accepts it at once, so a Raft message never
+// waits for more than a few parts.
 
 /// A piece of a call or of its answer. Body: u64 number of the call, u8 end, bytes.
 struct CallPart: Equatable {
-    /// The most bytes of a call in one part.
-    static let mostBytes = 32 << 10
+    /// The largest payload of one part.
+    static let maxBytes = 32 << 10
 
-    /// What comes after a part.
+    /// Whether more parts follow, or else how the call ended.
     enum End: UInt8 {
         case more = 0
         case whole = 1
-        /// An answer: the call was not looked at. The bytes say why, in UTF-8.
+        /// Only in answers: the call was not carried out. The bytes give the reason in UTF-8.
         case refused = 2
-        /// An answer: the call may have been carried out, its answer does not travel. The bytes say why, in UTF-8.
+        /// Only in answers: the call may have been carried out, but its answer cannot be sent. The bytes give the
+        /// reason in UTF-8.
         case lost = 3
     }
 
     var isAnswer: Bool
-    /// Numbered by the side that asks.
+    /// The call's number, which the caller assigns.
     var call: UInt64
     var end: End
     var bytes: ByteBuffer
+}
 
-    init(isAnswer: Bool, call: UInt64, end: End, bytes: ByteBuffer) {
-        self.isAnswer = isAnswer
-        self.call = call
-        self.end = end
-        self.bytes = bytes
-    }
-
+extension CallPart {
     init(type: FrameType, body: ByteBuffer) throws(FrameError) {
         var reader = BodyReader(body)
         isAnswer = type == .callAnswer
@@ -42,7 +38,7 @@ struct CallPart: Equatable {
             throw .invalid(field: "end of a call's part")
         }
         self.end = end
-        bytes = try reader.slice()
+        bytes = reader.rest
     }
 }
 
@@ -57,49 +53,42 @@ extension ByteBuffer {
 
 /// The calls and answers of one link that wait to be sent, in order.
 struct OutgoingCalls {
-    private struct Item {
-        let isAnswer: Bool
-        let call: UInt64
-        let end: CallPart.End
-        var rest: ByteBuffer
-        var isBegun = false
-    }
-
     /// Bytes that may wait.
     let limit: Int
-    private var items: Deque<Item> = []
+    private var items: Deque<CallPart> = []
+    /// Some of the first item has been sent already.
+    private var isFirstBegun = false
     private(set) var queuedBytes = 0
 
     init(limit: Int) { self.limit = limit }
 
-    /// Calls and answers of which something waits.
     var count: Int { items.count }
 
-    /// False: there is no room. A reason of the connection's own always has room.
+    /// Returns false if there is no room. An error is always accepted.
     mutating func append(isAnswer: Bool, call: UInt64, end: CallPart.End, bytes: ByteBuffer) -> Bool {
         guard end == .refused || end == .lost || queuedBytes + bytes.readableBytes <= limit else { return false }
         queuedBytes += bytes.readableBytes
-        items.append(Item(isAnswer: isAnswer, call: call, end: end, rest: bytes))
+        items.append(CallPart(isAnswer: isAnswer, call: call, end: end, bytes: bytes))
         return true
     }
 
     mutating func next() -> CallPart? {
-        guard var item = items.popFirst() else { return nil }
-        let count = min(item.rest.readableBytes, CallPart.mostBytes)
-        let isLast = count == item.rest.readableBytes
-        guard let bytes = item.rest.readSlice(length: count) else { return nil }
-        queuedBytes -= count
-        item.isBegun = true
-        if !isLast { items.prepend(item) }
-        return CallPart(isAnswer: item.isAnswer, call: item.call, end: isLast ? item.end : .more, bytes: bytes)
+        guard var part = items.popFirst() else { return nil }
+        isFirstBegun = part.bytes.readableBytes > CallPart.maxBytes
+        if isFirstBegun, let piece = part.bytes.readSlice(length: CallPart.maxBytes) {
+            items.prepend(part)
+            part.bytes = piece
+            part.end = .more
+        }
+        queuedBytes -= part.bytes.readableBytes
+        return part
     }
 
-    /// Drops a call if no part of it was sent. False if it is too late.
+    /// Drops a call if no part of it was sent. Returns false if it is too late.
     mutating func withdraw(_ call: UInt64) -> Bool {
-        guard let index = items.firstIndex(where: { !$0.isAnswer && $0.call == call && !$0.isBegun }) else {
-            return false
-        }
-        queuedBytes -= items.remove(at: index).rest.readableBytes
+        let unsent = items.dropFirst(isFirstBegun ? 1 : 0)
+        guard let index = unsent.firstIndex(where: { !$0.isAnswer && $0.call == call }) else { return false }
+        queuedBytes -= items.remove(at: index).bytes.readableBytes
         return true
     }
 
@@ -109,26 +98,21 @@ struct OutgoingCalls {
 
 /// Joins the parts of calls and answers.
 struct IncomingCalls {
-    struct Whole: Equatable {
-        var isAnswer: Bool
-        var call: UInt64
-        var end: CallPart.End
-        var bytes: [UInt8]
-    }
+    private var unfinished: CallPart?
 
-    private var current: (isAnswer: Bool, call: UInt64, bytes: [UInt8])?
-
-    /// nil until the last part has arrived.
-    mutating func take(_ part: CallPart) throws(FrameError) -> Whole? {
-        var (isAnswer, call, bytes) = current ?? (part.isAnswer, part.call, [])
-        current = nil
-        guard isAnswer == part.isAnswer, call == part.call else { throw .invalid(field: "order of a call's parts") }
-        let size = bytes.count + part.bytes.readableBytes
+    /// Returns the whole call or answer once its last part has arrived.
+    mutating func take(_ part: CallPart) throws(FrameError) -> CallPart? {
+        var whole = unfinished.take() ?? CallPart(isAnswer: part.isAnswer, call: part.call, end: .more, bytes: .init())
+        guard whole.isAnswer == part.isAnswer, whole.call == part.call else {
+            throw .invalid(field: "order of a call's parts")
+        }
+        let size = whole.bytes.readableBytes + part.bytes.readableBytes
         guard size <= LinkLimits.maxCallBytes else { throw .tooLong(bytes: size, limit: LinkLimits.maxCallBytes) }
-        bytes += part.bytes.readableBytesView
-        if part.end != .more { return Whole(isAnswer: isAnswer, call: call, end: part.end, bytes: bytes) }
+        whole.bytes.writeImmutableBuffer(part.bytes)
+        whole.end = part.end
+        if part.end != .more { return whole }
         guard part.bytes.readableBytes > 0 else { throw .invalid(field: "length of a call's part") }
-        current = (isAnswer, call, bytes)
+        unfinished = whole
         return nil
     }
 }

@@ -3,6 +3,7 @@
 import NIOCore
 import Raft
 
+/// Why a call to another peer has no answer.
 public enum CallError: Error, Hashable, CustomStringConvertible {
     /// The other peer has not carried it out, and will not.
     case notDelivered(String)
@@ -18,7 +19,7 @@ public enum CallError: Error, Hashable, CustomStringConvertible {
 
 /// The calls of one connection, in both directions. Used only on the event loop.
 final class Calls {
-    private struct Asked {
+    private struct PendingCall {
         let promise: EventLoopPromise<[UInt8]>
         let timer: Scheduled<Void>
     }
@@ -26,20 +27,20 @@ final class Calls {
     private let eventLoop: any EventLoop
     private var outgoing = OutgoingCalls(limit: LinkLimits.maxCallBytesQueued)
     private var incoming = IncomingCalls()
-    private var asked: [UInt64: Asked] = [:]
+    private var pending: [UInt64: PendingCall] = [:]
     private var nextCall: UInt64 = 1
     /// Unanswered calls of the other side, and their bytes.
-    private var owed = 0
-    private var owedBytes = 0
+    private var unanswered = 0
+    private var unansweredBytes = 0
     private var isOver = false
 
     init(eventLoop: any EventLoop) { self.eventLoop = eventLoop }
 
     func nextPart() -> CallPart? { outgoing.next() }
 
-    func ask(_ bytes: [UInt8], timeout: Duration) -> EventLoopFuture<[UInt8]> {
+    func call(_ bytes: [UInt8], timeout: Duration) -> EventLoopFuture<[UInt8]> {
         guard bytes.count <= LinkLimits.maxCallBytes else {
-            return fail("a call of \(bytes.count) bytes does not travel: \(LinkLimits.maxCallBytes) are permitted")
+            return fail("a call of \(bytes.count) bytes is too large: \(LinkLimits.maxCallBytes) are permitted")
         }
         let call = nextCall
         nextCall += 1
@@ -48,11 +49,11 @@ final class Calls {
         }
         let promise = eventLoop.makePromise(of: [UInt8].self)
         let timer = eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(timeout)) { [weak self] in
-            guard let self, let asked = asked.removeValue(forKey: call) else { return }
+            guard let self, let pending = pending.removeValue(forKey: call) else { return }
             let why = "no answer within \(Int(timeout.inMilliseconds)) ms"
-            asked.promise.fail(outgoing.withdraw(call) ? CallError.notDelivered(why) : .noAnswer(why))
+            pending.promise.fail(outgoing.withdraw(call) ? CallError.notDelivered(why) : .noAnswer(why))
         }
-        asked[call] = Asked(promise: promise, timer: timer)
+        pending[call] = PendingCall(promise: promise, timer: timer)
         return promise.futureResult
     }
 
@@ -70,16 +71,19 @@ final class Calls {
         if whole.isAnswer { return received(whole) }
         // The other side sends calls without reading the answers.
         guard outgoing.count < 4 * LinkLimits.maxCalls else { throw .invalid(field: "number of calls") }
-        guard owed < LinkLimits.maxCalls, owedBytes + whole.bytes.count <= LinkLimits.maxCallBytesQueued else {
-            answer(whole.call, .refused, ByteBuffer(string: "\(owed) calls of \(owedBytes) bytes wait for an answer"))
+        let size = whole.bytes.readableBytes
+        guard unanswered < LinkLimits.maxCalls, unansweredBytes + size <= LinkLimits.maxCallBytesQueued else {
+            answer(
+                whole.call, .refused,
+                ByteBuffer(string: "\(unanswered) calls of \(unansweredBytes) bytes wait for an answer"))
             return send()
         }
-        owed += 1
-        owedBytes += whole.bytes.count
-        carryOut(whole.bytes).assumeIsolated().whenComplete { [weak self] result in
+        unanswered += 1
+        unansweredBytes += size
+        carryOut(Array(buffer: whole.bytes)).assumeIsolated().whenComplete { [weak self] result in
             guard let self, !isOver else { return }
-            owed -= 1
-            owedBytes -= whole.bytes.count
+            unanswered -= 1
+            unansweredBytes -= size
             switch result {
             case .success(let bytes) where bytes.count <= LinkLimits.maxCallBytes:
                 answer(whole.call, .whole, ByteBuffer(bytes: bytes))
@@ -97,29 +101,27 @@ final class Calls {
             bytes: ByteBuffer(string: "\(outgoing.queuedBytes) bytes of answers wait to be sent already"))
     }
 
-    private func received(_ answer: IncomingCalls.Whole) {
+    private func received(_ answer: CallPart) {
         // The answer came too late.
-        guard let asked = asked.removeValue(forKey: answer.call) else { return }
-        asked.timer.cancel()
-        let text = { String(decoding: answer.bytes.prefix(LinkLimits.maxRefusalBytes), as: UTF8.self).printable }
+        guard let pending = pending.removeValue(forKey: answer.call) else { return }
+        pending.timer.cancel()
         switch answer.end {
-        case .whole, .more: asked.promise.succeed(answer.bytes)
-        case .refused: asked.promise.fail(CallError.notDelivered(text()))
-        case .lost: asked.promise.fail(CallError.noAnswer(text()))
+        case .whole, .more: pending.promise.succeed(Array(buffer: answer.bytes))
+        case .refused: pending.promise.fail(CallError.notDelivered(answer.bytes.reason))
+        case .lost: pending.promise.fail(CallError.noAnswer(answer.bytes.reason))
         }
     }
 
-    /// The link has ended. Callers are told in the next turn of the loop, because the owner may be in the middle of a call.
+    /// Fails all pending calls. This happens in the next turn of the loop, because the owner may be in the middle of a
+    /// call.
     func end(_ reason: String) {
         isOver = true
-        let asked = asked
-        self.asked = [:]
-        let failures = asked.map { call, asked in
-            asked.timer.cancel()
-            return (asked.promise, outgoing.holds(call) ? CallError.notDelivered(reason) : .noAnswer(reason))
+        for (call, pending) in pending {
+            pending.timer.cancel()
+            let error: CallError = outgoing.holds(call) ? .notDelivered(reason) : .noAnswer(reason)
+            eventLoop.execute { pending.promise.fail(error) }
         }
+        pending = [:]
         outgoing = OutgoingCalls(limit: 0)
-        guard !failures.isEmpty else { return }
-        eventLoop.assumeIsolated().execute { for (promise, error) in failures { promise.fail(error) } }
     }
 }

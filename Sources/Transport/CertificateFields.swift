@@ -2,7 +2,7 @@
 
 import NIOSSL
 
-/// Fields of a certificate (RFC 5280) that the TLS library has no way to ask for.
+/// The fields of a certificate (RFC 5280) that NIOSSL does not expose.
 struct CertificateFields: Hashable {
     enum Use: String {
         case serverAuthentication = "1.3.6.1.5.5.7.3.1"
@@ -17,7 +17,7 @@ struct CertificateFields: Hashable {
     /// `extendedKeyUsage`, as object identifiers; nil: the certificate is not limited to certain uses.
     private(set) var uses: [String]?
 
-    /// Nil when that is no certificate.
+    /// Nil if the certificate cannot be parsed.
     init?(_ certificate: NIOSSLCertificate) {
         guard let bytes = try? certificate.toDERBytes() else { return nil }
         self.init(der: bytes)
@@ -58,10 +58,10 @@ private struct DERElement {
     var tag: UInt8
     var contents: ArraySlice<UInt8>
 
-    /// A constructed value with a tag of its context.
+    /// The tag of a constructed, context-specific value.
     static func context(_ number: UInt8) -> UInt8 { 0xa0 | number }
 
-    /// Nil when the bytes are not whole values one after the other.
+    /// Parses consecutive values. Nil if the last one is incomplete.
     static func all(in bytes: ArraySlice<UInt8>) -> [DERElement]? {
         var rest = bytes
         var elements: [DERElement] = []
@@ -70,7 +70,7 @@ private struct DERElement {
             var length = Int(first)
             if first & 0x80 != 0 {
                 let size = Int(first & 0x7f)
-                // Four bytes are more than any file that is read has.
+                // No certificate needs a length of more than four bytes.
                 guard (1...4).contains(size), rest.count >= size else { return nil }
                 length = rest.prefix(size).reduce(0) { $0 << 8 | Int($1) }
                 rest = rest.dropFirst(size)
@@ -82,10 +82,10 @@ private struct DERElement {
         return elements
     }
 
-    /// Of a constructed value.
+    /// The children of a constructed value; nil for a primitive one.
     var elements: [DERElement]? { tag & 0x20 == 0 ? nil : Self.all(in: contents) }
 
-    /// In dotted decimal.
+    /// The value in dotted decimal, if it is an object identifier.
     var objectIdentifier: String? {
         guard tag == 0x06, !contents.isEmpty else { return nil }
         var numbers: [UInt64] = []
@@ -99,7 +99,7 @@ private struct DERElement {
             }
         }
         guard let first = numbers.first else { return nil }
-        // The first number stands for two.
+        // The first number encodes two components.
         let top = min(first / 40, 2)
         return ([top, first - 40 * top] + numbers.dropFirst()).map { String($0) }.joined(separator: ".")
     }

@@ -6,10 +6,11 @@ import NIOCore
 public struct Complaints {
     private struct Record {
         var passedAt: NIODeadline
-        var heldBack = 0
+        var suppressed = 0
     }
 
-    /// Different warnings that are remembered. All others share one record, because strangers can cause any number of them.
+    /// Different warnings that are remembered. All others share one record, because strangers can cause any number of
+    /// them.
     public static let maxKinds = 64
     private static let overflow = "anything else"
 
@@ -26,11 +27,11 @@ public struct Complaints {
             if records.count >= Self.maxKinds { kind = Self.overflow }
         }
         guard let record = records[kind], now - record.passedAt < interval else {
-            let heldBack = records[kind]?.heldBack ?? 0
+            let suppressed = records[kind]?.suppressed ?? 0
             records[kind] = Record(passedAt: now)
-            return heldBack
+            return suppressed
         }
-        records[kind]?.heldBack += 1
+        records[kind]?.suppressed += 1
         return nil
     }
 }

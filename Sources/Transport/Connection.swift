@@ -6,7 +6,8 @@ import NIOSSL
 import NIOTLS
 import Raft
 
-/// One TCP connection between two peers. Used only on the event loop.
+/// One TCP connection between two peers: TLS handshake, greetings, then frames until it ends. It reports its progress
+/// to `PeerLinks`. Used only on the event loop.
 final class Connection: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
     typealias OutboundOut = ByteBuffer
@@ -16,7 +17,8 @@ final class Connection: ChannelInboundHandler {
         case opening
         case greeting
         case up(PeerID)
-        /// One side has refused the other. After its own refusal, this side waits until the other closes the connection.
+        /// One side has refused the other. After its own refusal, this side waits until the other closes the
+        /// connection.
         case refusing
         case ended
     }
@@ -46,8 +48,6 @@ final class Connection: ChannelInboundHandler {
     private(set) var roundTrip: Duration?
     private(set) var clockOffset: Duration?
 
-    /// At least the bytes that wait to be sent. Corrected when it reaches the limit.
-    private var queuedAtMost = 0
     private var writtenSinceFlush = 0
 
     private let calls: Calls
@@ -66,13 +66,13 @@ final class Connection: ChannelInboundHandler {
 
     func handlerAdded(context: ChannelHandlerContext) {
         self.context = context
-        links.opened(self)
+        links.connections[ObjectIdentifier(self)] = self
     }
 
     func handlerRemoved(context: ChannelHandlerContext) {
         end(failure ?? "the connection was closed")
         self.context = nil
-        links.gone(self)
+        links.forget(self)
     }
 
     func channelActive(context: ChannelHandlerContext) {
@@ -87,7 +87,7 @@ final class Connection: ChannelInboundHandler {
     }
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
-        if let event = event as? TLSUserEvent, case .handshakeCompleted = event, phase == .opening { authenticate() }
+        if case .handshakeCompleted? = event as? TLSUserEvent, phase == .opening, authenticate() { greet() }
         context.fireUserInboundEventTriggered(event)
     }
 
@@ -105,8 +105,8 @@ final class Connection: ChannelInboundHandler {
     }
 
     func channelInactive(context: ChannelHandlerContext) {
-        // A failed write closes the channel in the middle of the owner's call, and the owner must not be called from within. So this
-        // waits for the next turn of the loop.
+        // A failed write closes the channel in the middle of the owner's call, and the owner must not be called from
+        // within. So this waits for the next turn of the loop.
         links.eventLoop.assumeIsolated().execute { self.end(self.failure ?? "the other side closed the connection") }
         context.fireChannelInactive()
     }
@@ -122,32 +122,19 @@ final class Connection: ChannelInboundHandler {
         context.close(promise: nil)
     }
 
-    private var isOpen: Bool {
-        switch phase {
-        case .opening, .greeting, .up: true
-        case .refusing, .ended: false
-        }
-    }
+    private var isOpen: Bool { phase != .refusing && phase != .ended }
 
     // MARK: - Greeting
 
-    private func authenticate() {
-        if isOnTheList() { greet() }
-    }
-
     /// The list of allowed subjects has changed. Refuses the other side if it is no longer on the list.
     func authenticateAgain() {
-        switch phase {
-        case .greeting, .up: _ = isOnTheList()
-        // The check follows the handshake.
-        case .opening, .refusing, .ended: break
-        }
+        if phase == .greeting || isUp { _ = authenticate() }
     }
 
-    private func isOnTheList() -> Bool {
+    /// Returns whether the other side's certificate has an allowed subject, and ends the connection if not.
+    private func authenticate() -> Bool {
         guard let contexts = links.contexts, let context else { return false }
-        let certificate = try? context.pipeline.syncOperations.nioSSL_peerCertificate()
-        guard let certificate else {
+        guard let certificate = try? context.pipeline.syncOperations.nioSSL_peerCertificate() else {
             end("the other side showed no certificate")
             return false
         }
@@ -162,11 +149,8 @@ final class Connection: ChannelInboundHandler {
     /// The side that connects greets first, so that the other one knows which peer it is.
     private func greet() {
         phase = .greeting
-        if case .dialed(let peer) = role { sendGreeting(to: peer) }
-    }
-
-    private func sendGreeting(to peer: PeerID) {
-        guard let greeting = links.makeGreeting(to: peer) else { return end("this peer stops") }
+        guard case .dialed(let peer) = role else { return }
+        guard let greeting = links.owner?.makeGreeting(to: peer) else { return end("this peer stops") }
         greetedGroup = greeting.group
         write(.frame(greeting))
     }
@@ -183,14 +167,13 @@ final class Connection: ChannelInboundHandler {
         if role == .accepted {
             // A peer of another group must not be stopped, so the groups are compared first.
             if links.settings.wasRemoved(theirs.sender), let group = theirs.group,
-                group == links.makeGreeting(to: theirs.sender)?.group
+                group == links.owner?.makeGreeting(to: theirs.sender).group
             {
                 return refuse(LinkSettings.removalNotice(for: theirs.sender))
             }
             // A peer that does not belong here gets no greeting. The groups are compared below.
             if let mismatch = links.settings.mismatch(with: theirs, role: role, group: nil) { return refuse(mismatch) }
-            guard let greeting = links.makeGreeting(to: theirs.sender) else { return end("this peer stops") }
-            greetedGroup = greeting.group
+            guard let greeting = links.owner?.makeGreeting(to: theirs.sender) else { return end("this peer stops") }
             if let mismatch = links.settings.mismatch(with: theirs, role: role, group: greeting.group) {
                 return refuse(mismatch)
             }
@@ -216,47 +199,42 @@ final class Connection: ChannelInboundHandler {
         }
         switch frame.type {
         case .greeting, .refusal: throw .unexpected(frame.type)
-        case .ping:
-            answer(try Ping(body: frame.body))
-        case .pong: receive(try Pong(body: frame.body))
+        case .ping: write(.frame(.pong, Ping(stamp: try Ping(body: frame.body).stamp, wallClock: links.wallClock())))
+        case .pong: receive(pong: try Ping(body: frame.body))
         case .report:
             guard frame.body.readableBytes <= LinkLimits.maxReportBytes else {
                 throw .tooLong(bytes: frame.body.readableBytes, limit: LinkLimits.maxReportBytes)
             }
-            links.received(report: Array(frame.body.readableBytesView), from: peer)
+            links.owner?.received(report: Array(buffer: frame.body), from: peer)
         case .call, .callAnswer:
+            guard let owner = links.owner else { return }
             try calls.receive(
                 try CallPart(type: frame.type, body: frame.body),
-                carryOut: { links.received(call: $0, from: peer) }, send: { [weak self] in self?.sendCalls() })
+                carryOut: { owner.received(call: $0, from: peer) }, send: { [weak self] in self?.sendCalls() })
         case .preVoteRequest, .preVoteResponse, .voteRequest, .voteResponse, .append, .appendResponse, .installSnapshot,
             .timeoutNow, .transferRequest:
-            links.received(try links.settings.wire.read(frame.type, frame.body, wireVersion), from: peer)
+            links.owner?.received(try links.settings.wire.read(frame.type, frame.body, wireVersion), from: peer)
         }
     }
 
     private func receive(refusal body: ByteBuffer) {
-        let text = String(decoding: body.readableBytesView.prefix(LinkLimits.maxRefusalBytes), as: UTF8.self).printable
-        links.refused(self, by: .theOtherSide, reason: text)
-        let reason = "the other side refuses: \(text)"
-        if isUp { return end(reason) }
-        phase = .refusing
-        end(reason)
+        links.refused(self, by: .theOtherSide, reason: body.reason)
+        if !isUp { phase = .refusing }
+        end("the other side refuses: \(body.reason)")
     }
 
     private func malformed(_ error: FrameError) {
-        var error = error
-        if phase == .greeting, let first = reader.firstBytes.first, first == 0x15 || first == 0x16,
-            reader.firstBytes.dropFirst().first == 0x03
-        {
-            error = .otherSideSpeaksTLS
-        }
+        // A TLS record begins with its type, alert or handshake, and major version 3.
+        let isTLS = [[0x15, 0x03], [0x16, 0x03]].contains(reader.firstBytes.prefix(2))
+        let error = phase == .greeting && isTLS ? .otherSideSpeaksTLS : error
         // Only a peer gets an answer, so that both logs have the reason.
         if isUp { refuse("peer \(peer.map(\.description) ?? "?") sent \(error)") } else { end("received \(error)") }
     }
 
     // MARK: - Keeping alive
 
-    /// Both sides send pings all the time. While a large message is on its way, only the answers show that the other side is alive.
+    /// Both sides send pings all the time. While a large message is on its way, only the answers show that the other
+    /// side is alive.
     private func keepAlive() {
         let now = NIODeadline.now()
         let silence = TimeAmount(limits.silenceTimeout)
@@ -264,20 +242,16 @@ final class Connection: ChannelInboundHandler {
             return end("nothing was heard for \(Int(Duration(now - lastHeard).inMilliseconds)) ms")
         }
         let ping = Ping(stamp: now.uptimeNanoseconds, wallClock: links.wallClock())
-        if write(.frame(ping)) { lastPing = (now, ping.wallClock) }
+        if write(.frame(.ping, ping)) { lastPing = (now, ping.wallClock) }
         schedule(after: min(limits.pingInterval, Duration(lastHeard + silence - now))) { $0.keepAlive() }
     }
 
-    private func answer(_ ping: Ping) {
-        write(.frame(Pong(stamp: ping.stamp, wallClock: links.wallClock())))
-    }
-
-    private func receive(_ pong: Pong) {
+    private func receive(pong: Ping) {
         guard let sent = lastPing, sent.stamp.uptimeNanoseconds == pong.stamp else { return }
         lastPing = nil
         let roundTrip = Duration(NIODeadline.now() - sent.stamp)
         self.roundTrip = roundTrip
-        // The difference of two real times of day cannot overflow; others may.
+        // The subtraction wraps, because the other side may send any value.
         clockOffset = .milliseconds(pong.wallClock &- sent.wallClock) - roundTrip / 2
     }
 
@@ -300,18 +274,16 @@ final class Connection: ChannelInboundHandler {
         .frame(message.frameType) { links.settings.wire.write(message, wireVersion, &$0) }
     }
 
-    /// Queues one frame. False if it was dropped because the queue is full.
+    /// Queues one frame until the end of this turn of the loop, or until `flush`. Returns false if the frame was
+    /// dropped because the queue is full.
     @discardableResult
     func write(_ frame: ByteBuffer) -> Bool {
         guard let context else { return false }
         let bytes = frame.readableBytes
-        if queuedAtMost + bytes > limits.maxQueuedBytes {
-            queuedAtMost = queuedBytes
-            // An empty queue accepts any frame, or one that is larger than the limit would never be sent.
-            guard queuedAtMost == 0 || queuedAtMost + bytes <= limits.maxQueuedBytes else { return false }
-        }
-        queuedAtMost += bytes
-        if writtenSinceFlush == 0 { links.flushLater(self) }
+        let queued = queuedBytes
+        // An empty queue accepts any frame, or one that is larger than the limit would never be sent.
+        guard queued == 0 || queued + bytes <= limits.maxQueuedBytes else { return false }
+        if writtenSinceFlush == 0 { links.eventLoop.assumeIsolated().execute { self.flush() } }
         writtenSinceFlush += bytes
         context.write(wrapOutboundOut(frame), promise: nil)
         return true
@@ -326,10 +298,10 @@ final class Connection: ChannelInboundHandler {
 
     // MARK: - Calls
 
-    /// Asks the other side's owner. Fails with a `CallError`.
-    func ask(_ bytes: [UInt8], timeout: Duration) -> EventLoopFuture<[UInt8]> {
+    /// Calls the other side's owner. Fails with a `CallError`.
+    func call(_ bytes: [UInt8], timeout: Duration) -> EventLoopFuture<[UInt8]> {
         defer { sendCalls() }
-        return calls.ask(bytes, timeout: timeout)
+        return calls.call(bytes, timeout: timeout)
     }
 
     /// Sends as many parts of calls and answers as the socket accepts now.
@@ -343,7 +315,7 @@ final class Connection: ChannelInboundHandler {
 
     /// The channel does not count bytes that TLS keeps until the next flush.
     private func takesCalls(_ channel: any Channel) -> Bool {
-        channel.isWritable && writtenSinceFlush < 2 * CallPart.mostBytes
+        channel.isWritable && writtenSinceFlush < 2 * CallPart.maxBytes
     }
 
     func channelWritabilityChanged(context: ChannelHandlerContext) {
@@ -365,7 +337,7 @@ final class Connection: ChannelInboundHandler {
         schedule(after: limits.refusalTimeout) { $0.end($0.failure ?? "refused") }
         if wasUp, let peer {
             calls.end(reason)
-            links.admit(self)
+            links.addStranger(self)
             links.lost(self, to: peer, reason: "refused: \(reason)")
         }
     }
@@ -376,10 +348,9 @@ final class Connection: ChannelInboundHandler {
         shut(reason)
         switch phase {
         case .up(let peer): links.lost(self, to: peer, reason: reason)
-        case .refusing: break
         case .opening, .greeting:
             if isConnected { links.failed(self, reason: reason, wasSilent: !heardAnything && failure == nil) }
-        case .ended: break
+        case .refusing, .ended: break
         }
         if isConnected { links.disconnected(self) }
     }

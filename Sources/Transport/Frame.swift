@@ -5,7 +5,7 @@ import Raft
 
 // A frame: u32 length of the body, u8 type, body. All integers are little endian.
 
-/// The numbers never change their meaning. Refusals never change at all.
+/// The numbers never change their meaning. The format of a refusal never changes, so every version can read it.
 package enum FrameType: UInt8, CaseIterable {
     case greeting = 1
     /// One sentence in UTF-8: why the sender closes this connection.
@@ -29,15 +29,11 @@ package enum FrameType: UInt8, CaseIterable {
     static let headerBytes = 5
 }
 
+/// The body of a ping or a pong.
 struct Ping: Equatable {
     /// A reading of the sender's clock, which the pong repeats.
     var stamp: UInt64
-    /// In milliseconds since 1970.
-    var wallClock: Int64
-}
-
-struct Pong: Equatable {
-    var stamp: UInt64
+    /// The sender's time of day, in milliseconds since 1970.
     var wallClock: Int64
 }
 
@@ -47,14 +43,6 @@ extension Ping {
         stamp = try reader.integer()
         wallClock = try reader.integer()
         try reader.end()
-    }
-}
-
-extension Pong {
-    init(body: ByteBuffer) throws(FrameError) {
-        let ping = try Ping(body: body)
-        stamp = ping.stamp
-        wallClock = ping.wallClock
     }
 }
 
@@ -70,12 +58,8 @@ extension ByteBuffer {
 
     var bodyBytes: Int { readableBytes - FrameType.headerBytes }
 
-    static func frame(_ ping: Ping) -> ByteBuffer {
-        frame(.ping) { $0.writeMultipleIntegers(ping.stamp, ping.wallClock, endianness: .little) }
-    }
-
-    static func frame(_ pong: Pong) -> ByteBuffer {
-        frame(.pong) { $0.writeMultipleIntegers(pong.stamp, pong.wallClock, endianness: .little) }
+    static func frame(_ type: FrameType, _ ping: Ping) -> ByteBuffer {
+        frame(type) { $0.writeMultipleIntegers(ping.stamp, ping.wallClock, endianness: .little) }
     }
 
     static func frame(report: [UInt8]) -> ByteBuffer { frame(.report) { $0.writeBytes(report) } }
@@ -92,7 +76,7 @@ struct FrameReader {
         var body: ByteBuffer
     }
 
-    /// Up to so much unread input is copied, so that the memory of a large frame can be released.
+    /// Unread input up to this size is copied, so that the memory of a large frame can be released.
     private static let smallBytes = 64 << 10
 
     var maxBodyBytes: Int
@@ -107,8 +91,7 @@ struct FrameReader {
         if pending.readableBytes == 0 {
             pending = bytes
         } else {
-            var bytes = bytes
-            pending.writeBuffer(&bytes)
+            pending.writeImmutableBuffer(bytes)
         }
     }
 

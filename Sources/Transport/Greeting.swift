@@ -22,11 +22,11 @@ public struct Greeting: Hashable, Sendable {
     public var emptyDisk: Bool
     public var lastIndex: LogIndex
     public var lastTerm: Term
-    /// A random number of the sender's process.
+    /// A random number that identifies the sender's process.
     public var session: UInt64
-    /// How many writes the receiver's disk has, as far as it ever told the sender.
+    /// The highest count of durable writes that the receiver ever reported to the sender.
     public var remembers: Watermark
-    /// As in `LinkSettings`.
+    /// See `LinkSettings.membersAt`.
     public var membersAt: LogIndex
 
     public init(
@@ -103,11 +103,6 @@ extension Greeting {
         membersAt = head.wireVersion >= LinkSettings.firstWithMembers ? try reader.counter("index of the members") : 0
         if head.wireVersion <= WireFormat.current.versions.upperBound { try reader.end() }
     }
-
-    init(body: ByteBuffer) throws(FrameError) {
-        var reader = BodyReader(body)
-        try self.init(head: GreetingHead(reading: &reader), reading: &reader)
-    }
 }
 
 extension ByteBuffer {
@@ -175,7 +170,7 @@ extension LinkSettings {
         if let group, let other = theirs.group, group != other {
             return "peer \(them) has the data of group \(other) and peer \(id) that of group \(group)"
         }
-        // Once they have changed, the log says who they are, and not the files.
+        // After the first change of members, the log defines them, so the configuration files may differ.
         if membersAt > 0 || theirs.membersAt > 0 { return nil }
         if theirs.peers != members {
             return "peer \(them) lists the peers \(list(theirs.peers)) and peer \(id) the peers \(list(members))"

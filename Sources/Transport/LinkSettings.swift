@@ -1,10 +1,11 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-// The links between the peers of one group. Each pair of peers has one TCP connection for Raft messages, status reports and calls.
-// Messages may be lost, but are never changed or reordered; Raft repeats what is missing. Everything except name look-ups runs on the
-// event loop that also owns the consensus core.
+// The links between the peers of one group. Each pair of peers has one TCP connection for Raft messages, status reports
+// and calls. Messages may be lost, but are never changed or reordered; Raft repeats what is missing. Everything except
+// name look-ups runs on the event loop that also owns the consensus core.
 //
-// Read in this order: LinkSettings, Greeting, Frame, WireFormat, CallParts, Calls, PeerLinks, Connection, PeerCertificate.
+// Read in this order: LinkSettings, Greeting, Frame, WireFormat, CallParts, Calls, PeerLinks, Dialing, Connection,
+// ConnectionEvents, PeerCertificate.
 import Configuration
 import NIOCore
 import Raft
@@ -17,7 +18,7 @@ public struct LinkSettings: Sendable {
     /// All members, including this peer. Of each pair, the peer with the higher id connects.
     public var peers: [PeerID: HostPort]
     public var quorum: Int
-    /// The entry of the log that `peers` come from; 0: the configuration files, which must then agree.
+    /// The log entry that defines `peers`. 0 means the configuration files, which must then agree.
     public var membersAt: LogIndex = 0
     /// The highest id that a member had up to that entry; nil before the first change of the members.
     public var highestID: PeerID?
@@ -28,11 +29,11 @@ public struct LinkSettings: Sendable {
     public var limits: LinkLimits
     public var wire = WireFormat.current
     /// Without TLS, links are neither encrypted nor authenticated, and need a network of their own.
-    public var tls: TLSFiles?
+    public var tls: PeerTLS?
 
     public init(
         id: PeerID, region: String, peers: [PeerID: HostPort], quorum: Int, listenHost: String? = nil,
-        limits: LinkLimits = LinkLimits(), tls: TLSFiles? = nil
+        limits: LinkLimits = LinkLimits(), tls: PeerTLS? = nil
     ) {
         precondition(peers[id] != nil, "peer \(id) is not a member of its own group")
         precondition(peers.count <= LinkLimits.maxPeers, "\(peers.count) peers")
@@ -55,7 +56,7 @@ public struct LinkSettings: Sendable {
     /// The refusal that makes a removed peer stop. The peer compares the text, so it is part of the wire format.
     static func removalNotice(for peer: PeerID) -> String { "peer \(peer) was removed from the group" }
 
-    /// Once the members have changed, a peer that does not know of that cannot take part.
+    /// The versions that this peer offers. Once the members have changed, older versions cannot take part.
     var wireVersions: ClosedRange<UInt16> {
         let known = wire.versions
         guard membersAt > 0 else { return known }
@@ -77,7 +78,8 @@ public struct LinkLimits: Sendable {
     /// Unanswered calls of the other side.
     static let maxCalls = 256
 
-    /// The body of a frame once the link is up: 4 KiB to 1 GiB, and the same on all peers. Larger messages are not sent.
+    /// The body of a frame once the link is up: 4 KiB to 1 GiB, and the same on all peers. Larger messages are not
+    /// sent.
     public var maxFrameBytes = 24 << 20
     /// Bytes that wait to be sent on one link. Further messages are dropped. At least `maxFrameBytes`.
     public var maxQueuedBytes = 32 << 20
@@ -89,7 +91,8 @@ public struct LinkLimits: Sendable {
     public var pingInterval: Duration = .seconds(1)
     /// A link is closed if nothing arrives for this time.
     public var silenceTimeout: Duration = .seconds(5)
-    /// The pause before the next attempt to connect. It doubles from the lower to the upper bound; each is shortened by up to half.
+    /// The pause before the next attempt to connect. It doubles from the lower to the upper bound; each is shortened by
+    /// up to half.
     public var redialPause: ClosedRange<Duration> = .milliseconds(50)...(.milliseconds(250))
     /// After a link was up for this time, the pause starts from the lower bound again.
     public var settledAfter: Duration = .seconds(1)
@@ -101,32 +104,4 @@ public struct LinkLimits: Sendable {
     public var complaintInterval: Duration = .seconds(60)
 
     public init() {}
-}
-
-/// The files of mutual TLS, all in PEM.
-public struct TLSFiles: Hashable, Sendable {
-    /// This peer's certificate, followed by intermediate ones. If it has extended key usages, they must include server and client
-    /// authentication.
-    public var certificate: String
-    public var key: String
-    /// The authorities that sign the peers' certificates. The system's list is not used.
-    public var trustRoots: String
-    /// The accepted certificates: a subject as OpenSSL prints it on one line (`/C=CH/O=example/CN=bp01`), a common name, an alternative DNS
-    /// name or an IP address. An empty list accepts nobody.
-    public var allowedSubjectNames: [String]
-
-    public init(certificate: String, key: String, trustRoots: String, allowedSubjectNames: [String]) {
-        self.certificate = certificate
-        self.key = key
-        self.trustRoots = trustRoots
-        self.allowedSubjectNames = allowedSubjectNames
-    }
-}
-
-extension TimeAmount {
-    init(_ duration: Duration) { self = .nanoseconds(duration.inNanoseconds) }
-}
-
-extension Duration {
-    init(_ amount: TimeAmount) { self = .nanoseconds(amount.nanoseconds) }
 }

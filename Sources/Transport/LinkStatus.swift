@@ -3,13 +3,14 @@
 import NIOCore
 import Raft
 
+/// The state and history of the link to one peer, for status and metrics.
 public struct LinkStatus: Hashable, Sendable {
     /// In milliseconds since 1970; nil without a link.
     public var connectedSince: Int64?
     public var remoteAddress: String?
     /// The software version on the last link.
     public var remoteVersion: String?
-    /// Of the last link.
+    /// The wire version on the last link.
     public var wireVersion: UInt16 = 0
     public var roundTrip: Duration?
     /// The peer's time of day minus this peer's, with an error of up to half a round trip.

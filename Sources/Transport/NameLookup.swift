@@ -4,13 +4,13 @@ import Configuration
 import Glibc
 import NIOCore
 
-/// Why a name has no address, in the system's words.
+/// Why a name look-up failed.
 struct NameLookupError: Error, CustomStringConvertible {
     var description: String
 }
 
 extension HostPort {
-    /// All addresses that the name has, in the order in which the system wants them tried. Waits for the name service.
+    /// Returns all addresses of the host, in the system's order of preference. Blocks until the name service answers.
     func lookUp() throws -> [SocketAddress] {
         var hints = addrinfo()
         hints.ai_socktype = Int32(SOCK_STREAM.rawValue)

@@ -1,10 +1,11 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Configuration
 import NIOCore
 import NIOSSL
 
-/// The names that a certificate gives its owner, each a way to be on the list of allowed subjects. That the certificate
-/// is genuine was settled before, by its chain to the trust roots.
+/// The names in a certificate, any of which may match the list of allowed subjects. TLS has verified the certificate's
+/// chain before.
 public struct CertificateNames: CustomStringConvertible {
     /// The subject as OpenSSL prints it on one line. nil when that could be taken for another subject.
     private(set) var subject: String?
@@ -39,14 +40,14 @@ public struct CertificateNames: CustomStringConvertible {
         }
     }
 
-    /// On one line, whatever is in it.
+    /// A name that is safe in a log line.
     public var description: String { (subject ?? commonNames.first ?? alternativeNames.first ?? "no name").printable }
 
     /// - Parameter attributes: each with its type, an object identifier.
     static func oneLine(_ attributes: [(type: String, value: String)]) -> String? {
         var line = ""
         for (type, value) in attributes {
-            // "/O=a/CN=b" may be two attributes or one with a strange value: only the former passes.
+            // Reject a value such as "a/CN=b", which would print like two attributes.
             if let slash = value.firstIndex(of: "/"), value[slash...].contains("=") { return nil }
             line += "/\(shortNames[type] ?? type)="
             for byte in value.utf8 {
@@ -76,38 +77,35 @@ public struct CertificateNames: CustomStringConvertible {
     ]
 }
 
-/// What went wrong with TLS, in an operator's words. The library's own have numbers and lines of source in them.
+/// Explains a TLS error to an operator, without the library's error numbers and source locations.
 func tlsReason(_ error: any Error) -> String {
     let text = "\(error)"
     guard let mark = text.firstRange(of: "OPENSSL_internal:") else { return text }
     let name = text[mark.upperBound...].prefix { $0.isLetter || $0.isNumber || $0 == "_" }
-    let words = name.lowercased().replacing("_", with: " ")
+    let reason = name.lowercased().replacing("_", with: " ")
     if name == "CERTIFICATE_VERIFY_FAILED" {
         return
             "the other side's certificate has expired, is not valid yet (compare the clocks), is of an authority that is not trusted, or is limited to other uses: "
             + "a peer's needs serverAuth and clientAuth, or no extendedKeyUsage"
     }
     if name.contains("ALERT"), name.contains("CERTIFICATE") || name.contains("UNKNOWN_CA") {
-        return "the other side does not take this peer's certificate (\(words))"
+        return "the other side does not take this peer's certificate (\(reason))"
     }
     if name == "WRONG_VERSION_NUMBER" { return "the other side does not speak TLS" }
-    return words
+    return reason
 }
 
-/// A certificate that this peer shows to others.
+/// The properties of this peer's own certificate that are checked and monitored.
 public struct OwnCertificate: Hashable, Sendable {
     public var subject: String
     /// Seconds since 1970.
     public var expiresAt: Int64
-    /// `extendedKeyUsage` lets it be shown to whoever connects, and to whom one connects.
+    /// Whether `extendedKeyUsage` permits its use as a server's and as a client's certificate.
     public var servesServers = true
     public var servesClients = true
+}
 
-    public init(subject: String, expiresAt: Int64) {
-        self.subject = subject
-        self.expiresAt = expiresAt
-    }
-
+extension OwnCertificate {
     public init(_ certificate: NIOSSLCertificate) {
         subject = CertificateNames(certificate).description
         expiresAt = Int64(certificate.notValidAfter)
@@ -116,7 +114,7 @@ public struct OwnCertificate: Hashable, Sendable {
         servesClients = fields?.allows(.clientAuthentication) ?? true
     }
 
-    /// The certificate at the beginning of a PEM file, and all that the file holds.
+    /// Reads a PEM file. Returns its first certificate, and the whole chain.
     public static func chain(in file: String) throws -> (OwnCertificate, [NIOSSLCertificate]) {
         let chain = try NIOSSLCertificate.fromPEMFile(file)
         guard let own = chain.first else { throw TransportError.tlsFiles(reason: "\(file) holds no certificate") }
@@ -124,7 +122,8 @@ public struct OwnCertificate: Hashable, Sendable {
     }
 }
 
-/// What both sides of a TLS connection between peers are set up with.
+/// The mutual TLS configuration for outgoing and incoming peer connections. Only the configured authorities are
+/// trusted, not the system's.
 public struct TLSContexts: Sendable {
     let client: NIOSSLContext
     let server: NIOSSLContext
@@ -132,13 +131,13 @@ public struct TLSContexts: Sendable {
     public let certificate: OwnCertificate
 
     /// Reads the files. Throws `TransportError.tlsFiles` when one is missing, malformed or does not fit the others.
-    public init(_ files: TLSFiles) throws {
+    public init(_ files: PeerTLS) throws {
         do {
             let chain: [NIOSSLCertificate]
-            (certificate, chain) = try OwnCertificate.chain(in: files.certificate)
+            (certificate, chain) = try OwnCertificate.chain(in: files.certificateFile)
             allowedSubjectNames = files.allowedSubjectNames
-            let key = try NIOSSLPrivateKey(file: files.key, format: .pem)
-            let roots = NIOSSLTrustRoots.certificates(try NIOSSLCertificate.fromPEMFile(files.trustRoots))
+            let key = try NIOSSLPrivateKey(file: files.keyFile, format: .pem)
+            let roots = NIOSSLTrustRoots.certificates(try NIOSSLCertificate.fromPEMFile(files.rootFile))
             var server = TLSConfiguration.makeServerConfigurationWithMTLS(
                 certificateChain: chain.map { .certificate($0) }, privateKey: .privateKey(key), trustRoots: roots)
             var client = TLSConfiguration.makeClientConfiguration()
@@ -156,7 +155,7 @@ public struct TLSContexts: Sendable {
             throw error
         } catch {
             throw TransportError.tlsFiles(
-                reason: "\(files.certificate), \(files.key) or \(files.trustRoots) cannot be used (\(error))")
+                reason: "\(files.certificateFile), \(files.keyFile) or \(files.rootFile) cannot be used (\(error))")
         }
     }
 }

@@ -4,7 +4,7 @@ import Configuration
 import NIOCore
 import Raft
 
-/// What `PeerLinks` keeps of another peer: its addresses, the attempts to connect, and the link.
+/// The state that `PeerLinks` keeps for another peer: its addresses, the attempts to connect, and the link.
 final class RemotePeer {
     let id: PeerID
     let address: HostPort
@@ -13,7 +13,7 @@ final class RemotePeer {
     /// The configured address, or all addresses from the last look-up of the name.
     private var addresses: [SocketAddress]
     /// Selects the next address.
-    private var turn = 0
+    private var addressIndex = 0
     /// When the first attempt failed since the last link.
     var unreachedSince: NIODeadline?
     var isLookingUp = false
@@ -35,21 +35,21 @@ final class RemotePeer {
         pause = limits.redialPause.lowerBound
     }
 
-    /// Another address of the same peer.
-    func goOn(from known: RemotePeer) {
+    /// Takes over the link and the status from the record for the peer's previous address.
+    func inherit(from known: RemotePeer) {
         known.redial?.cancel()
         (connection, status, isBusy) = (known.connection, known.status, isDialed && known.connection != nil)
     }
 
     /// nil before the name was looked up.
-    var next: SocketAddress? { addresses.isEmpty ? nil : addresses[turn % addresses.count] }
+    var next: SocketAddress? { addresses.isEmpty ? nil : addresses[addressIndex % addresses.count] }
 
-    /// Takes the result of a look-up. The next address stays the same if the name still has it.
-    func take(_ found: [SocketAddress]) {
-        turn = next.flatMap(found.firstIndex) ?? 0
+    /// Stores the result of a look-up. The next address stays the same if the name still has it.
+    func setAddresses(_ found: [SocketAddress]) {
+        addressIndex = next.flatMap(found.firstIndex) ?? 0
         addresses = found
     }
 
     /// The next attempt uses another address.
-    func passOn() { turn += 1 }
+    func advanceAddress() { addressIndex += 1 }
 }

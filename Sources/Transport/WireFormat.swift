@@ -3,11 +3,11 @@
 import NIOCore
 import Raft
 
-// The wire form of the core's messages: little endian, fields in the order of their declaration. Entries have consecutive
-// indices from `previousIndex` + 1 on, so their indices are not sent.
+// The wire form of the core's messages: little endian, fields in the order of their declaration. Entries have
+// consecutive indices from `previousIndex` + 1 on, so their indices are not sent.
 //
-// To add a field, raise the upper bound of the known versions, and write and read the field only where `version` has it. Peers
-// of the version before then still understand each message.
+// To add a field, raise the upper bound of the known versions, and write and read the field only where `version` has
+// it. Peers of the version before then still understand each message.
 
 /// The wire versions that a build knows, and how it writes and reads messages in each of them.
 public struct WireFormat: Sendable {
@@ -26,8 +26,9 @@ public struct WireFormat: Sendable {
         self.read = read
     }
 
-    /// Versions 1 and 2 were never released. Version 4 says how long an earlier leader's lease may still run when leadership is handed
-    /// over. Version 5 knows that members change: its greetings say since when, and pre-votes may end with a `CommitHint`.
+    /// Versions 1 and 2 were never released. Version 4 says how long an earlier leader's lease may still run when
+    /// leadership is handed over. Version 5 knows that members change: its greetings say since when, and pre-votes may
+    /// end with a `CommitHint`.
     public static let current = WireFormat(
         versions: 3...5, write: { $2.write($0, version: $1) }, read: Message.init(type:body:version:))
 }
@@ -144,7 +145,7 @@ extension Message {
 }
 
 extension BodyReader {
-    /// The least bytes of an entry: term, kind, and the length of its payload.
+    /// The size of an entry without its payload: term, kind, and length.
     private static let entryBytes = 13
     private static let hintBytes = 16
 

@@ -5,9 +5,9 @@ import HTTP
 import NIOCore
 import Raft
 import Testing
-import Transport
 
 @testable import Node
+@testable import Transport
 
 /// Who may do what with which token, certificate or socket.
 @Suite struct AccessTests {

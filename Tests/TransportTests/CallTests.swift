@@ -70,7 +70,7 @@ private func text(of error: CallError?, isDelivered: Bool) -> String {
         let (one, two) = try await pair()
         try await one.echo()
         try await two.echo()
-        let sizes = [0, 1, CallPart.mostBytes - 1, CallPart.mostBytes, CallPart.mostBytes + 1, 3 * mib, 0, 9 * mib, 7]
+        let sizes = [0, 1, CallPart.maxBytes - 1, CallPart.maxBytes, CallPart.maxBytes + 1, 3 * mib, 0, 9 * mib, 7]
         try await withThrowingTaskGroup(of: Void.self) { group in
             for size in sizes {
                 for (peer, other) in [(one, 2), (two, 1)] {
@@ -322,7 +322,7 @@ private final class Queue {
 }
 
 @Suite struct CallPartTests {
-    private let size = CallPart.mostBytes + 5
+    private let size = CallPart.maxBytes + 5
 
     @Test func whatWasNotBegunCanBeWithdrawn() {
         let calls = Queue(limit: 1 << 20)

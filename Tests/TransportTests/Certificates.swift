@@ -1,10 +1,12 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Foundation
+import Transport
+
 // Throwaway certificates for the TLS tests, valid for a hundred years. Made with OpenSSL, curve P-256:
 // two authorities, `root` and `other`; bp01 (/C=CH/O=example/CN=bp01) and bp02 (/O=Zürich & Söhne/CN=bp02 with the
 // alternative names bp02.example, 127.0.0.1 and ::1) signed by root; foreign (/CN=bp02) signed by other.
-import Foundation
-import Transport
+@testable import Configuration
 
 enum Certificates {
     /// With every attribute that a subject usually has, and one that has no name; for servers only. It signs itself.
@@ -150,7 +152,7 @@ enum Certificates {
     /// The settings of a peer with these certificates, written to files of its own.
     static func files(
         certificate: String, key: String, roots: String = root, allowed: [String]
-    ) throws -> TLSFiles {
+    ) throws -> PeerTLS {
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent(
             "transport-\(UInt64.random(in: 0 ... .max))")
         try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
@@ -159,8 +161,8 @@ enum Certificates {
             try Data((pem + "\n").utf8).write(to: file)
             return file.path
         }
-        return TLSFiles(
-            certificate: try write("certificate.pem", certificate), key: try write("key.pem", key),
-            trustRoots: try write("roots.pem", roots), allowedSubjectNames: allowed)
+        return PeerTLS(
+            certificateFile: try write("certificate.pem", certificate), keyFile: try write("key.pem", key),
+            rootFile: try write("roots.pem", roots), allowedSubjectNames: allowed)
     }
 }

@@ -12,7 +12,7 @@ private enum Decoded: Equatable {
     case greeting(Greeting)
     case message(Message)
     case ping(Ping)
-    case pong(Pong)
+    case pong(Ping)
     case bytes([UInt8])
 }
 
@@ -21,7 +21,7 @@ private func decode(_ frame: FrameReader.Frame) throws(FrameError) -> Decoded {
     switch frame.type {
     case .greeting: return .greeting(try Greeting(body: frame.body))
     case .ping: return .ping(try Ping(body: frame.body))
-    case .pong: return .pong(try Pong(body: frame.body))
+    case .pong: return .pong(try Ping(body: frame.body))
     case .call, .callAnswer:
         let frame = ByteBuffer.frame(try CallPart(type: frame.type, body: frame.body))
         return .bytes(Array(frame.readableBytesView.dropFirst(FrameType.headerBytes)))
@@ -122,11 +122,12 @@ private func decodeAll(_ bytes: ByteBuffer, limit: Int = 24 << 20) throws(FrameE
 
     @Test func pingsPongsReportsAndRefusalsSurviveTheWire() throws {
         let frames: [ByteBuffer] = [
-            .frame(Ping(stamp: .max, wallClock: .min)), .frame(Pong(stamp: 7, wallClock: 1_750_000_000_123)),
+            .frame(.ping, Ping(stamp: .max, wallClock: .min)),
+            .frame(.pong, Ping(stamp: 7, wallClock: 1_750_000_000_123)),
             .frame(report: [1, 2, 3]), .frame(report: []), .frame(refusal: "ä because"),
         ]
         let expected: [Decoded] = [
-            .ping(Ping(stamp: .max, wallClock: .min)), .pong(Pong(stamp: 7, wallClock: 1_750_000_000_123)),
+            .ping(Ping(stamp: .max, wallClock: .min)), .pong(Ping(stamp: 7, wallClock: 1_750_000_000_123)),
             .bytes([1, 2, 3]), .bytes([]), .bytes(Array("ä because".utf8)),
         ]
         #expect(try frames.flatMap { try decodeAll($0) } == expected)
@@ -311,4 +312,11 @@ private func decodeAll(_ bytes: ByteBuffer, limit: Int = 24 << 20) throws(FrameE
         return try WireFormat.current.read(message.frameType, body, version)
     }
     #expect(received == messages(version == 5 ? hint : nil))
+}
+
+extension Greeting {
+    init(body: ByteBuffer) throws(FrameError) {
+        var reader = BodyReader(body)
+        try self.init(head: GreetingHead(reading: &reader), reading: &reader)
+    }
 }

@@ -177,7 +177,7 @@ private final class NextVersion: Sendable {
 
     @Test func aRestartedPeerLinksUpAgain() async throws {
         let (one, two) = try await pair()
-        let port = try #require(try await one.with { $0.listeningPort })
+        let port = try #require(try await one.with { $0.server?.localAddress?.port })
         try await one.stop()
         try await eventually("peer 2 notices") { try await !two.isLinked(to: 1) }
         let again = try await PeerHandle.make(settings(1, ports: [1: port]))

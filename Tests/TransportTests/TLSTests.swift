@@ -4,6 +4,7 @@ import NIOSSL
 import Raft
 import Testing
 
+@testable import Configuration
 @testable import Transport
 
 private let bp01Line = "/C=CH/O=example/CN=bp01"
@@ -11,7 +12,7 @@ private let bp02Line = "/O=Z\\xC3\\xBCrich & S\\xC3\\xB6hne/CN=bp02"
 
 /// Starts peer 1 with bp01's certificate and peer 2, which dials it.
 private func pair(
-    oneAllows: [String], twoAllows: [String], two second: TLSFiles? = nil, plainSecond: Bool = false
+    oneAllows: [String], twoAllows: [String], two second: PeerTLS? = nil, plainSecond: Bool = false
 ) async throws -> (PeerHandle, PeerHandle) {
     let one = try await PeerHandle.make(
         settings(
@@ -19,7 +20,7 @@ private func pair(
             tls: try Certificates.files(
                 certificate: Certificates.bp01, key: Certificates.bp01Key, allowed: oneAllows)))
     let port = try await one.start()
-    var files: TLSFiles?
+    var files: PeerTLS?
     if !plainSecond {
         files =
             try second
@@ -133,14 +134,15 @@ private func stop(_ peers: PeerHandle...) async throws { for peer in peers { try
 
     @Test func filesThatDoNotServeAreNamed() async throws {
         let files = [
-            TLSFiles(certificate: "/nonexistent.pem", key: "/k.pem", trustRoots: "/r.pem", allowedSubjectNames: ["a"]),
+            PeerTLS(
+                certificateFile: "/nonexistent.pem", keyFile: "/k.pem", rootFile: "/r.pem", allowedSubjectNames: ["a"]),
             try Certificates.files(certificate: "nothing", key: Certificates.bp01Key, allowed: []),
             try Certificates.files(certificate: Certificates.bp01, key: Certificates.bp02Key, allowed: []),
         ]
         for files in files {
             let peer = try await PeerHandle.make(settings(1, tls: files))
             await #expect { _ = try await peer.start() } throws: { error in
-                "\(error)".contains(files.certificate) && "\(error)".hasPrefix("the peers' TLS cannot be set up")
+                "\(error)".contains(files.certificateFile) && "\(error)".hasPrefix("the peers' TLS cannot be set up")
             }
             try await peer.stop()
         }

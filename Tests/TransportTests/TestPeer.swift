@@ -1,6 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import Configuration
 import Foundation
 import Logging
 import NIOCore
@@ -10,6 +9,7 @@ import Raft
 import Synchronization
 import Testing
 
+@testable import Configuration
 @testable import Transport
 
 /// Waits for a condition, for a bounded time.
@@ -155,7 +155,7 @@ struct PeerHandle: Sendable {
 
     func start() async throws -> Int {
         try await with { $0.start() }.get()
-        return try #require(try await with { $0.listeningPort })
+        return try #require(try await with { $0.server?.localAddress?.port })
     }
 
     func stop() async throws { try await with { $0.stop() }.get() }
@@ -170,7 +170,7 @@ struct PeerHandle: Sendable {
 /// Settings of peer `id` of a group 1...count on loopback; `ports` of those that it dials must be known.
 func settings(
     _ id: Int, of count: Int = 2, ports: [Int: Int] = [:], region: String = "eu", quorum: Int? = nil,
-    host: String = "127.0.0.1", tls: TLSFiles? = nil, _ change: (inout LinkLimits) -> Void = { _ in }
+    host: String = "127.0.0.1", tls: PeerTLS? = nil, _ change: (inout LinkLimits) -> Void = { _ in }
 ) -> LinkSettings {
     // A busy machine may stall a test for seconds; the tests that are about a timeout set it themselves.
     var limits = LinkLimits()

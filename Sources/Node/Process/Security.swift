@@ -21,7 +21,7 @@ struct Security: Sendable {
     /// Fails with `TokenFileError` and `TransportError.tlsFiles`.
     init(_ configuration: Configuration) throws {
         access = try Access(configuration)
-        links = try configuration.tls.map { try TLSContexts(TLSFiles($0)) }
+        links = try configuration.tls.map { try TLSContexts($0) }
         api = try configuration.apiTLS.map { try APICertificate($0) }
         regions = try ClientSecurity.forRegions(of: configuration)
     }
@@ -38,14 +38,6 @@ extension Daemon {
             do { try read() } catch { return "\(error)" }
             return nil
         }
-    }
-}
-
-extension TLSFiles {
-    init(_ files: PeerTLS) {
-        self.init(
-            certificate: files.certificateFile, key: files.keyFile, trustRoots: files.rootFile,
-            allowedSubjectNames: files.allowedSubjectNames)
     }
 }
 

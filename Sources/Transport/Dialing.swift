@@ -1,0 +1,81 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Glibc
+import NIOCore
+import NIOPosix
+
+/// Opens outgoing connections, with name look-ups and a growing pause between failed attempts.
+extension PeerLinks {
+    func dial(_ remote: RemotePeer) {
+        guard isRunning, !remote.isBusy, remotes[remote.id] === remote else { return }
+        // Each attempt also looks the name up again, but uses a known address without waiting, in case the name service
+        // is down.
+        lookUp(remote)
+        guard let address = remote.next else { return }
+        remote.isBusy = true
+        let bound = NIOLoopBound(self, eventLoop: eventLoop)
+        let id = remote.id
+        let dial = ClientBootstrap(group: eventLoop)
+            .connectTimeout(TimeAmount(settings.limits.connectTimeout))
+            .channelOption(.tcpOption(.tcp_nodelay), value: 1)
+            .channelInitializer { channel in
+                channel.eventLoop.makeCompletedFuture { try bound.value.prepare(channel, role: .dialed(id)) }
+            }
+            .connect(to: address)
+        remote.dial = dial.map { _ in }
+        dial.assumeIsolated().whenComplete { result in
+            remote.dial = nil
+            // A connection reports its own end.
+            if case .failure(let error) = result {
+                let text = (error as? IOError).map { String(cString: strerror($0.errnoCode)) }
+                self.dialFailed(remote, reason: text ?? "\(error)")
+            }
+        }
+    }
+
+    private func lookUp(_ remote: RemotePeer) {
+        guard remote.isNamed, !remote.isLookingUp else { return }
+        remote.isLookingUp = true
+        let lookupPool = lookupPool ?? NIOThreadPool(numberOfThreads: 4)
+        if self.lookupPool == nil { lookupPool.start() }
+        self.lookupPool = lookupPool
+        let address = remote.address
+        lookupPool.runIfActive(eventLoop: eventLoop) { try address.lookUp() }.assumeIsolated().whenComplete { result in
+            remote.isLookingUp = false
+            guard self.isRunning else { return }
+            let isFirst = remote.next == nil
+            switch result {
+            case .success(let addresses):
+                remote.setAddresses(addresses)
+                if isFirst { self.dial(remote) }
+            case .failure(let error): if isFirst { self.dialFailed(remote, reason: "\(error)") }
+            }
+        }
+    }
+
+    private func dialFailed(_ remote: RemotePeer, reason: String) {
+        guard isRunning else { return }
+        let reason = reason.printable
+        remote.status.lastFailure = reason
+        let since = remote.unreachedSince ?? .now()
+        remote.unreachedSince = since
+        let isPersistent = NIODeadline.now() - since >= TimeAmount(settings.limits.patience)
+        logThrottled(
+            isPersistent ? .warning : .info, kind: "\(remote.id) dial\(isPersistent ? "" : " \(reason)")",
+            "peer \(remote.id) at \(remote.address) is not reached: \(reason)")
+        remote.advanceAddress()
+        dialLater(remote)
+    }
+
+    func dialLater(_ remote: RemotePeer) {
+        remote.isBusy = false
+        guard isRunning, remote.isDialed, remote.redial == nil else { return }
+        let pauses = settings.limits.redialPause
+        let pause = remote.pause * Double.random(in: 0.5...1)
+        remote.pause = min(remote.pause * 2, pauses.upperBound)
+        remote.redial = eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(pause)) {
+            remote.redial = nil
+            self.dial(remote)
+        }
+    }
+}
