@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import API
+
 /// What `prodha bench` measured, on one machine and in one run.
 public struct BenchDocument: Document {
     public var schemaVersion = SchemaVersion.current
