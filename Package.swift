@@ -92,7 +92,8 @@ let layers: [Target] = [
     .target(
         name: "Lab",
         dependencies: [
-            "API", "Antelope", "HTTP", "Keys", "Vocabulary", product("NIOConcurrencyHelpers", "swift-nio"),
+            "API", "Antelope", "HTTP", "Keys", "Operations", "Vocabulary",
+            product("ArgumentParser", "swift-argument-parser"), product("NIOConcurrencyHelpers", "swift-nio"),
             product("NIOCore", "swift-nio"), product("NIOHTTP1", "swift-nio"), product("NIOPosix", "swift-nio"),
         ],
         resources: [
@@ -206,7 +207,8 @@ let tests: [Target] = [
     .testTarget(
         name: "LabTests",
         dependencies: [
-            "API", "Antelope", "HTTP", "Harness", "Keys", "Lab", "Vocabulary", product("Logging", "swift-log"),
+            "API", "Antelope", "HTTP", "Harness", "Keys", "Lab", "Operations", "Vocabulary",
+            product("Logging", "swift-log"),
             product("NIOConcurrencyHelpers", "swift-nio"), product("NIOCore", "swift-nio"),
             product("NIOHTTP1", "swift-nio"), product("NIOPosix", "swift-nio"),
         ]),

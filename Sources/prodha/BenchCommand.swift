@@ -27,139 +27,17 @@ struct BenchCommand: ParsableCommand {
         case table, json, svg
     }
 
-    @Option(
-        name: .long,
-        help: ArgumentHelp(
-            "Measurements: \(Bench.Measurement.allCases.map(\.rawValue).joined(separator: ", ")), separated "
-                + "by commas. Default: all.", valueName: "list"))
-    var only: String?
-
-    @Option(name: .long, help: ArgumentHelp("Number of peers, from 3 to 9.", valueName: "number"))
-    var peers = 3
-
-    @Option(name: .long, help: ArgumentHelp("Turns of each group, for commits and the floor.", valueName: "number"))
-    var rounds = 3
-
-    @Option(
-        name: .long,
-        help: ArgumentHelp("Bytes of a block, from 256 to 4194304. Several are separated by commas.", valueName: "list")
-    )
-    var sizes = "256,4096,262144"
-
-    @Option(
-        name: .long,
-        help: ArgumentHelp("Clients that commit at the same time. 1: skip this measurement.", valueName: "number"))
-    var clients = 64
-
-    @Option(name: .long, help: ArgumentHelp("Length of a turn.", valueName: "seconds"))
-    var seconds: Double = 3
-
-    @Option(
-        name: .long,
-        help: ArgumentHelp("How often the leader is killed, and stopped with SIGTERM.", valueName: "number"))
-    var kills = 5
-
-    @Option(
-        name: .long,
-        help: ArgumentHelp(
-            "Time between two commits of the single client, and two samples of the floor. A chain has 500.",
-            valueName: "ms"))
-    var pace = 0
-
-    @Option(
-        name: .long,
-        help: ArgumentHelp(
-            "Commits in the log before the measurements.", valueName: "number"))
-    var entries = 10_000
-
-    @Option(
-        name: .long,
-        help: ArgumentHelp(
-            "Duration of the measurement on a busy machine.", valueName: "seconds"))
-    var busy = 30
-
-    @Option(
-        name: .long,
-        help: ArgumentHelp("Clients that read the leader's events while blocks are committed.", valueName: "number"))
-    var readers = 0
-
-    @Option(
-        name: .long, defaultAsFlag: "etcd",
-        help: ArgumentHelp(
-            "Measure etcd, too: its path, or its name in PATH. Without a value: etcd.", valueName: "path"),
-        completion: .file())
-    var etcd: String? = nil
-
-    @Option(
-        name: .long,
-        help: ArgumentHelp(
-            "Measure another prodha, too, such as an earlier version.", valueName: "path"),
-        completion: .file())
-    var beside: String?
-
-    @Option(
-        name: .long,
-        help: ArgumentHelp(
-            "Directory on the disk that is measured. Default: $TMPDIR or /tmp.",
-            valueName: "directory"), completion: .directory)
-    var directory: String?
+    @OptionGroup var options: BenchOptions
 
     @Option(name: .long, help: "Format of the results: table, json, or svg for a picture of the commits.")
     var output = Format.table
-
-    private func bench() throws -> Bench {
-        let invocation = Invocation.current
-        let isJSON = output == .json
-        var bench = Bench(
-            report: { invocation.note($0, isJSON: isJSON) }, isStopped: { invocation.isStopped })
-        if let only {
-            bench.measurements = Set(
-                try only.split(separator: ",").map { name in
-                    guard let measurement = Bench.Measurement(rawValue: String(name)) else {
-                        throw ValidationError("--only: there is no measurement named \(name)")
-                    }
-                    return measurement
-                })
-            if bench.measurements.isEmpty { throw ValidationError("--only names no measurement") }
-        }
-        bench.sizes = try sizes.split(separator: ",").map { text in
-            guard let size = Int(text), (256...4_194_304).contains(size) else {
-                throw ValidationError("--sizes: \(text) is not a number of bytes from 256 to 4194304")
-            }
-            return size
-        }
-        if bench.sizes.isEmpty { throw ValidationError("--sizes names no size") }
-        bench.peers = try number(peers, "--peers", in: 3...9)
-        bench.rounds = try number(rounds, "--rounds", in: 1...1000)
-        bench.clients = try number(clients, "--clients", in: 1...1000)
-        bench.pace = .milliseconds(try number(pace, "--pace", in: 0...60_000))
-        bench.kills = try number(kills, "--kills", in: 1...1000)
-        bench.entries = try number(entries, "--entries", in: 0...10_000_000)
-        bench.readers = try number(readers, "--readers", in: 0...60)
-        bench.busyTime = .seconds(try number(busy, "--busy", in: 1...86_400))
-        guard (0.1...3600).contains(seconds) else {
-            throw ValidationError("--seconds is a number of seconds from 0.1 to 3600")
-        }
-        bench.turn = .milliseconds(Int64(seconds * 1000))
-        (bench.etcd, bench.otherProgram, bench.directory) = (etcd, beside, directory)
-        return bench
-    }
-
-    private func number(_ value: Int, _ name: String, in range: ClosedRange<Int>) throws -> Int {
-        guard range.contains(value) else {
-            throw ValidationError("\(name) is a number from \(range.lowerBound) to \(range.upperBound)")
-        }
-        return value
-    }
-
-    func validate() throws { _ = try bench() }
 
     func run() throws {
         let invocation = Invocation.current
         invocation.stopsOnInterrupt()
         let text: String?
         do {
-            text = try bench().run(version: "prodha \(Version.current)", environment: invocation.environment).map {
+            text = try Bench.run(options, version: "prodha \(Version.current)", isJSON: output == .json).map {
                 switch output {
                 case .table: $0.table
                 case .json: $0.line

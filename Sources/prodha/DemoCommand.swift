@@ -33,78 +33,9 @@ struct DemoCommand: ParsableCommand {
             lost; 1 otherwise, or if it could not run; 64 usage.
             """)
 
-    @Option(
-        name: .long, defaultAsFlag: "nodeos",
-        help: ArgumentHelp(
-            "Use a real nodeos beside each peer: its path, or its name in PATH. Without a value: nodeos.",
-            valueName: "path"), completion: .file())
-    var nodeos: String? = nil
-
-    @Flag(name: .long, help: "Show one group over three sites, of which one dies, instead of two regions.")
-    var sites = false
-
-    @Option(
-        name: .long,
-        help: ArgumentHelp(
-            "Directory for configuration, data and logs, which stay there. Default: a new one in $TMPDIR or /tmp, which is "
-                + "removed at the end unless something went wrong.", valueName: "directory"),
-        completion: .directory)
-    var directory: String?
-
-    @Option(
-        name: .long, help: ArgumentHelp("Duration, from 1 to 1000000. Default: until ^C.", valueName: "seconds"))
-    var duration: Double?
-
-    @Option(
-        name: .long, help: ArgumentHelp("Time between two deaths or switches, from 1 to 86400.", valueName: "seconds"))
-    var killEvery: Double = 8
-
-    @Flag(name: .long, help: "Kill no peer and switch no region.")
-    var noKill = false
-
-    @Flag(name: .long, help: "End when each death and switch has been shown once.")
-    var once = false
-
-    @Option(
-        name: .long,
-        help: ArgumentHelp(
-            "Time between two blocks, from 100 to 10000, without --nodeos. Default: 500, as with nodeos.",
-            valueName: "milliseconds"))
-    var blockIntervalMS: Int64?
-
-    @Flag(name: .long, help: "No colours. (environment: NO_COLOR)")
-    var noColor = false
-
-    func validate() throws {
-        if sites, nodeos != nil { throw ValidationError("--sites and --nodeos exclude each other") }
-        if once, noKill { throw ValidationError("--once and --no-kill exclude each other") }
-        if let duration, !(1...1_000_000).contains(duration) {
-            throw ValidationError("--duration is a number of seconds from 1 to 1000000")
-        }
-        guard (1...86_400).contains(killEvery) else {
-            throw ValidationError("--kill-every is a number of seconds from 1 to 86400")
-        }
-        let intervals = DemoOptions.blockIntervalsMS
-        guard blockIntervalMS == nil || nodeos == nil else {
-            throw ValidationError("--block-interval-ms is not for --nodeos, which makes a block every 500 ms")
-        }
-        guard intervals.contains(blockIntervalMS ?? 500) else {
-            throw ValidationError(
-                "--block-interval-ms is a number of milliseconds from \(intervals.lowerBound) to "
-                    + "\(intervals.upperBound)")
-        }
-    }
+    @OptionGroup var options: DemoOptions
 
     func run() throws {
-        var options = DemoOptions()
-        options.directory = directory
-        options.duration = duration.map { .milliseconds(Int64($0 * 1000)) }
-        options.killEvery = noKill ? nil : .milliseconds(Int64(killEvery * 1000))
-        if let blockIntervalMS { options.blockIntervalMS = blockIntervalMS }
-        options.isOnce = once
-        options.nodeos = nodeos
-        options.hasSites = sites
-        options.usesColor = !noColor
         throw ExitCode(Demo.run(options, environment: Invocation.current.environment))
     }
 }

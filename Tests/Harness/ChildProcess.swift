@@ -5,12 +5,16 @@ import Lab
 
 // The tests use the processes, sockets and ports of `prodha demo` and `prodha bench`.
 typealias ChildProcess = Lab.ChildProcess
-typealias CannotStart = Lab.CannotStart
 typealias Ending = Lab.Ending
 typealias Listener = Lab.Listener
 typealias Socket = Lab.Socket
 typealias SocketError = Lab.SocketError
 package typealias Ports = Lab.Ports
+
+/// A test could not set up what it needs.
+struct CannotStart: Error, CustomStringConvertible {
+    let description: String
+}
 
 func withAddress(_ host: UInt32, _ port: Int, _ body: (UnsafePointer<sockaddr>, socklen_t) -> Int32) -> Int32 {
     Lab.withAddress(host, port, body)

@@ -1,13 +1,14 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
 import Glibc
+import Operations
 import Testing
 import Vocabulary
 
 @testable import Lab
 
 /// A state told by hand: a block every half second from second 1 on, slots beginning at whole and half seconds.
-struct Telling {
+struct Scenario {
     static let grid = SlotGrid(intervalMS: 500, unixMillisecondsAtStart: 1_700_000_000_000)
 
     var state = DemoState(regions: DemoRegion.pair, grid: grid)
@@ -59,13 +60,13 @@ struct Telling {
     }
 
     /// Peer 2 leads from second 1; it dies at 12.4, peer 1 takes over at 13.2, after a slot without a block.
-    static func afterTakeover() -> Telling {
-        var telling = Telling()
-        telling.startAll()
-        telling.commit(slots: 2...24, by: 2, term: 2)
-        telling.state.killed(2, at: .milliseconds(12_400))
-        telling.commit(slot: 26, by: 1, term: 3, late: 200)
-        return telling
+    static func afterTakeover() -> Scenario {
+        var scenario = Scenario()
+        scenario.startAll()
+        scenario.commit(slots: 2...24, by: 2, term: 2)
+        scenario.state.killed(2, at: .milliseconds(12_400))
+        scenario.commit(slot: 26, by: 1, term: 3, late: 200)
+        return scenario
     }
 
     var texts: [String] { state.journal.map(\.text) }
@@ -73,96 +74,96 @@ struct Telling {
 
 struct DemoStateTests {
     @Test func aTakeoverIsToldWithTheTimeWithoutABlock() {
-        let telling = Telling.afterTakeover()
+        let scenario = Scenario.afterTakeover()
         #expect(
-            telling.texts == [
+            scenario.texts == [
                 "peer 2 leads term 2 and holds the lease: block 2 is committed", "killed peer 2, the leader",
                 "peer 1 leads term 3 and holds the lease: no block for 1.19 s",
             ])
-        #expect(telling.state.gaps == [.milliseconds(1190)])
-        #expect(telling.state.longestGap == .milliseconds(1190))
-        #expect(telling.state.leadersKilled == 1)
-        #expect(telling.state.leader == 1)
-        #expect(telling.state.deadLeader == nil)
+        #expect(scenario.state.gaps == [.milliseconds(1190)])
+        #expect(scenario.state.longestGap == .milliseconds(1190))
+        #expect(scenario.state.leadersKilled == 1)
+        #expect(scenario.state.leader == 1)
+        #expect(scenario.state.deadLeader == nil)
         // Slot 25 has no block; slot 27 is not over.
-        #expect(telling.state.missedSlots(at: .milliseconds(13_600)) == 1)
+        #expect(scenario.state.missedSlots(at: .milliseconds(13_600)) == 1)
     }
 
     @Test func aDeadLeadersLastAnswerEndsNoOutage() {
-        var telling = Telling()
-        telling.startAll()
-        telling.commit(slots: 2...24, by: 2, term: 2)
-        telling.state.killed(2, at: .milliseconds(12_505))
-        telling.commit(slot: 25, by: 2, term: 2)
-        #expect(telling.state.deadLeader == 2)
-        telling.commit(slot: 26, by: 3, term: 3, late: 300)
-        #expect(telling.state.deadLeader == nil)
+        var scenario = Scenario()
+        scenario.startAll()
+        scenario.commit(slots: 2...24, by: 2, term: 2)
+        scenario.state.killed(2, at: .milliseconds(12_505))
+        scenario.commit(slot: 25, by: 2, term: 2)
+        #expect(scenario.state.deadLeader == 2)
+        scenario.commit(slot: 26, by: 3, term: 3, late: 300)
+        #expect(scenario.state.deadLeader == nil)
         // Counted from the dead leader's last acknowledgement.
-        #expect(telling.state.gaps == [.milliseconds(790)])
+        #expect(scenario.state.gaps == [.milliseconds(790)])
     }
 
     @Test func aFollowersDeathIsNoOutage() {
-        var telling = Telling()
-        telling.startAll()
-        telling.commit(slots: 2...10, by: 2, term: 2)
-        telling.state.ended(.prodha(3), .signal(SIGKILL), at: .milliseconds(5200))
-        telling.commit(slot: 11, by: 2, term: 2)
-        #expect(telling.texts.last == "peer 3: killed by somebody else")
-        #expect(telling.state.leadersKilled == 0)
-        #expect(telling.state.gaps.isEmpty)
-        #expect(telling.state.missedSlots(at: .milliseconds(5700)) == 0)
+        var scenario = Scenario()
+        scenario.startAll()
+        scenario.commit(slots: 2...10, by: 2, term: 2)
+        scenario.state.ended(.prodha(3), .signal(SIGKILL), at: .milliseconds(5200))
+        scenario.commit(slot: 11, by: 2, term: 2)
+        #expect(scenario.texts.last == "peer 3: killed by somebody else")
+        #expect(scenario.state.leadersKilled == 0)
+        #expect(scenario.state.gaps.isEmpty)
+        #expect(scenario.state.missedSlots(at: .milliseconds(5700)) == 0)
     }
 
     @Test func aLeaderKilledBySomebodyElseCountsToo() {
-        var telling = Telling()
-        telling.startAll()
-        telling.commit(slots: 2...10, by: 2, term: 2)
-        telling.state.ended(.prodha(2), .signal(SIGKILL), at: .milliseconds(5200))
-        #expect(telling.texts.last == "peer 2, the leader: killed by somebody else")
-        #expect(telling.state.leadersKilled == 1)
+        var scenario = Scenario()
+        scenario.startAll()
+        scenario.commit(slots: 2...10, by: 2, term: 2)
+        scenario.state.ended(.prodha(2), .signal(SIGKILL), at: .milliseconds(5200))
+        #expect(scenario.texts.last == "peer 2, the leader: killed by somebody else")
+        #expect(scenario.state.leadersKilled == 1)
     }
 
     @Test func aPeerHasCaughtUpOnlyAtTheHead() {
-        var telling = Telling.afterTakeover()
-        telling.state.started(.prodha(2), pid: 5002, at: .milliseconds(16_400))
-        telling.commit(slots: 27...33, by: 1, term: 3)
-        telling.answer(2, role: .follower, head: 24, term: 3, at: .milliseconds(16_700))
-        #expect(telling.state.comingBack == [2])
-        telling.answer(2, role: .follower, head: 31, term: 3, at: .milliseconds(16_800))
-        #expect(telling.state.comingBack == [], "one block below the head is on its way")
-        #expect(telling.texts.last == "peer 2 has caught up on 7 blocks, 0.40 s after its start")
+        var scenario = Scenario.afterTakeover()
+        scenario.state.started(.prodha(2), pid: 5002, at: .milliseconds(16_400))
+        scenario.commit(slots: 27...33, by: 1, term: 3)
+        scenario.answer(2, role: .follower, head: 24, term: 3, at: .milliseconds(16_700))
+        #expect(scenario.state.catchingUp == [2])
+        scenario.answer(2, role: .follower, head: 31, term: 3, at: .milliseconds(16_800))
+        #expect(scenario.state.catchingUp == [], "one block below the head is on its way")
+        #expect(scenario.texts.last == "peer 2 has caught up on 7 blocks, 0.40 s after its start")
     }
 
     @Test func aPeerThatKnowsNoLeaderHasNotCaughtUp() {
-        var telling = Telling.afterTakeover()
-        telling.state.started(.prodha(2), pid: 5002, at: .milliseconds(13_300))
-        telling.answer(2, role: .follower, leader: nil, at: .milliseconds(13_400))
-        #expect(telling.state.comingBack == [2])
+        var scenario = Scenario.afterTakeover()
+        scenario.state.started(.prodha(2), pid: 5002, at: .milliseconds(13_300))
+        scenario.answer(2, role: .follower, leader: nil, at: .milliseconds(13_400))
+        #expect(scenario.state.catchingUp == [2])
     }
 
     @Test func whatAPeerSaidBeforeItDiedIsForgotten() {
-        var telling = Telling.afterTakeover()
-        telling.answer(2, role: .leader, lease: 700, at: .milliseconds(12_500))
-        #expect(telling.state.peers[2]?.status == nil)
+        var scenario = Scenario.afterTakeover()
+        scenario.answer(2, role: .leader, lease: 700, at: .milliseconds(12_500))
+        #expect(scenario.state.peers[2]?.status == nil)
     }
 
     @Test func leadershipThatMovesWithoutADeathIsTold() {
-        var telling = Telling()
-        telling.startAll()
-        telling.commit(slots: 2...10, by: 2, term: 2)
-        telling.commit(slot: 11, by: 3, term: 4)
-        #expect(telling.texts.last == "peer 3 leads term 4 now: no block for 0.50 s")
-        #expect(telling.state.gaps.isEmpty)
+        var scenario = Scenario()
+        scenario.startAll()
+        scenario.commit(slots: 2...10, by: 2, term: 2)
+        scenario.commit(slot: 11, by: 3, term: 4)
+        #expect(scenario.texts.last == "peer 3 leads term 4 now: no block for 0.50 s")
+        #expect(scenario.state.gaps.isEmpty)
     }
 
     @Test func whatIsRememberedIsBounded() {
-        var telling = Telling()
-        telling.startAll()
-        telling.commit(slots: 2...2000, by: 2, term: 2)
-        for round in 0..<1000 { telling.state.log("\(round)", at: .seconds(round)) }
-        #expect(telling.state.journal.count == DemoState.keptEntries)
-        #expect(telling.state.missedSlots(at: .seconds(1000)) == 0)
-        #expect(telling.state.strip(60, at: .milliseconds(1_000_200)).allSatisfy { $0.is == .committed(by: 2) })
+        var scenario = Scenario()
+        scenario.startAll()
+        scenario.commit(slots: 2...2000, by: 2, term: 2)
+        for round in 0..<1000 { scenario.state.log("\(round)", at: .seconds(round)) }
+        #expect(scenario.state.journal.count == DemoState.keptEntries)
+        #expect(scenario.state.missedSlots(at: .seconds(1000)) == 0)
+        #expect(scenario.state.strip(60, at: .milliseconds(1_000_200)).allSatisfy { $0.is == .committed(by: 2) })
     }
 }
 
@@ -172,94 +173,94 @@ struct SwitchStateTests {
     static let west = DemoRegion.pair[1]
 
     /// East made blocks 2 to 10; the last one, of slot 10, was acknowledged at 5.01 s.
-    func telling() -> Telling {
-        var telling = Telling()
-        telling.startAll()
-        telling.commit(slots: 2...10, by: 2, term: 2)
-        return telling
+    func scenario() -> Scenario {
+        var scenario = Scenario()
+        scenario.startAll()
+        scenario.commit(slots: 2...10, by: 2, term: 2)
+        return scenario
     }
 
     @Test func aPlannedSwitchHasAGapAndLosesNothing() {
-        var telling = telling()
-        telling.state.beginSwitch(to: Self.west, .planned, at: .milliseconds(5100))
-        telling.commit(slot: 12, by: 5, term: 1, late: 60)
-        telling.state.switchEnded(at: .milliseconds(6200))
+        var scenario = scenario()
+        scenario.state.beginSwitch(to: Self.west, .planned, at: .milliseconds(5100))
+        scenario.commit(slot: 12, by: 5, term: 1, late: 60)
+        scenario.state.switchEnded(at: .milliseconds(6200))
         let done = DemoState.Switch(
             kind: .planned, from: "east", to: "west", gap: .milliseconds(1050), slotsMissed: 1, lost: 0)
-        #expect(telling.state.switches == [done])
-        #expect(telling.texts.last == "planned switch east to west: gap 1.1 s, slots missed 1, lost 0")
-        #expect(telling.state.active == Self.west)
-        #expect(telling.state.step == .none)
-        #expect(telling.state.acts == 1)
-        #expect(telling.state.missedSlots(at: .milliseconds(6300)) == 1)
+        #expect(scenario.state.switches == [done])
+        #expect(scenario.texts.last == "planned switch east to west: gap 1.1 s, slots missed 1, lost 0")
+        #expect(scenario.state.active == Self.west)
+        #expect(scenario.state.step == .none)
+        #expect(scenario.state.acts == 1)
+        #expect(scenario.state.missedSlots(at: .milliseconds(6300)) == 1)
     }
 
     @Test func theCommandMayEndBeforeTheFirstBlockIsSeen() {
-        var telling = telling()
-        telling.state.beginSwitch(to: Self.west, .planned, at: .milliseconds(5100))
-        telling.state.switchEnded(at: .milliseconds(5400))
-        telling.commit(slot: 11, by: 5, term: 1)
-        #expect(telling.texts.last == "planned switch east to west: gap 0.5 s, slots missed 0, lost 0")
+        var scenario = scenario()
+        scenario.state.beginSwitch(to: Self.west, .planned, at: .milliseconds(5100))
+        scenario.state.switchEnded(at: .milliseconds(5400))
+        scenario.commit(slot: 11, by: 5, term: 1)
+        #expect(scenario.texts.last == "planned switch east to west: gap 0.5 s, slots missed 0, lost 0")
     }
 
     @Test func whatAPlannedSwitchLosesIsCounted() {
-        var telling = telling()
-        telling.state.beginSwitch(to: Self.west, .planned, at: .milliseconds(5100))
-        telling.number -= 2
-        telling.commit(slot: 11, by: 5, term: 1)
-        #expect(telling.state.switches.map(\.lost) == [2])
+        var scenario = scenario()
+        scenario.state.beginSwitch(to: Self.west, .planned, at: .milliseconds(5100))
+        scenario.number -= 2
+        scenario.commit(slot: 11, by: 5, term: 1)
+        #expect(scenario.state.switches.map(\.lost) == [2])
     }
 
     @Test func aSwitchBySomebodyElseIsTold() {
-        var telling = telling()
-        telling.commit(slot: 11, by: 5, term: 1)
-        #expect(telling.texts.last == "west makes block 11 after somebody else's switch: no block for 0.50 s")
-        telling.state.beginSwitch(to: Self.east, .planned, at: .seconds(6))
-        telling.state.switchFailed(at: .seconds(6))
-        telling.commit(slot: 12, by: 1, term: 1)
-        #expect(telling.texts.last == "east makes block 12 after somebody else's switch: no block for 0.50 s")
-        #expect(telling.state.switches.isEmpty)
+        var scenario = scenario()
+        scenario.commit(slot: 11, by: 5, term: 1)
+        #expect(scenario.texts.last == "west makes block 11 after somebody else's switch: no block for 0.50 s")
+        scenario.state.beginSwitch(to: Self.east, .planned, at: .seconds(6))
+        scenario.state.switchFailed(at: .seconds(6))
+        scenario.commit(slot: 12, by: 1, term: 1)
+        #expect(scenario.texts.last == "east makes block 12 after somebody else's switch: no block for 0.50 s")
+        #expect(scenario.state.switches.isEmpty)
     }
 
     @Test func aForcedSwitchIsOverWhenTheRegionHasToldWhatIsLost() {
-        var telling = telling()
-        telling.state.killed(Self.east, at: .milliseconds(5200))
-        #expect(telling.state.leadersKilled == 0, "it is no leader's death")
-        #expect(telling.state.voting == [])
-        telling.state.beginSwitch(to: Self.west, .forced, at: .milliseconds(6200))
-        telling.number -= 1
-        telling.commit(slot: 13, by: 5, term: 1)
-        telling.state.switchEnded(at: .milliseconds(6900))
-        #expect(telling.texts.last == "forced switch east to west: gap 1.5 s, slots missed 2, lost 1")
-        #expect(telling.state.step == .returning(Self.east, since: .milliseconds(6900)))
-        #expect(telling.state.acts == 0)
-        telling.state.reportedLoss(Self.east, blocks: 2, at: .seconds(9))
-        #expect(telling.state.switches.map(\.lost) == [2], "one more was committed, and never acknowledged")
-        #expect(telling.state.acts == 1)
-        #expect(telling.state.step == .none)
+        var scenario = scenario()
+        scenario.state.killed(Self.east, at: .milliseconds(5200))
+        #expect(scenario.state.leadersKilled == 0, "it is no leader's death")
+        #expect(scenario.state.voting == [])
+        scenario.state.beginSwitch(to: Self.west, .forced, at: .milliseconds(6200))
+        scenario.number -= 1
+        scenario.commit(slot: 13, by: 5, term: 1)
+        scenario.state.switchEnded(at: .milliseconds(6900))
+        #expect(scenario.texts.last == "forced switch east to west: gap 1.5 s, slots missed 2, lost 1")
+        #expect(scenario.state.step == .returning(Self.east, since: .milliseconds(6900)))
+        #expect(scenario.state.acts == 0)
+        scenario.state.reportedLoss(Self.east, blocks: 2, at: .seconds(9))
+        #expect(scenario.state.switches.map(\.lost) == [2], "one more was committed, and never acknowledged")
+        #expect(scenario.state.acts == 1)
+        #expect(scenario.state.step == .none)
     }
 
     @Test func aRegionHasGivenWayWhenAllItsPeersSaySo() {
-        var telling = telling()
-        telling.state.killed(Self.east, at: .milliseconds(5200))
-        for peer in 1...3 { telling.state.started(.prodha(peer), pid: 5000, at: .seconds(8)) }
-        let gaveWay = Telling.production(.standby, epoch: 2, isSuperseded: true)
+        var scenario = scenario()
+        scenario.state.killed(Self.east, at: .milliseconds(5200))
+        for peer in 1...3 { scenario.state.started(.prodha(peer), pid: 5000, at: .seconds(8)) }
+        let superseded = Scenario.production(.standby, epoch: 2, isSuperseded: true)
         for peer in 1...3 {
-            #expect(!telling.state.isSuperseded(Self.east))
-            telling.answer(peer, role: .follower, region: gaveWay, at: .seconds(9))
+            #expect(!scenario.state.isSuperseded(Self.east))
+            scenario.answer(peer, role: .follower, region: superseded, at: .seconds(9))
         }
-        #expect(telling.state.isSuperseded(Self.east))
-        telling.answer(3, role: .follower, at: .seconds(9))
-        #expect(!telling.state.isSuperseded(Self.east), "peer 3 is not so far")
+        #expect(scenario.state.isSuperseded(Self.east))
+        scenario.answer(3, role: .follower, at: .seconds(9))
+        #expect(!scenario.state.isSuperseded(Self.east), "peer 3 is not so far")
     }
 
     @Test func aRegionCatchesUpOnItsOwnBlocksAlone() {
-        var telling = telling()
-        telling.state.ended(.prodha(6), .signal(SIGKILL), at: .milliseconds(5200))
-        telling.state.started(.prodha(6), pid: 5000, at: .milliseconds(5300))
-        telling.commit(slots: 11...30, by: 2, term: 2)
-        telling.answer(6, role: .follower, head: 1, leader: 4, at: .seconds(16))
-        #expect(telling.state.comingBack == [], "a standby region's log does not grow")
+        var scenario = scenario()
+        scenario.state.ended(.prodha(6), .signal(SIGKILL), at: .milliseconds(5200))
+        scenario.state.started(.prodha(6), pid: 5000, at: .milliseconds(5300))
+        scenario.commit(slots: 11...30, by: 2, term: 2)
+        scenario.answer(6, role: .follower, head: 1, leader: 4, at: .seconds(16))
+        #expect(scenario.state.catchingUp == [], "a standby region's log does not grow")
     }
 }
 
@@ -267,110 +268,110 @@ struct ScriptTests {
     let script = DemoScript(killEvery: .seconds(8), duration: .seconds(30))
 
     @Test func theLeaderIsKilledSomeSecondsAfterTheFirstBlock() {
-        var telling = Telling()
-        telling.startAll()
-        #expect(script.step(telling.state, at: .milliseconds(900)) == .wait("the first block is committed"))
-        telling.commit(slots: 2...17, by: 2, term: 2)
-        #expect(script.step(telling.state, at: .milliseconds(9_040)) == .wait("the leader is killed in 0.1 s"))
-        #expect(script.step(telling.state, at: .milliseconds(9_140)) == .kill(peer: 2))
+        var scenario = Scenario()
+        scenario.startAll()
+        #expect(script.step(scenario.state, at: .milliseconds(900)) == .wait("the first block is committed"))
+        scenario.commit(slots: 2...17, by: 2, term: 2)
+        #expect(script.step(scenario.state, at: .milliseconds(9_040)) == .wait("the leader is killed in 0.1 s"))
+        #expect(script.step(scenario.state, at: .milliseconds(9_140)) == .kill(peer: 2))
     }
 
     @Test func theDeadPeerComesBackHalfWayToTheNextDeath() {
-        let telling = Telling.afterTakeover()
-        #expect(script.step(telling.state, at: .milliseconds(16_300)) == .wait("peer 2 is started again in 0.1 s"))
-        #expect(script.step(telling.state, at: .milliseconds(16_400)) == .start(peer: 2))
+        let scenario = Scenario.afterTakeover()
+        #expect(script.step(scenario.state, at: .milliseconds(16_300)) == .wait("peer 2 is started again in 0.1 s"))
+        #expect(script.step(scenario.state, at: .milliseconds(16_400)) == .start(peer: 2))
     }
 
     @Test func nobodyIsKilledBeforeTheOtherHasCaughtUp() {
-        var telling = Telling.afterTakeover()
-        telling.state.started(.prodha(2), pid: 5002, at: .milliseconds(16_400))
-        #expect(script.step(telling.state, at: .milliseconds(20_530)) == .wait("peer 2 catches up"))
-        telling.answer(2, role: .follower, term: 3, at: .milliseconds(20_530))
+        var scenario = Scenario.afterTakeover()
+        scenario.state.started(.prodha(2), pid: 5002, at: .milliseconds(16_400))
+        #expect(script.step(scenario.state, at: .milliseconds(20_530)) == .wait("peer 2 catches up"))
+        scenario.answer(2, role: .follower, term: 3, at: .milliseconds(20_530))
         let west = DemoRegion.pair[1]
-        #expect(script.step(telling.state, at: .milliseconds(20_530)) == .failover(to: west, .planned))
+        #expect(script.step(scenario.state, at: .milliseconds(20_530)) == .failover(to: west, .planned))
     }
 
     @Test func nobodyIsKilledTooLateToSeeWhatFollows() {
-        var telling = Telling.afterTakeover()
-        telling.state.started(.prodha(2), pid: 5002, at: .milliseconds(16_400))
-        telling.answer(2, role: .follower, term: 3, at: .milliseconds(17_000))
+        var scenario = Scenario.afterTakeover()
+        scenario.state.started(.prodha(2), pid: 5002, at: .milliseconds(16_400))
+        scenario.answer(2, role: .follower, term: 3, at: .milliseconds(17_000))
         let short = DemoScript(killEvery: .seconds(8), duration: .seconds(24))
-        #expect(short.step(telling.state, at: .milliseconds(20_530)) == .wait("the end in 3.5 s"))
-        #expect(short.step(telling.state, at: .milliseconds(24_000)) == .finish)
+        #expect(short.step(scenario.state, at: .milliseconds(20_530)) == .wait("the end in 3.5 s"))
+        #expect(short.step(scenario.state, at: .milliseconds(24_000)) == .finish)
     }
 
     @Test func theActiveRegionDiesAndIsForcedAway() {
         let (east, west) = (DemoRegion.pair[0], DemoRegion.pair[1])
-        var telling = Telling()
-        telling.startAll()
-        telling.commit(slots: 2...17, by: 2, term: 2)
+        var scenario = Scenario()
+        scenario.startAll()
+        scenario.commit(slots: 2...17, by: 2, term: 2)
         for _ in 1...3 {
-            telling.state.beginSwitch(to: west, .planned, at: .seconds(8))
-            telling.state.switchEnded(at: .seconds(9))
+            scenario.state.beginSwitch(to: west, .planned, at: .seconds(8))
+            scenario.state.switchEnded(at: .seconds(9))
         }
         let long = DemoScript(killEvery: .seconds(8), duration: .seconds(60))
-        #expect(long.step(telling.state, at: .milliseconds(17_030)) == .wait("all of east is killed in 0.1 s"))
+        #expect(long.step(scenario.state, at: .milliseconds(17_030)) == .wait("all of east is killed in 0.1 s"))
         #expect(
-            long.step(telling.state, at: .milliseconds(17_130))
+            long.step(scenario.state, at: .milliseconds(17_130))
                 == .wait("all of east is killed after its next block"))
-        telling.commit(slot: 34, by: 2, term: 2, late: 110)
-        #expect(long.step(telling.state, at: .milliseconds(17_130)) == .killRegion(east))
-        telling.state.killed(east, at: .milliseconds(17_130))
+        scenario.commit(slot: 34, by: 2, term: 2, late: 110)
+        #expect(long.step(scenario.state, at: .milliseconds(17_130)) == .killRegion(east))
+        scenario.state.killed(east, at: .milliseconds(17_130))
         #expect(
-            long.step(telling.state, at: .milliseconds(17_230)) == .wait("the switch to west is forced in 0.9 s"))
-        #expect(long.step(telling.state, at: .milliseconds(18_130)) == .failover(to: west, .forced))
-        telling.state.beginSwitch(to: west, .forced, at: .milliseconds(18_130))
-        telling.state.switchFailed(at: .milliseconds(18_200))
-        #expect(long.step(telling.state, at: .milliseconds(19_200)) == .failover(to: west, .forced))
-        telling.state.beginSwitch(to: west, .forced, at: .milliseconds(19_200))
-        telling.state.switchEnded(at: .seconds(20))
+            long.step(scenario.state, at: .milliseconds(17_230)) == .wait("the switch to west is forced in 0.9 s"))
+        #expect(long.step(scenario.state, at: .milliseconds(18_130)) == .failover(to: west, .forced))
+        scenario.state.beginSwitch(to: west, .forced, at: .milliseconds(18_130))
+        scenario.state.switchFailed(at: .milliseconds(18_200))
+        #expect(long.step(scenario.state, at: .milliseconds(19_200)) == .failover(to: west, .forced))
+        scenario.state.beginSwitch(to: west, .forced, at: .milliseconds(19_200))
+        scenario.state.switchEnded(at: .seconds(20))
         #expect(
-            long.step(telling.state, at: .seconds(20)) == .wait("all of east is started again in 4.0 s"))
-        #expect(long.step(telling.state, at: .seconds(24)) == .start(peer: 1))
-        for peer in 1...3 { telling.state.started(.prodha(peer), pid: 5000, at: .seconds(24)) }
+            long.step(scenario.state, at: .seconds(20)) == .wait("all of east is started again in 4.0 s"))
+        #expect(long.step(scenario.state, at: .seconds(24)) == .start(peer: 1))
+        for peer in 1...3 { scenario.state.started(.prodha(peer), pid: 5000, at: .seconds(24)) }
         #expect(
-            long.step(telling.state, at: .seconds(24))
+            long.step(scenario.state, at: .seconds(24))
                 == .wait("east learns that it is no longer the active region"))
         #expect(
-            long.step(telling.state, at: .seconds(44)) == .giveUp("east is back and does not become standby"))
-        let gaveWay = Telling.production(.standby, epoch: 2, isSuperseded: true)
-        for peer in 1...3 { telling.answer(peer, role: .follower, region: gaveWay, at: .seconds(25)) }
-        #expect(long.step(telling.state, at: .seconds(25)) == .askForLoss(east))
+            long.step(scenario.state, at: .seconds(44)) == .giveUp("east is back and does not become standby"))
+        let superseded = Scenario.production(.standby, epoch: 2, isSuperseded: true)
+        for peer in 1...3 { scenario.answer(peer, role: .follower, region: superseded, at: .seconds(25)) }
+        #expect(long.step(scenario.state, at: .seconds(25)) == .askForLoss(east))
     }
 
     @Test func aSwitchThatIsRefusedAgainAndAgainEndsIt() {
-        var telling = Telling.afterTakeover()
-        telling.state.started(.prodha(2), pid: 5002, at: .milliseconds(16_400))
-        telling.answer(2, role: .follower, term: 3, at: .milliseconds(17_000))
+        var scenario = Scenario.afterTakeover()
+        scenario.state.started(.prodha(2), pid: 5002, at: .milliseconds(16_400))
+        scenario.answer(2, role: .follower, term: 3, at: .milliseconds(17_000))
         for _ in 1...DemoScript.maxFailedSwitches {
-            telling.state.beginSwitch(to: DemoRegion.pair[1], .planned, at: .seconds(18))
-            telling.state.switchFailed(at: .seconds(18))
+            scenario.state.beginSwitch(to: DemoRegion.pair[1], .planned, at: .seconds(18))
+            scenario.state.switchFailed(at: .seconds(18))
         }
         let long = DemoScript(killEvery: .seconds(8), duration: .seconds(60))
-        #expect(long.step(telling.state, at: .seconds(19)) == .giveUp("the switch to west is refused"))
+        #expect(long.step(scenario.state, at: .seconds(19)) == .giveUp("the switch to west is refused"))
     }
 
     @Test func onceIsOverWhenAllWasShown() {
-        var telling = Telling()
-        telling.startAll()
-        telling.commit(slots: 2...17, by: 2, term: 2)
+        var scenario = Scenario()
+        scenario.startAll()
+        scenario.commit(slots: 2...17, by: 2, term: 2)
         let once = DemoScript(killEvery: .seconds(8), duration: nil, isOnce: true)
         for act in DemoScript.acts(DemoRegion.pair) {
-            #expect(once.step(telling.state, at: .seconds(9)) != .finish, "\(act)")
-            telling.state.beginSwitch(to: DemoRegion.pair[1], .planned, at: .seconds(8))
-            telling.state.switchEnded(at: .seconds(9))
+            #expect(once.step(scenario.state, at: .seconds(9)) != .finish, "\(act)")
+            scenario.state.beginSwitch(to: DemoRegion.pair[1], .planned, at: .seconds(8))
+            scenario.state.switchEnded(at: .seconds(9))
         }
-        #expect(once.step(telling.state, at: .seconds(9)) == .finish)
-        telling.state.ended(.prodha(3), .signal(SIGKILL), at: .seconds(9))
-        #expect(once.step(telling.state, at: .seconds(10)) != .finish, "a peer is down")
+        #expect(once.step(scenario.state, at: .seconds(9)) == .finish)
+        scenario.state.ended(.prodha(3), .signal(SIGKILL), at: .seconds(9))
+        #expect(once.step(scenario.state, at: .seconds(10)) != .finish, "a peer is down")
     }
 
     @Test func withoutKillsItJustGoesOn() {
-        var telling = Telling()
-        telling.startAll()
-        telling.commit(slots: 2...200, by: 2, term: 2)
+        var scenario = Scenario()
+        scenario.startAll()
+        scenario.commit(slots: 2...200, by: 2, term: 2)
         let calm = DemoScript(killEvery: nil, duration: nil)
-        #expect(calm.step(telling.state, at: .milliseconds(100_100)) == .wait("nothing, until ^C"))
+        #expect(calm.step(scenario.state, at: .milliseconds(100_100)) == .wait("nothing, until ^C"))
     }
 }
 
@@ -385,11 +386,11 @@ struct GridTests {
     }
 
     @Test func numbersAreWrittenWithTheirDecimals() {
-        #expect(Duration.milliseconds(794).text() == "0.79 s")
-        #expect(Duration.milliseconds(12_045).text(decimals: 1) == "12.0 s")
-        #expect(Duration.milliseconds(-60).text(decimals: 1) == "-0.1 s")
+        #expect(Duration.milliseconds(794).hundredths == "0.79 s")
+        #expect(Duration.milliseconds(12_045).tenths == "12.0 s")
+        #expect(Duration.milliseconds(-60).tenths == "-0.1 s")
         #expect(decimal(0.996, 2) == "1.00")
-        #expect(list([1, 2, 3]) == "1, 2 and 3")
+        #expect(peerNames([1, 2, 3]) == "peers 1, 2 and 3")
         #expect([Duration.seconds(3), .seconds(1), .seconds(2)].median == .seconds(2))
         #expect([Duration.seconds(3), .seconds(1)].median == .seconds(2))
         #expect([Duration]().median == nil)

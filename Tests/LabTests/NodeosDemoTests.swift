@@ -6,9 +6,9 @@ import Vocabulary
 
 @testable import Lab
 
-/// The state of a demonstration with nodeos, told by hand as `Telling` does.
-struct NodeosTelling {
-    var state = DemoState(regions: [DemoRegion.single], grid: Telling.grid, hasNodeos: true)
+/// The state of a demonstration with nodeos, told by hand as `Scenario` does.
+struct NodeosScenario {
+    var state = DemoState(regions: [DemoRegion.single], grid: Scenario.grid, hasNodeos: true)
     var number: UInt32 = 1
 
     mutating func start(_ peer: Int, at time: Duration = .zero, pid: Int32 = 4000) {
@@ -39,106 +39,104 @@ struct NodeosTelling {
         for slot in slots {
             number += 1
             state.committed(
-                number: number, slot: slot, by: peer, term: term, at: Telling.grid.start(of: slot) + .milliseconds(10))
+                number: number, slot: slot, by: peer, term: term, at: Scenario.grid.start(of: slot) + .milliseconds(10))
         }
     }
 
     /// Peer 2 made 23 blocks, died at 12.4 s with its nodeos, and peer 1 took over.
-    static func afterTakeover() -> NodeosTelling {
-        var telling = NodeosTelling()
-        for peer in 1...3 { telling.start(peer) }
-        telling.state.started(.outside, pid: 4010, at: .seconds(1))
-        telling.commit(slots: 2...24, by: 2, term: 2)
-        telling.state.killed(2, at: .milliseconds(12_400))
-        telling.commit(slots: 26...26, by: 1, term: 3)
-        for _ in 0..<70 { telling.state.transactions += 1 }
-        return telling
+    static func afterTakeover() -> NodeosScenario {
+        var scenario = NodeosScenario()
+        for peer in 1...3 { scenario.start(peer) }
+        scenario.state.started(.outside, pid: 4010, at: .seconds(1))
+        scenario.commit(slots: 2...24, by: 2, term: 2)
+        scenario.state.killed(2, at: .milliseconds(12_400))
+        scenario.commit(slots: 26...26, by: 1, term: 3)
+        for _ in 0..<70 { scenario.state.transactions += 1 }
+        return scenario
     }
 }
 
 struct NodeosStoryTests {
     @Test func aPeerIsBackWhenItsNodeosIs() {
-        var telling = NodeosTelling.afterTakeover()
-        telling.state.started(.nodeos(2), pid: 5000, at: .seconds(16))
-        #expect(telling.state.down == [2], "its prodha is still missing")
-        telling.state.started(.prodha(2), pid: 5001, at: .seconds(16))
-        #expect(telling.state.comingBack == [2])
-        telling.answer(2, condition: "unreachable", at: .milliseconds(16_300))
-        telling.answer(2, condition: "behind", nodeosHead: 20, at: .milliseconds(16_400))
-        #expect(telling.state.comingBack == [2])
-        telling.answer(2, at: .milliseconds(16_500))
-        #expect(telling.state.comingBack == [])
-        #expect(telling.state.journal.last?.text == "peer 2 has caught up on 1 block, 0.50 s after its start")
+        var scenario = NodeosScenario.afterTakeover()
+        scenario.state.started(.nodeos(2), pid: 5000, at: .seconds(16))
+        #expect(scenario.state.down == [2], "its prodha is still missing")
+        scenario.state.started(.prodha(2), pid: 5001, at: .seconds(16))
+        #expect(scenario.state.catchingUp == [2])
+        scenario.answer(2, condition: "unreachable", at: .milliseconds(16_300))
+        scenario.answer(2, condition: "behind", nodeosHead: 20, at: .milliseconds(16_400))
+        #expect(scenario.state.catchingUp == [2])
+        scenario.answer(2, at: .milliseconds(16_500))
+        #expect(scenario.state.catchingUp == [])
+        #expect(scenario.state.journal.last?.text == "peer 2 has caught up on 1 block, 0.50 s after its start")
     }
 
     @Test func aNodeosAloneComesBackToo() {
-        var telling = NodeosTelling.afterTakeover()
-        telling.state.ended(.nodeos(3), .signal(SIGKILL), at: .seconds(14))
-        telling.state.started(.nodeos(3), pid: 5000, at: .seconds(16))
-        #expect(telling.state.comingBack == [3])
-        telling.answer(3, at: .milliseconds(16_700))
-        #expect(telling.state.journal.last?.text == "peer 3 has caught up, 0.70 s after its start")
+        var scenario = NodeosScenario.afterTakeover()
+        scenario.state.ended(.nodeos(3), .signal(SIGKILL), at: .seconds(14))
+        scenario.state.started(.nodeos(3), pid: 5000, at: .seconds(16))
+        #expect(scenario.state.catchingUp == [3])
+        scenario.answer(3, at: .milliseconds(16_700))
+        #expect(scenario.state.journal.last?.text == "peer 3 has caught up, 0.70 s after its start")
     }
 
     @Test func aLeaderThatLosesItsNodeosIsAnOutage() {
-        var telling = NodeosTelling.afterTakeover()
-        telling.state.ended(.nodeos(1), .signal(SIGKILL), at: .milliseconds(13_100))
-        #expect(telling.state.deadLeader == 1)
-        #expect(telling.state.voting == [1, 3])
-        #expect(telling.state.journal.last?.text == "peer 1's nodeos, the leader: killed by somebody else")
+        var scenario = NodeosScenario.afterTakeover()
+        scenario.state.ended(.nodeos(1), .signal(SIGKILL), at: .milliseconds(13_100))
+        #expect(scenario.state.deadLeader == 1)
+        #expect(scenario.state.voting == [1, 3])
+        #expect(scenario.state.journal.last?.text == "peer 1's nodeos, the leader: killed by somebody else")
         #expect(
-            DemoScreen(hasUnicode: false).headline(telling.state, at: .milliseconds(13_210)).description
+            scenario.state.screen(at: .milliseconds(13_210)).headline().description
                 == "Peer 1 lost its nodeos; peer 3 can take over. No block for 0.2 s.")
         // What its nodeos had made before ends nothing.
-        telling.commit(slots: 27...27, by: 1, term: 3)
-        #expect(telling.state.deadLeader != nil)
-        telling.commit(slots: 28...28, by: 3, term: 4)
-        #expect(telling.state.deadLeader == nil)
+        scenario.commit(slots: 27...27, by: 1, term: 3)
+        #expect(scenario.state.deadLeader != nil)
+        scenario.commit(slots: 28...28, by: 3, term: 4)
+        #expect(scenario.state.deadLeader == nil)
     }
 
     @Test func blocksAreCountedByWhoMadeThem() {
-        let telling = NodeosTelling.afterTakeover()
-        #expect(telling.state.made == [1: 1, 2: 23])
-        #expect(telling.state.transactions == 70)
-        #expect(telling.state.missedSlots(at: .milliseconds(13_100)) == 1)
+        let scenario = NodeosScenario.afterTakeover()
+        #expect(scenario.state.made == [1: 1, 2: 23])
+        #expect(scenario.state.transactions == 70)
+        #expect(scenario.state.missedSlots(at: .milliseconds(13_100)) == 1)
     }
 
     @Test func aForkIsToldOnce() {
-        var telling = NodeosTelling.afterTakeover()
-        telling.state.received(forks: [7], at: .seconds(14))
-        telling.state.received(forks: [7, 9], at: .seconds(14))
+        var scenario = NodeosScenario.afterTakeover()
+        scenario.state.received(forks: [7], at: .seconds(14))
+        scenario.state.received(forks: [7, 9], at: .seconds(14))
         #expect(
-            telling.state.journal.suffix(2).map(\.text) == [
+            scenario.state.journal.suffix(2).map(\.text) == [
                 "the outside node received a second block at height 7",
                 "the outside node received a second block at height 9",
             ])
     }
 
     @Test func allHaveTheHeadWhenTheirNodeosHaveIt() {
-        var telling = NodeosTelling.afterTakeover()
-        telling.start(2, at: .seconds(16), pid: 5000)
-        for peer in 1...3 { telling.answer(peer, leads: peer == 1, at: .seconds(17)) }
-        #expect(telling.state.haveAllTheHead)
-        telling.answer(2, nodeosHead: 20, at: .seconds(17))
-        #expect(!telling.state.haveAllTheHead)
+        var scenario = NodeosScenario.afterTakeover()
+        scenario.start(2, at: .seconds(16), pid: 5000)
+        for peer in 1...3 { scenario.answer(peer, leads: peer == 1, at: .seconds(17)) }
+        #expect(scenario.state.allHaveHead)
+        scenario.answer(2, nodeosHead: 20, at: .seconds(17))
+        #expect(!scenario.state.allHaveHead)
     }
 }
 
 struct NodeosScreenTests {
-    let screen = DemoScreen(hasUnicode: false)
-
     func text(_ state: DemoState, at time: Duration) -> [String] {
-        screen.lines(state, next: "peer 2 is started again in 3.1 s", at: time).map { line in
+        state.screen(at: time).lines(next: "peer 2 is started again in 3.1 s").map { line in
             String(line.description.reversed().drop { $0 == " " }.reversed())
         }
     }
 
     @Test func aFrameTellsTheWholeStory() {
-        var telling = NodeosTelling.afterTakeover()
-        telling.answer(1, leads: true, at: .milliseconds(13_280))
-        telling.answer(3, at: .milliseconds(13_290))
+        var scenario = NodeosScenario.afterTakeover()
+        scenario.answer(1, leads: true, at: .milliseconds(13_280))
+        scenario.answer(3, at: .milliseconds(13_290))
         #expect(
-            text(telling.state, at: .milliseconds(13_300)) == [
+            text(scenario.state, at: .milliseconds(13_300)) == [
                 "prodha demo  3 peers with a nodeos each, quorum 2           13.3 s   ^C ends it",
                 "",
                 "Peer 1 leads and produces (peer 2 is down): 24 blocks on at least 2 disks.",
@@ -164,35 +162,35 @@ struct NodeosScreenTests {
     }
 
     @Test func whatANodeosDoesIsSaid() {
-        var telling = NodeosTelling.afterTakeover()
+        var scenario = NodeosScenario.afterTakeover()
         let time = Duration.milliseconds(13_280)
-        telling.answer(3, condition: "wrong_chain", nodeosHead: 9, reason: .nodeosWrongChain, at: time)
+        scenario.answer(3, condition: "wrong_chain", nodeosHead: 9, reason: .nodeosWrongChain, at: time)
         #expect(
-            text(telling.state, at: time)[7]
+            text(scenario.state, at: time)[7]
                 == "   3  4007     4006     follower   no: nodeos wrong  wrong chain       9      0")
-        telling.state.ended(.nodeos(3), .signal(SIGKILL), at: time)
+        scenario.state.ended(.nodeos(3), .signal(SIGKILL), at: time)
         #expect(
-            text(telling.state, at: time)[7]
+            text(scenario.state, at: time)[7]
                 == "   3  4007     dead     follower   no: nodeos wrong                           0")
-        telling.start(3, at: time, pid: 4000)
+        scenario.start(3, at: time, pid: 4000)
         #expect(
-            text(telling.state, at: time)[7]
+            text(scenario.state, at: time)[7]
                 == "   3  4007     4006     no answer yet                                         0")
-        telling.answer(3, condition: "unreachable", at: time)
-        #expect(text(telling.state, at: time)[7].contains("no: catches up    starting"))
+        scenario.answer(3, condition: "unreachable", at: time)
+        #expect(text(scenario.state, at: time)[7].contains("no: catches up    starting"))
     }
 
     @Test func everyFrameFitsTheSmallestTerminal() {
-        var telling = NodeosTelling.afterTakeover()
-        telling.number = 899_999
-        telling.commit(slots: 27...27, by: 1, term: 3)
+        var scenario = NodeosScenario.afterTakeover()
+        scenario.number = 899_999
+        scenario.commit(slots: 27...27, by: 1, term: 3)
         for pid in [100, 4_194_000] as [Int32] {
-            telling.start(3, at: .seconds(13), pid: pid)
+            scenario.start(3, at: .seconds(13), pid: pid)
             for condition in ["well", "unreachable", "wrong_chain", "behind", "diverged"] {
                 for reason in CanProduceReason.known {
-                    telling.answer(1, leads: true, at: .milliseconds(13_300))
-                    telling.answer(3, condition: condition, reason: reason, at: .milliseconds(13_300))
-                    let lines = screen.lines(telling.state, next: "x", at: .milliseconds(13_300))
+                    scenario.answer(1, leads: true, at: .milliseconds(13_300))
+                    scenario.answer(3, condition: condition, reason: reason, at: .milliseconds(13_300))
+                    let lines = scenario.state.screen(at: .milliseconds(13_300)).lines(next: "x")
                     #expect(lines.count <= 23)
                     for line in lines { #expect(line.description.count <= 79, "\(line)") }
                 }
@@ -201,11 +199,11 @@ struct NodeosScreenTests {
     }
 
     @Test func theSummaryTellsOfTheNodeos() {
-        var telling = NodeosTelling.afterTakeover()
-        telling.state.end("the 14.0 s are over", at: .seconds(14))
+        var scenario = NodeosScenario.afterTakeover()
+        scenario.state.end("the 14.0 s are over", at: .seconds(14))
         let verdict = ChainAudit.Verdict(
             heights: 24, peersRead: [1, 2, 3], nodeos: .init(heights: 25, chains: 4), transactions: (70, 70))
-        let summary = DemoSummary(state: telling.state, verdict: verdict, took: .seconds(14))
+        let summary = DemoSummary(state: scenario.state, verdict: verdict, took: .seconds(14))
         #expect(summary.isGood)
         #expect(
             summary.lines.map(\.description) == [
@@ -224,9 +222,9 @@ struct NodeosScreenTests {
             ])
         var broken = verdict
         broken.transactions = (70, 69)
-        #expect(!DemoSummary(state: telling.state, verdict: broken, took: .seconds(14)).isGood)
-        telling.state.received(forks: [7], at: .seconds(14))
-        #expect(!DemoSummary(state: telling.state, verdict: verdict, took: .seconds(14)).isGood)
+        #expect(!DemoSummary(state: scenario.state, verdict: broken, took: .seconds(14)).isGood)
+        scenario.state.received(forks: [7], at: .seconds(14))
+        #expect(!DemoSummary(state: scenario.state, verdict: verdict, took: .seconds(14)).isGood)
     }
 }
 

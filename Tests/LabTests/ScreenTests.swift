@@ -6,22 +6,24 @@ import Vocabulary
 
 @testable import Lab
 
-struct ScreenTests {
-    let screen = DemoScreen(hasUnicode: false)
+extension DemoState {
+    func screen(at now: Duration) -> DemoScreen { DemoScreen(state: self, now: now, hasUnicode: false) }
+}
 
+struct ScreenTests {
     func text(_ state: DemoState, next: String = "the leader is killed in 1.0 s", at time: Duration) -> [String] {
-        screen.lines(state, next: next, at: time).map { line in
+        state.screen(at: time).lines(next: next).map { line in
             let text = line.description
             return String(text.reversed().drop { $0 == " " }.reversed())
         }
     }
 
     @Test func aFrameTellsTheWholeStory() {
-        var telling = Telling.afterTakeover()
-        telling.answer(1, role: .leader, lease: 642, term: 3, at: .milliseconds(13_280))
-        telling.answer(3, role: .follower, term: 3, at: .milliseconds(13_290))
+        var scenario = Scenario.afterTakeover()
+        scenario.answer(1, role: .leader, lease: 642, term: 3, at: .milliseconds(13_280))
+        scenario.answer(3, role: .follower, term: 3, at: .milliseconds(13_290))
         #expect(
-            text(telling.state, next: "peer 2 is started again in 3.1 s", at: .milliseconds(13_300)) == [
+            text(scenario.state, next: "peer 2 is started again in 3.1 s", at: .milliseconds(13_300)) == [
                 "prodha demo  2 regions of 3 peers, a block every 0.5 s      13.3 s   ^C ends it",
                 "Peer 1 of east produces (peer 2 is down): 24 blocks on at least 2 disks.",
                 "",
@@ -49,89 +51,89 @@ struct ScreenTests {
     }
 
     @Test func theHeadlineTellsOfAnOutage() {
-        var telling = Telling()
-        telling.startAll()
+        var scenario = Scenario()
+        scenario.startAll()
         #expect(
-            screen.headline(telling.state, at: .seconds(1)).description
+            scenario.state.screen(at: .seconds(1)).headline().description
                 == "The peers start; 2 of them must agree on a leader.")
-        telling.commit(slots: 2...24, by: 2, term: 2)
+        scenario.commit(slots: 2...24, by: 2, term: 2)
         #expect(
-            screen.headline(telling.state, at: .milliseconds(12_300)).description
+            scenario.state.screen(at: .milliseconds(12_300)).headline().description
                 == "Peer 2 of east produces: 23 blocks on at least 2 disks.")
-        telling.state.killed(2, at: .milliseconds(12_400))
+        scenario.state.killed(2, at: .milliseconds(12_400))
         #expect(
-            screen.headline(telling.state, at: .milliseconds(12_710)).description
+            scenario.state.screen(at: .milliseconds(12_710)).headline().description
                 == "Peer 2, the leader, is dead; peers 1 and 3 elect the next. No block for 0.7 s.")
-        telling.answer(1, role: .leader, term: 3, reason: .leaseWait, at: .milliseconds(12_750))
+        scenario.answer(1, role: .leader, term: 3, reason: .leaseWait, at: .milliseconds(12_750))
         #expect(
-            screen.headline(telling.state, at: .milliseconds(12_790)).description
+            scenario.state.screen(at: .milliseconds(12_790)).headline().description
                 == "Peer 2 is dead; peer 1 is elected and waits out its lease. No block for 0.8 s.")
-        telling.state.ended(.prodha(3), .signal(SIGKILL), at: .milliseconds(12_800))
+        scenario.state.ended(.prodha(3), .signal(SIGKILL), at: .milliseconds(12_800))
         #expect(
-            screen.headline(telling.state, at: .milliseconds(15_010)).description
+            scenario.state.screen(at: .milliseconds(15_010)).headline().description
                 == "Only peer 1 runs, which is no quorum: no block for 3.0 s.")
     }
 
     @Test func noLeaderWithoutADeathIsNoProduction() {
-        var telling = Telling()
-        telling.startAll()
-        telling.commit(slots: 2...24, by: 2, term: 2)
+        var scenario = Scenario()
+        scenario.startAll()
+        scenario.commit(slots: 2...24, by: 2, term: 2)
         #expect(
-            screen.headline(telling.state, at: .milliseconds(14_010)).description
+            scenario.state.screen(at: .milliseconds(14_010)).headline().description
                 == "No block is committed for 2.0 s: no running peer may produce.")
     }
 
     @Test func aSwitchIsOnTheScreen() {
-        var telling = Telling.afterTakeover()
-        telling.state.beginSwitch(to: DemoRegion.pair[1], .planned, at: .milliseconds(13_100))
+        var scenario = Scenario.afterTakeover()
+        scenario.state.beginSwitch(to: DemoRegion.pair[1], .planned, at: .milliseconds(13_100))
         #expect(
-            screen.headline(telling.state, at: .milliseconds(13_400)).description
+            scenario.state.screen(at: .milliseconds(13_400)).headline().description
                 == "East is switched to west. No block for 0.2 s.")
-        telling.commit(slot: 27, by: 5, term: 1)
-        telling.state.switchEnded(at: .milliseconds(14_000))
-        let lines = text(telling.state, at: .milliseconds(14_000))
+        scenario.commit(slot: 27, by: 5, term: 1)
+        scenario.state.switchEnded(at: .milliseconds(14_000))
+        let lines = text(scenario.state, at: .milliseconds(14_000))
         #expect(lines[1] == "Peer 5 of west produces (peer 2 is down): 25 blocks on at least 2 disks.")
         #expect(lines[13] == "                                     22222222222222222222222.15   block 26")
         #expect(lines[14] == "                                                           x  >")
         #expect(lines[16] == "switches: planned, east to west: gap 0.3 s, slots missed 0, lost 0")
-        telling.state.killed(DemoRegion.pair[1], at: .milliseconds(14_100))
+        scenario.state.killed(DemoRegion.pair[1], at: .milliseconds(14_100))
         #expect(
-            screen.headline(telling.state, at: .milliseconds(14_510)).description
+            scenario.state.screen(at: .milliseconds(14_510)).headline().description
                 == "No peer of west runs: no block for 1.0 s.")
     }
 
     @Test func everyFrameFitsTheSmallestTerminal() {
-        var telling = Telling.afterTakeover()
-        telling.number = 8_999_999
-        telling.commit(slot: 26, by: 1, term: 3, late: 300)
+        var scenario = Scenario.afterTakeover()
+        scenario.number = 8_999_999
+        scenario.commit(slot: 26, by: 1, term: 3, late: 300)
         let reasons = CanProduceReason.known
         for (round, reason) in reasons.enumerated() {
             let time = Duration.milliseconds(13_300 + round)
-            telling.answer(1, role: .candidate, term: 123_456, reason: reason, at: time)
-            telling.answer(3, role: .leader, lease: 750, term: 123_456, at: time)
-            let report = Telling.production(.activating, epoch: 12_000_001)
-            telling.answer(5, role: .leader, lease: 750, term: 123_456, reason: reason, region: report, at: time)
-            let lines = screen.lines(telling.state, next: "x", at: time)
+            scenario.answer(1, role: .candidate, term: 123_456, reason: reason, at: time)
+            scenario.answer(3, role: .leader, lease: 750, term: 123_456, at: time)
+            let report = Scenario.production(.activating, epoch: 12_000_001)
+            scenario.answer(5, role: .leader, lease: 750, term: 123_456, reason: reason, region: report, at: time)
+            let lines = scenario.state.screen(at: time).lines(next: "x")
             #expect(lines.count <= 23)
             for line in lines { #expect(line.description.count <= 79, "\(line)") }
         }
     }
 
     @Test func aSilentPeerIsNotShownByItsLastWords() {
-        var telling = Telling()
-        telling.startAll()
-        telling.answer(1, role: .leader, lease: 700, at: .milliseconds(600))
-        #expect(text(telling.state, at: .milliseconds(700))[4].contains("leader"))
+        var scenario = Scenario()
+        scenario.startAll()
+        scenario.answer(1, role: .leader, lease: 700, at: .milliseconds(600))
+        #expect(text(scenario.state, at: .milliseconds(700))[4].contains("leader"))
         #expect(
-            text(telling.state, at: .milliseconds(2600))[4] == "   1  pid 4001     no answer for 2.0 s")
+            text(scenario.state, at: .milliseconds(2600))[4] == "   1  pid 4001     no answer for 2.0 s")
     }
 
     @Test func aLeaseRunsOutOnTheScreenWithoutNews() {
-        var telling = Telling()
-        telling.startAll()
-        telling.answer(1, role: .leader, lease: 300, at: .milliseconds(600))
-        #expect(text(telling.state, at: .milliseconds(700))[4].contains("###------- 200 ms"))
-        #expect(!text(telling.state, at: .milliseconds(910))[4].contains(" ms"))
+        var scenario = Scenario()
+        scenario.startAll()
+        scenario.answer(1, role: .leader, lease: 300, at: .milliseconds(600))
+        #expect(text(scenario.state, at: .milliseconds(700))[4].contains("###------- 200 ms"))
+        #expect(!text(scenario.state, at: .milliseconds(910))[4].contains(" ms"))
     }
 
     @Test func linesAreCutToTheTerminalAndColouredWhole() {
@@ -142,17 +144,17 @@ struct ScreenTests {
     }
 
     @Test func theLocaleDecidesTheCharacters() {
-        #expect(Terminal.hasUnicode(["LANG": "en_US.UTF-8"]))
-        #expect(!Terminal.hasUnicode(["LANG": "en_US.UTF-8", "LC_ALL": "C"]))
-        #expect(!Terminal.hasUnicode([:]))
+        #expect(DemoTerminal.hasUnicode(["LANG": "en_US.UTF-8"]))
+        #expect(!DemoTerminal.hasUnicode(["LANG": "en_US.UTF-8", "LC_ALL": "C"]))
+        #expect(!DemoTerminal.hasUnicode([:]))
     }
 
     @Test func theSummaryIsGoodOnlyWhenTheLogsAre() {
-        var telling = Telling.afterTakeover()
-        telling.state.end("the 14.0 s are over", at: .seconds(14))
+        var scenario = Scenario.afterTakeover()
+        scenario.state.end("the 14.0 s are over", at: .seconds(14))
         var verdict = ChainAudit.Verdict(
             heights: 24, peersRead: [1, 2, 3])
-        let good = DemoSummary(state: telling.state, verdict: verdict, took: .seconds(14))
+        let good = DemoSummary(state: scenario.state, verdict: verdict, took: .seconds(14))
         #expect(good.isGood)
         #expect(
             good.lines.map(\.description) == [
@@ -165,27 +167,27 @@ struct ScreenTests {
                 "  heights with two ids   0 of 24, in the logs of peers 1, 2 and 3",
                 "  acknowledged, lost     0",
             ])
-        telling.state.beginSwitch(to: DemoRegion.pair[1], .planned, at: .milliseconds(13_100))
-        telling.commit(slot: 27, by: 5, term: 1)
-        let switched = DemoSummary(state: telling.state, verdict: verdict, took: .seconds(14))
+        scenario.state.beginSwitch(to: DemoRegion.pair[1], .planned, at: .milliseconds(13_100))
+        scenario.commit(slot: 27, by: 5, term: 1)
+        let switched = DemoSummary(state: scenario.state, verdict: verdict, took: .seconds(14))
         #expect(
             switched.lines.map(\.description).contains(
                 "  planned switch         east to west: gap 0.3 s, slots missed 0, lost 0"))
         verdict.reportedLost = 2
-        let told = DemoSummary(state: telling.state, verdict: verdict, took: .seconds(14))
+        let told = DemoSummary(state: scenario.state, verdict: verdict, took: .seconds(14))
         #expect(told.isGood)
         #expect(told.lines.contains { $0.description.hasSuffix("reported as lost       2 blocks") })
         verdict.unchained = [9]
-        #expect(!DemoSummary(state: telling.state, verdict: verdict, took: .seconds(14)).isGood)
+        #expect(!DemoSummary(state: scenario.state, verdict: verdict, took: .seconds(14)).isGood)
         verdict.unchained = []
         verdict.falselyReported = [9]
-        #expect(!DemoSummary(state: telling.state, verdict: verdict, took: .seconds(14)).isGood)
+        #expect(!DemoSummary(state: scenario.state, verdict: verdict, took: .seconds(14)).isGood)
         verdict.falselyReported = []
         verdict.reportedLost = 0
         verdict.heightsWithTwoIDs = [7]
-        let forked = DemoSummary(state: telling.state, verdict: verdict, took: .seconds(14), keptIn: "/x")
+        let forked = DemoSummary(state: scenario.state, verdict: verdict, took: .seconds(14), keptIn: "/x")
         #expect(!forked.isGood)
         #expect(forked.lines.contains { $0.description.hasSuffix("1 of 24, in the logs of peers 1, 2 and 3: 7") })
-        #expect(!DemoSummary(state: telling.state, verdict: nil, took: .seconds(14)).isGood)
+        #expect(!DemoSummary(state: scenario.state, verdict: nil, took: .seconds(14)).isGood)
     }
 }

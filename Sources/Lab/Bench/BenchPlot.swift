@@ -1,5 +1,4 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
-import API
 import Glibc
 
 extension BenchDocument {
@@ -12,12 +11,12 @@ private struct BenchPlot {
     private struct Line {
         var name: String
         var color: String
-        /// In microseconds, one for each of `shares`.
+        /// In microseconds, one for each of `percentiles`.
         var values: [Double]
         var isDashed = false
     }
 
-    private static let shares = ["p50", "p90", "p99", "p99.9", "max"]
+    private static let percentiles = ["p50", "p90", "p99", "p99.9", "max"]
     private static let colors = ["#1f77b4", "#2ca02c", "#9467bd", "#17becf", "#8c564b", "#e377c2"]
     private static let (width, height) = (760, 420)
     private static let (left, right, top, bottom) = (64, 570, 36, 384)
@@ -30,7 +29,7 @@ private struct BenchPlot {
     init(_ document: BenchDocument) {
         title = "\(document.version), \(document.peers) peers: time of a commit"
         if let floor = document.floor {
-            let values = Self.shares.map { _ in floor.commitUS }
+            let values = Self.percentiles.map { _ in floor.commitUS }
             lines.append(Line(name: "floor", color: "#777777", values: values, isDashed: true))
         }
         for (at, group) in document.groups.enumerated() {
@@ -66,8 +65,8 @@ private struct BenchPlot {
 
                 """
         }
-        for (at, share) in Self.shares.enumerated() {
-            out += "<text x=\"\(x(at))\" y=\"\(Self.height - 14)\" text-anchor=\"middle\">\(share)</text>\n"
+        for (at, percentile) in Self.percentiles.enumerated() {
+            out += "<text x=\"\(x(at))\" y=\"\(Self.height - 14)\" text-anchor=\"middle\">\(percentile)</text>\n"
         }
         for (at, line) in lines.enumerated() {
             let points = line.values.enumerated().map { "\(x($0)),\(y($1))" }.joined(separator: " ")
@@ -84,9 +83,9 @@ private struct BenchPlot {
         return out + "</svg>\n"
     }
 
-    private func x(_ share: Int) -> String {
-        let step = Double(Self.right - Self.left) / Double(Self.shares.count)
-        return decimal(Double(Self.left) + step * (Double(share) + 0.5), 1)
+    private func x(_ percentile: Int) -> String {
+        let step = Double(Self.right - Self.left) / Double(Self.percentiles.count)
+        return decimal(Double(Self.left) + step * (Double(percentile) + 0.5), 1)
     }
 
     private func y(_ value: Double) -> String {

@@ -1,98 +1,113 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
 import Antelope
-import FoundationEssentials
 import Vocabulary
 
-/// Peers of prodha, which commit a chain of blocks.
-final class ProdhaGroup: BenchGroup {
-    private let program: String
-    private var slot: UInt32 = 1_000_000
+/// A replicated log that `prodha bench` can measure: how to start it and how to talk to it.
+protocol BenchProgram {
+    var name: String { get }
+    /// A request whose response is an endless stream of events.
+    var eventsRequest: [UInt8] { get }
+    /// Writes the files that a member needs, and returns its command line.
+    func setUp(_ member: LocalPeer, of members: [LocalPeer], dataDirectory: String) throws -> [String]
+    /// Whether the member accepts commits now.
+    func isLeader(_ member: LocalPeer) -> Bool
+    /// The member's term and commit index; nil if it does not answer.
+    func progress(of member: LocalPeer) -> (term: UInt64, commits: UInt64)?
+    /// Builds a request that commits an entry of `bytes` bytes.
+    mutating func makeRequest(bytes: Int, after block: BlockID?) throws -> BenchRequest
+    func outcome(_ answer: PlainHTTP.Answer) throws -> BenchRequest.Outcome
+}
 
-    /// - Parameters:
-    ///   - program: the file of the prodha that is measured.
-    ///   - settings: further members of the configuration.
-    init(
-        _ name: String, program: String, in directory: String, peers: Int, settings: [String],
-        _ isStopped: @escaping () -> Bool
-    ) throws {
-        self.program = program
-        let links = try Ports.free(peers)
-        try super.init(name, in: directory, ports: try Ports.free(peers), isStopped)
-        let entries = members.map { member in
-            #"{"id": \#(member), "address": "127.0.0.1:\#(links[member - 1])", "#
-                + #""api": "127.0.0.1:\#(ports[member] ?? 0)"}"#
-        }
-        let keys =
-            [
-                #""is_active_raft_cluster": true"#, #""leader_election_quorum_size": \#(peers / 2 + 1)"#,
-                #""peers": [\#(entries.joined(separator: ", "))]"#, #""external_producer_control": true"#,
-            ] + settings
-        try writeFile("{\n  \(keys.joined(separator: ",\n  "))\n}\n", to: file)
+struct BenchRequest {
+    enum Outcome {
+        case committed
+        /// The request must be sent again, because an earlier block has not arrived yet.
+        case retry
+        case notLeader
     }
 
-    private var file: String { directory + "/group.json" }
+    var bytes: [UInt8]
+    /// The block in the request, on which the next one is built.
+    var block: BlockID?
+}
 
-    override func command(_ member: Int) -> [String] {
-        [program, "run", "--config", file, "--self", "\(member)", "--data-dir", "\(directory)/\(member)"]
+extension LocalPeer {
+    /// Returns the body of a successful response, or nil.
+    fileprivate func call(_ method: String, _ path: String, body: [UInt8]? = nil) -> [UInt8]? {
+        let answer = try? PlainHTTP.call(method, path, port: apiPort, body: body, within: .seconds(1))
+        return answer?.status == 200 ? answer?.body : nil
+    }
+}
+
+/// prodha, which commits a chain of blocks.
+struct ProdhaProgram: BenchProgram {
+    let name: String
+    let file: String
+    let snapshotDistance: Int?
+    var slot: UInt32 = 1_000_000
+
+    func setUp(_ member: LocalPeer, of members: [LocalPeer], dataDirectory: String) throws -> [String] {
+        var keys: [String: JSONValue] = [
+            "is_active_raft_cluster": true, "leader_election_quorum_size": .integer(Int64(members.count / 2 + 1)),
+            "peers": .array(members.map { .object($0.entry) }), "external_producer_control": true,
+        ]
+        if let snapshotDistance { keys["snapshot_distance"] = .integer(Int64(snapshotDistance)) }
+        try JSONValue.object(keys).write(to: dataDirectory + ".json")
+        return [
+            file, "run", "--config", dataDirectory + ".json", "--self", "\(member.id)", "--data-dir", dataDirectory,
+        ]
     }
 
-    override func leads(_ member: Int) -> Bool {
-        ask(member, "/v1/prodha/can_produce", CanProduceDocument.self)?.canProduce == true
+    func isLeader(_ member: LocalPeer) -> Bool {
+        member.call("GET", "/v1/prodha/can_produce").flatMap { try? CanProduceDocument(json: $0) }?.canProduce == true
     }
 
-    override func progress(of member: Int) -> (term: UInt64, commits: UInt64)? {
-        ask(member, "/v1/prodha/status", StatusDocument.self).map { ($0.raft.term, $0.raft.commitIndex) }
+    func progress(of member: LocalPeer) -> (term: UInt64, commits: UInt64)? {
+        let status = member.call("GET", "/v1/prodha/status").flatMap { try? StatusDocument(json: $0) }
+        return status.map { ($0.raft.term, $0.raft.commitIndex) }
     }
 
-    override func makeRequest(bytes: Int, after previous: BlockID?) throws -> Request {
+    mutating func makeRequest(bytes: Int, after previous: BlockID?) throws -> BenchRequest {
         slot += 1
-        let (timestamp, producer) = (BlockTimestamp(slot: slot), try Name("prodhabench"))
-        let builder =
-            try previous.map { BlockBuilder(previous: $0, timestamp: timestamp, producer: producer) }
-            ?? BlockBuilder(startingAt: 2, timestamp: timestamp, producer: producer)
+        let builder = BlockBuilder(
+            previous: previous ?? .genesis, timestamp: BlockTimestamp(slot: slot), producer: try Name("prodhabench"))
         let block = try builder.build(paddedTo: bytes)
         let request = PlainHTTP.request(
             "POST", "/v1/prodha/commit_block", headers: [("Content-Type", "application/octet-stream")], body: block)
-        return Request(bytes: request, block: try BlockHeader(parsingPrefixOf: block).id)
+        return BenchRequest(bytes: request, block: try BlockHeader(parsingPrefixOf: block).id)
     }
 
-    override func outcome(_ answer: LoadConnection.Answer) throws -> Outcome {
+    func outcome(_ answer: PlainHTTP.Answer) throws -> BenchRequest.Outcome {
         if answer.status == 200 { return .committed }
         guard let document = try? ErrorDocument(json: answer.body) else {
-            throw BenchFailure("a block was answered with status \(answer.status)")
+            throw LabError("a block was answered with status \(answer.status)")
         }
         switch CommitBlockReason(rawValue: document.error.name) {
         case .unlinkable, .overloaded: return .retry
         case .notLeader, .noQuorum, .leaseExpired, .leaseWait, .termNotApplied, .draining, .shuttingDown,
             .leadershipLost:
             return .notLeader
-        default: throw BenchFailure("a block was refused: \(document.error.name)")
+        default: throw LabError("a block was refused: \(document.error.name)")
         }
     }
 
-    override var eventsRequest: [UInt8] { PlainHTTP.request("GET", "/v1/prodha/events") }
+    var eventsRequest: [UInt8] { PlainHTTP.request("GET", "/v1/prodha/events") }
 }
 
-/// Members of etcd, which commit values through its JSON gateway.
-final class EtcdGroup: BenchGroup {
-    private let program: String
-    private let links: [Int]
-    private var count = 0
-    private var value = (bytes: 0, text: "")
+/// etcd, which commits values through its JSON gateway.
+struct EtcdProgram: BenchProgram {
+    let name = "etcd"
+    let file: String
+    var count = 0
+    var value = (bytes: 0, text: "")
 
-    init(program: String, in directory: String, peers: Int, _ isStopped: @escaping () -> Bool) throws {
-        self.program = program
-        links = try Ports.free(peers)
-        try super.init("etcd", in: directory, ports: try Ports.free(peers), isStopped)
-    }
-
-    override func command(_ member: Int) -> [String] {
-        let all = members.map { "m\($0)=http://127.0.0.1:\(links[$0 - 1])" }.joined(separator: ",")
-        let link = "http://127.0.0.1:\(links[member - 1])"
-        let clients = "http://127.0.0.1:\(ports[member] ?? 0)"
+    func setUp(_ member: LocalPeer, of members: [LocalPeer], dataDirectory: String) -> [String] {
+        let all = members.map { "m\($0.id)=http://127.0.0.1:\($0.linkPort)" }.joined(separator: ",")
+        let link = "http://127.0.0.1:\(member.linkPort)"
+        let clients = "http://127.0.0.1:\(member.apiPort)"
         return [
-            program, "--name", "m\(member)", "--data-dir", "\(directory)/\(member)", "--listen-peer-urls", link,
+            file, "--name", "m\(member.id)", "--data-dir", dataDirectory, "--listen-peer-urls", link,
             "--initial-advertise-peer-urls", link, "--listen-client-urls", clients, "--advertise-client-urls", clients,
             "--initial-cluster", all, "--logger", "zap", "--log-level", "error",
         ]
@@ -102,42 +117,40 @@ final class EtcdGroup: BenchGroup {
         PlainHTTP.request("POST", path, headers: [("Content-Type", "application/json")], body: Array(body.utf8))
     }
 
-    /// Numbers are texts in etcd's JSON.
-    private func status(_ member: Int) -> [String: JSONValue]? {
-        guard let answer = answer(of: member, post("/v3/maintenance/status", "{}")) else { return nil }
-        return try? JSONDecoder().decode([String: JSONValue].self, from: Data(answer))
+    /// etcd writes numbers as JSON strings.
+    private func status(_ member: LocalPeer) -> JSONValue? {
+        member.call("POST", "/v3/maintenance/status", body: Array("{}".utf8)).flatMap { JSONValue.parse($0) }
     }
 
-    override func leads(_ member: Int) -> Bool {
-        guard let status = status(member), case .object(let header)? = status["header"] else { return false }
-        return status["leader"] != nil && status["leader"] == header["member_id"]
+    func isLeader(_ member: LocalPeer) -> Bool {
+        guard let status = status(member), let leader = status["leader"]?.text else { return false }
+        return leader == status["header"]?["member_id"]?.text
     }
 
-    override func progress(of member: Int) -> (term: UInt64, commits: UInt64)? {
-        guard let status = status(member), case .string(let term)? = status["raftTerm"],
-            case .string(let index)? = status["raftAppliedIndex"]
-        else { return nil }
+    func progress(of member: LocalPeer) -> (term: UInt64, commits: UInt64)? {
+        let status = status(member)
+        guard let term = status?["raftTerm"]?.text, let index = status?["raftAppliedIndex"]?.text else { return nil }
         return (UInt64(term) ?? 0, UInt64(index) ?? 0)
     }
 
-    override func makeRequest(bytes: Int, after _: BlockID?) -> Request {
+    mutating func makeRequest(bytes: Int, after _: BlockID?) -> BenchRequest {
         count += 1
         // Base64 of zeros, since only the length matters, and one of 1000 keys.
         if value.bytes != bytes { value = (bytes, String(repeating: "AAAA", count: bytes / 3)) }
         let key = "AAAAAAAAAAAAA" + "\(1000 + count % 1000)".dropFirst()
-        return Request(bytes: post("/v3/kv/put", #"{"key":"\#(key)","value":"\#(value.text)"}"#))
+        return BenchRequest(bytes: post("/v3/kv/put", #"{"key":"\#(key)","value":"\#(value.text)"}"#))
     }
 
-    override func outcome(_ answer: LoadConnection.Answer) throws -> Outcome {
+    func outcome(_ answer: PlainHTTP.Answer) throws -> BenchRequest.Outcome {
         switch answer.status {
         case 200: return .committed
         // There is no leader, or it changed during the request.
         case 408, 500, 503, 504: return .notLeader
-        default: throw BenchFailure("etcd answered with status \(answer.status)")
+        default: throw LabError("etcd answered with status \(answer.status)")
         }
     }
 
-    override var eventsRequest: [UInt8] {
+    var eventsRequest: [UInt8] {
         post("/v3/watch", #"{"create_request":{"key":"AA==","range_end":"AA=="}}"#)
     }
 }

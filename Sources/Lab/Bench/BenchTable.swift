@@ -1,6 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
+import Operations
 
+/// The text forms of the results.
 extension BenchDocument {
     /// One line of JSON.
     public var line: String { String(decoding: json(), as: UTF8.self) + "\n" }
@@ -8,7 +10,7 @@ extension BenchDocument {
     /// What was measured, for people.
     public var table: String {
         var lines = [
-            "\(version), \(peers) peers on \(count(machine.processors, "processor")), \(machine.system), rounds: \(rounds)"
+            "\(version), \(peers) peers on \(counted(machine.processors, "processor")), \(machine.system), rounds: \(rounds)"
         ]
         if let floor {
             lines += [
@@ -22,7 +24,7 @@ extension BenchDocument {
         let seconds = groups.lazy.compactMap(\.busy?.seconds).first ?? 0
         lines += commits("busy \(whole(seconds)) s, us") { $0.busy?.commits ?? [] }
         lines += groups.compactMap { group in
-            group.busy.map { "\(group.name): \(count(Int($0.elections), "election"))" }
+            group.busy.map { "\(group.name): \(counted(Int($0.elections), "election"))" }
         }
         let times = groups.flatMap { group in
             [

@@ -1,101 +1,106 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
 import Glibc
+import Operations
 
-/// Commits as fast as clients can have them, each client with one at a time.
-struct Load {
-    /// Of each commit, from the first byte sent to the last one received, repetitions included.
-    var latencies: [Duration] = []
-    var elapsed = Duration.zero
-    /// Requests that had to be sent again.
-    var again = 0
-    /// How often another member took over.
-    var leadersLost = 0
+/// A closed-loop load on one group: each client sends its next commit when the last one is answered. The results of all
+/// runs add up.
+final class Load {
+    private struct Client {
+        var socket: Socket
+        var request: [UInt8] = []
+        /// When `request` was first sent; nil if the client has finished.
+        var sentAt: ContinuousClock.Instant?
 
-    static func += (one: inout Load, other: Load) {
-        one.latencies += other.latencies
-        one.elapsed += other.elapsed
-        one.again += other.again
-        one.leadersLost += other.leadersLost
+        func send() throws { try socket.send(request, deadline: .now + Load.timeout) }
     }
 
-    /// So many requests are made beforehand, as far as memory allows.
-    private static let preparedRequests = (oneClient: 5_000, many: 40_000, most: 150_000)
+    /// How many requests are built in advance: for each second of a run, and at most.
+    private static let preparedRequests = (oneClient: 5_000.0, many: 40_000.0, most: 150_000)
     private static let preparedBytes = 64 << 20
-    private static let patience = Duration.seconds(10)
+    private static let timeout = Duration.seconds(10)
 
-    /// Runs for a duration, or until there are `limit` commits.
+    let group: BenchGroup
+    let bytes: Int
+    let clients: Int
+    /// For each commit, the time from the first byte sent to the last one received, including retries.
+    private var latencies: [Duration] = []
+    private var seconds = 0.0
+    private var retries = 0
+    private var leadersLost = 0
+
+    init(_ group: BenchGroup, bytes: Int, clients: Int) {
+        self.group = group
+        self.bytes = bytes
+        self.clients = clients
+    }
+
+    var result: BenchDocument.Commits {
+        .init(
+            bytes: bytes, clients: clients, count: latencies.count,
+            perSecond: seconds > 0 ? (Double(latencies.count) / seconds).toTenths : 0, latencyUS: .init(latencies),
+            again: retries, leadersLost: leadersLost)
+    }
+
+    /// Runs for a duration, or until `limit` commits have been sent.
     /// - Parameters:
-    ///   - readers: clients that read the leader's events beside it.
-    ///   - pace: from one commit to the next, at least. Only for one client, since nothing is read while it waits.
-    static func run(
-        _ group: BenchGroup, bytes: Int, clients: Int, readers: Int = 0, for duration: Duration, limit: Int = .max,
-        pace: Duration = .zero
-    ) throws -> Load {
-        let rate = Double(clients == 1 ? preparedRequests.oneClient : preparedRequests.many)
-        let expected = Int(min(duration / .seconds(1) * rate, Double(preparedRequests.most)))
-        try group.prepare(min(limit, expected, preparedBytes / bytes), bytes: bytes)
+    ///   - readers: additional clients that read the leader's events.
+    ///   - pace: the least time between two commits. Only for one client, since nothing is read during the pause.
+    func run(for duration: Duration, limit: Int = .max, readers: Int = 0, pace: Duration = .zero) throws {
+        let rate = clients == 1 ? Self.preparedRequests.oneClient : Self.preparedRequests.many
+        let expected = Int(duration / .seconds(1) * rate)
+        try group.prepare(min(limit, expected, Self.preparedRequests.most, Self.preparedBytes / bytes), bytes: bytes)
 
-        func connect(_ count: Int, to member: Int) throws -> [LoadConnection] {
-            try (0..<count).map { _ in try LoadConnection(port: group.ports[member] ?? 0) }
+        var leader = try group.awaitLeader()
+        var writers = try (0..<clients).map { _ in Client(socket: try leader.connect()) }
+        let readers = try (0..<readers).map { _ in
+            Client(socket: try leader.connect(), request: group.program.eventsRequest)
         }
-        let leader = try group.awaitLeader()
-        var connections = try connect(clients, to: leader)
-        let listeners = try connect(readers, to: leader)
-        for listener in listeners { try listener.send(group.eventsRequest) }
-        var load = Load()
-        var begun = 0
-        var requests = [[UInt8]](repeating: [], count: clients)
+        for reader in readers { try reader.send() }
         let start = ContinuousClock.now
-        var sentAt = [ContinuousClock.Instant?](repeating: nil, count: clients)
         var lastAnswer = start
-        func begin(_ client: Int) throws {
-            guard .now < start + duration, begun < limit else {
-                sentAt[client] = nil
-                return
-            }
-            while case let rest = start + pace * begun - .now, rest > .zero {
-                if group.isStopped() { throw BenchStopped() }
-                usleep(UInt32(min(rest, .milliseconds(100)) / .microseconds(1)))
-            }
-            requests[client] = try group.nextRequest(bytes: bytes)
-            sentAt[client] = .now
-            try connections[client].send(requests[client])
+        var begun = 0
+        func sendNext(_ client: inout Client) throws {
+            client.sentAt = nil
+            guard .now < start + duration, begun < limit else { return }
+            Pause.until(start + pace * begun, .continuous)
+            client.request = try group.nextRequest(bytes: bytes)
+            client.sentAt = .now
+            try client.send()
             begun += 1
         }
-        for client in 0..<clients { try begin(client) }
-        var waiting = (connections + listeners).map(\.waiting)
-        while sentAt.contains(where: { $0 != nil }) {
-            if poll(&waiting, nfds_t(waiting.count), 1000) <= 0 {
+        for index in writers.indices { try sendNext(&writers[index]) }
+        polling: while writers.contains(where: { $0.sentAt != nil }) {
+            var polled = (writers + readers).map { pollfd(fd: $0.socket.descriptor, events: Int16(POLLIN), revents: 0) }
+            if poll(&polled, nfds_t(polled.count), 1000) <= 0 {
                 try group.check()
-                guard .now - lastAnswer < patience else {
-                    throw BenchFailure("\(group.name) answered nothing for 10 s")
+                guard .now - lastAnswer < Self.timeout else {
+                    throw LabError("\(group.name) answered nothing for 10 s")
                 }
             }
-            if group.isStopped() { throw BenchStopped() }
-            for (at, listener) in listeners.enumerated() where waiting[clients + at].revents != 0 {
-                try listener.drop()
-                waiting[clients + at] = listener.waiting
+            try checkInterruption()
+            for (reader, entry) in zip(readers, polled[clients...]) where entry.revents != 0 {
+                if try reader.socket.receive(deadline: .now + Self.timeout).isEmpty { throw SocketError.closed }
             }
-            for client in 0..<clients where waiting[client].revents != 0 {
-                defer { waiting[client] = connections[client].waiting }
-                guard let answer = try connections[client].proceed() else { continue }
-                switch try group.outcome(answer) {
+            for index in writers.indices where polled[index].revents != 0 {
+                let answer = try PlainHTTP.answer(from: writers[index].socket, deadline: .now + Self.timeout)
+                switch try group.program.outcome(answer) {
                 case .committed:
                     lastAnswer = .now
-                    load.latencies.append(lastAnswer - (sentAt[client] ?? lastAnswer))
-                    try begin(client)
+                    latencies.append(lastAnswer - (writers[index].sentAt ?? lastAnswer))
+                    try sendNext(&writers[index])
                 case .retry:
-                    load.again += 1
-                    try connections[client].send(requests[client])
+                    retries += 1
+                    try writers[index].send()
                 case .notLeader:
-                    load.leadersLost += 1
-                    connections = try connect(clients, to: try group.awaitLeader())
-                    for other in 0..<clients where sentAt[other] != nil { try connections[other].send(requests[other]) }
-                    waiting = (connections + listeners).map(\.waiting)
+                    leadersLost += 1
+                    leader = try group.awaitLeader()
+                    for other in writers.indices { writers[other].socket = try leader.connect() }
+                    for writer in writers where writer.sentAt != nil { try writer.send() }
+                    continue polling
                 }
             }
         }
-        load.elapsed = lastAnswer - start
-        return load
+        seconds += (lastAnswer - start) / .seconds(1)
     }
 }

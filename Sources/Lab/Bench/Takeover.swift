@@ -1,68 +1,54 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
 import Glibc
 
-/// Commits one after the other while the leader changes, at whichever member takes them.
+/// A client that commits one entry after the other while the leader changes. It tries the members in turn.
 struct TakeoverClient {
-    /// For one answer: a member that hangs is left after it.
-    private static let patience = Duration.milliseconds(250)
-    private static let takeover = Duration.seconds(30)
+    /// After this time without a response, the client tries the next member.
+    private static let timeout = Duration.milliseconds(250)
 
-    private let group: BenchGroup
-    private let bytes: Int
-    private var target: Int
-    private var connections: [Int: LoadConnection] = [:]
-    private var request: [UInt8]?
+    let group: BenchGroup
+    let bytes: Int
+    var target: LocalPeer
+    var sockets: [LocalPeer: Socket] = [:]
 
-    /// The longest time between two commits while the leader ends by a signal: from a second before it until another member
-    /// has taken 20 commits.
-    static func longestGap(of group: BenchGroup, leader: Int, signal: Int32, bytes: Int) throws -> Duration {
-        var client = TakeoverClient(group: group, bytes: bytes, target: leader)
-        let settled = ContinuousClock.now + .seconds(1)
+    /// Commits for a second, signals the leader, and continues until other members have accepted 20 commits. Returns the
+    /// longest time between two commits around the signal.
+    mutating func longestGap(whileSending signal: Int32, to leader: LocalPeer) throws -> Duration {
+        let signalAt = ContinuousClock.now + .seconds(1)
+        let deadline = signalAt + .seconds(30)
+        while .now < signalAt { try commit(before: deadline) }
         var last = ContinuousClock.now
-        while .now < settled { if try client.tryOnce() != nil { last = .now } }
         group.send(signal, to: leader)
-        let end = ContinuousClock.now + takeover
-        var (longest, others) = (Duration.zero, 0)
-        while others < 20 {
-            guard .now < end else { throw BenchFailure("nobody took over within 30 s; see \(group.directory)") }
-            guard let member = try client.tryOnce() else { continue }
-            let now = ContinuousClock.now
-            longest = max(longest, now - last)
-            last = now
-            if member != leader { others += 1 }
+        var longest = Duration.zero
+        var commitsByOthers = 0
+        while commitsByOthers < 20 {
+            try commit(before: deadline)
+            longest = max(longest, .now - last)
+            last = .now
+            if target != leader { commitsByOthers += 1 }
         }
         return longest
     }
 
-    private init(group: BenchGroup, bytes: Int, target: Int) {
-        (self.group, self.bytes, self.target) = (group, bytes, target)
+    /// Sends the next entry until a member commits it. That member is `target` afterwards.
+    private mutating func commit(before deadline: ContinuousClock.Instant) throws {
+        let request = try group.nextRequest(bytes: bytes)
+        while .now < deadline {
+            try checkInterruption()
+            let outcome = try (try? send(request)).map(group.program.outcome)
+            if outcome == .committed { return }
+            if outcome == nil { sockets[target] = nil } else { usleep(1_000) }
+            if outcome != .retry { target = group.member(after: target) }
+        }
+        throw LabError("nobody took over within 30 s; see \(group.directory)")
     }
 
-    /// Sends the next commit once. Returns the member that took it, or nil.
-    private mutating func tryOnce() throws -> Int? {
-        if group.isStopped() { throw BenchStopped() }
-        let sending = try request ?? group.nextRequest(bytes: bytes)
-        request = sending
-        let answer: LoadConnection.Answer
-        do {
-            let connection = try connections[target] ?? LoadConnection(port: group.ports[target] ?? 0)
-            connections[target] = connection
-            answer = try connection.ask(sending, within: Self.patience)
-        } catch {
-            connections[target] = nil
-            moveOn()
-            return nil
-        }
-        switch try group.outcome(answer) {
-        case .committed:
-            request = nil
-            return target
-        case .retry: break
-        case .notLeader: moveOn()
-        }
-        usleep(1_000)
-        return nil
+    private mutating func send(_ request: [UInt8]) throws -> PlainHTTP.Answer {
+        let socket = try sockets[target] ?? target.connect()
+        sockets[target] = socket
+        let deadline = ContinuousClock.now + Self.timeout
+        try socket.send(request, deadline: deadline)
+        return try PlainHTTP.answer(from: socket, deadline: deadline)
     }
-
-    private mutating func moveOn() { target = target % group.members.count + 1 }
 }

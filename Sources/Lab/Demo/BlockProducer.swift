@@ -5,6 +5,7 @@ import HTTP
 import NIOCore
 import Vocabulary
 
+/// A block that `BlockProducer` has built.
 struct MadeBlock: Hashable, Sendable {
     var bytes: [UInt8]
     var id: BlockID
@@ -36,9 +37,7 @@ struct BlockProducer: Sendable {
     /// For one answer. A dead peer's connection breaks at once; this is for a peer that hangs.
     private static let timeout = TimeAmount.milliseconds(500)
     private static let retryPause = Duration.milliseconds(5)
-    private static let lookPause = Duration.milliseconds(20)
-    /// The chain's block 1 is its genesis.
-    private static let firstNumber: UInt32 = 2
+    private static let pollInterval = Duration.milliseconds(20)
 
     let peers: [Int: PeerAPI]
     let clock: DemoClock
@@ -50,7 +49,7 @@ struct BlockProducer: Sendable {
             var (target, head, last) = start
             var slot = clock.grid.slot(at: clock.now())
             // The last block of the other region may have the time of this slot.
-            if let last, clock.grid.isOfTheChain {
+            if let last, clock.grid.followsWallClock {
                 slot = max(slot, clock.grid.slot(atUnixMilliseconds: last.unixMilliseconds) + 1)
             }
             while await clock.sleep(until: clock.grid.start(of: slot)) {
@@ -74,7 +73,7 @@ struct BlockProducer: Sendable {
                     return (id, header.id, header.timestamp)
                 }
             }
-            try? await Task.sleep(for: Self.lookPause)
+            try? await Task.sleep(for: Self.pollInterval)
         }
         return nil
     }
@@ -95,15 +94,15 @@ struct BlockProducer: Sendable {
         var block = try make(after: head, last, slot: slot)
         var isUndecided = false
         while !Task.isCancelled {
-            let outcome = await give(block, to: peers[target])
+            let outcome = await submit(block, to: peers[target])
             switch outcome {
             case .committed(let term):
                 await report(.committed(block, by: target, term: term, at: clock.now()))
                 return block
-            case .notSent: moveOn(&target)
+            case .notSent: advance(&target)
             case .unknown:
                 isUndecided = true
-                moveOn(&target)
+                advance(&target)
             case .refused(.regionStandby, _, _): return nil
             case .refused(let reason, let leader, var committed):
                 if !reason.isFinal { isUndecided = true }
@@ -124,7 +123,7 @@ struct BlockProducer: Sendable {
                     .regionsInConflict, .overloaded, .notSignedHere:
                     break
                 default:
-                    if let leader, leader != target, peers[leader] != nil { target = leader } else { moveOn(&target) }
+                    if let leader, leader != target, peers[leader] != nil { target = leader } else { advance(&target) }
                 }
             }
             try? await Task.sleep(for: Self.retryPause)
@@ -134,7 +133,7 @@ struct BlockProducer: Sendable {
         return nil
     }
 
-    private func moveOn(_ target: inout Int) {
+    private func advance(_ target: inout Int) {
         let ids = peers.keys.sorted()
         target = ids.first { $0 > target } ?? ids[0]
     }
@@ -143,15 +142,12 @@ struct BlockProducer: Sendable {
         var timestamp = clock.grid.timestamp(of: slot) ?? BlockTimestamp(slot: 0)
         // Timestamps must grow, also where blocks come faster than the chain has slots.
         if let last, timestamp <= last { timestamp = BlockTimestamp(slot: last.slot + 1) }
-        let producer = try Name("prodhademo")
-        let builder =
-            try head.map { BlockBuilder(previous: $0, timestamp: timestamp, producer: producer) }
-            ?? BlockBuilder(startingAt: Self.firstNumber, timestamp: timestamp, producer: producer)
+        let builder = BlockBuilder(previous: head ?? .genesis, timestamp: timestamp, producer: try Name("prodhademo"))
         let bytes = try builder.build()
         return MadeBlock(bytes: bytes, id: try BlockHeader(parsingPrefixOf: bytes).id, timestamp: timestamp, slot: slot)
     }
 
-    private func give(_ block: MadeBlock, to peer: PeerAPI?) async -> Outcome {
+    private func submit(_ block: MadeBlock, to peer: PeerAPI?) async -> Outcome {
         guard let peer else { return .notSent }
         do throws(HTTPClientError) {
             let answer = try await peer.post(
@@ -168,10 +164,15 @@ struct BlockProducer: Sendable {
             }
             var leader: Int?
             if case .integer(let id) = error.details["leader_id"], id >= 0 { leader = Int(id) }
-            let head = error.details["head_block_id"]?.text.flatMap { BlockID(hex: $0) }
+            let head = error.details["head_block_id"]?.blockID
             return .refused(CommitBlockReason(rawValue: error.name), leader: leader, head: head)
         } catch {
             return error.conclusion == .nothingWasSent ? .notSent : .unknown
         }
     }
+}
+
+extension BlockID {
+    /// Stands for block 1, on which a synthetic chain is built.
+    static let genesis = BlockID(number: 1, digest: .zero)
 }

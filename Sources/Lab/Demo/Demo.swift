@@ -14,38 +14,11 @@ import Glibc
 import HTTP
 import NIOCore
 import NIOPosix
+import Operations
 import Vocabulary
 
-/// The options of `prodha demo`.
-public struct DemoOptions: Sendable {
-    public static let blockIntervalsMS: ClosedRange<Int64> = 100...10_000
-
-    /// One group over three sites instead of two regions.
-    public var hasSites = false
-    /// The path of a nodeos, or its name in PATH. Nil: a demonstration without nodeos.
-    public var nodeos: String?
-    /// Nil: a new directory, which is removed afterwards.
-    public var directory: String?
-    /// Nil: until a signal.
-    public var duration: Duration?
-    /// From one death or switch to the next; nil: there are none.
-    public var killEvery: Duration? = .seconds(8)
-    public var blockIntervalMS: Int64 = 500
-    /// Ends when each death and switch has been shown once.
-    public var isOnce = false
-    public var usesColor = true
-
-    public init() {}
-}
-
 public actor Demo {
-    /// A process ended, or something did not happen in time.
-    private struct Failure: Error {
-        var description: String
-        var log: [String] = []
-    }
-
-    private static let lookPause = Duration.milliseconds(20)
+    private static let pollInterval = Duration.milliseconds(20)
     private static let statusPause = Duration.milliseconds(100)
     private static let paintPause = Duration.milliseconds(200)
     private static let logTimeout = TimeAmount.seconds(5)
@@ -56,12 +29,11 @@ public actor Demo {
     private let peers: [Int: PeerAPI]
     private let nodeos: [DemoServer: NodeosAPI]
     /// For the peers' first answers, for those that catch up at the end, and from SIGTERM to SIGKILL. nodeos takes longer.
-    private let patience: (start: Duration, catchUp: Duration, stop: Duration)
+    private let timeouts: (start: Duration, catchUp: Duration, stop: Duration)
 
-    private var state: DemoState { didSet { printNews() } }
+    private var state: DemoState { didSet { printNewEntries() } }
     private var printedEntries = 0
-    private var terminal: Terminal
-    private let screen: DemoScreen
+    private var terminal: DemoTerminal
     private var processes: [DemoServer: ChildProcess] = [:]
     private var acknowledged: [DemoRegion: ChainAudit.Acknowledged] = [:]
     private var lastBlock: BlockID?
@@ -75,7 +47,7 @@ public actor Demo {
     /// Why the end was asked for.
     private var interruption: String?
     /// The end was asked for twice.
-    private var isUrgent = false
+    private var isAborted = false
 
     /// Returns the exit code: 0 when all promises held, 1 when not, or when that could not be checked.
     public static func run(_ options: DemoOptions, environment: [String: String]) -> Int32 {
@@ -91,7 +63,7 @@ public actor Demo {
         do {
             demo = try Demo(options, environment)
         } catch {
-            complain("\(error)")
+            printError("\(error)")
             return 1
         }
         let waiter = NIOThreadPool(numberOfThreads: 1)
@@ -105,48 +77,46 @@ public actor Demo {
         return (try? exitCode.futureResult.wait()) ?? 1
     }
 
-    private static func complain(_ text: String) {
-        let line = "prodha demo: \(text)\n"
-        _ = write(STDERR_FILENO, line, line.utf8.count)
+    private static func printError(_ text: String) {
+        try? StandardOutput.write("prodha demo: \(text)\n", to: STDERR_FILENO)
     }
 
     private init(_ options: DemoOptions, _ environment: [String: String]) throws {
         self.options = options
         let program = try options.nodeos.map { try Self.findNodeos($0, environment) }
         setup = try DemoSetup(
-            directory: options.directory, nodeos: program, hasSites: options.hasSites, environment: environment)
-        clock = DemoClock(blockIntervalMS: options.blockIntervalMS)
+            directory: options.directory, nodeos: program, hasSites: options.sites, environment: environment)
+        clock = DemoClock(blockIntervalMS: options.blockIntervalMS ?? BlockTimestamp.slotMilliseconds)
         let client = HTTPClient(eventLoop: MultiThreadedEventLoopGroup.singleton.next())
-        peers = setup.apiPorts.mapValues { PeerAPI(port: $0, client: client) }
+        peers = setup.members.mapValues { PeerAPI(port: $0.apiPort, client: client) }
         nodeos = setup.nodeos.mapValues { NodeosAPI(port: $0.http, client: client) }
-        patience =
+        timeouts =
             setup.hasNodeos ? (.seconds(45), .seconds(30), .seconds(5)) : (.seconds(15), .seconds(5), .seconds(2))
         state = DemoState(regions: setup.regions, grid: clock.grid, hasNodeos: setup.hasNodeos)
-        terminal = Terminal(environment: environment, usesColor: options.usesColor)
-        screen = DemoScreen(hasUnicode: terminal.hasUnicode)
+        terminal = DemoTerminal(environment: environment, noColor: options.noColor)
     }
 
-    static func findNodeos(_ name: String, _ environment: [String: String]) throws(CannotStart) -> String {
+    static func findNodeos(_ name: String, _ environment: [String: String]) throws(LabError) -> String {
         if let file = programFile(name, environment: environment) { return file }
-        throw CannotStart(
-            description: (name.contains("/") ? "\(name) is not a program" : "there is no \(name) in PATH")
+        throw LabError(
+            (name.contains("/") ? "\(name) is not a program" : "there is no \(name) in PATH")
                 + "; give its path with --nodeos, or run `make demo-nodeos` in prodha's sources, which fetches one")
     }
 
     private func interrupt(_ signal: Int32) {
-        isUrgent = interruption != nil
+        isAborted = interruption != nil
         interruption = signal == SIGINT ? "ended by ^C" : "ended by signal \(signal)"
     }
 
-    // MARK: - The course
+    // MARK: - Main sequence
 
     private func run() async -> Int32 {
-        var failure: Failure?
+        var failure: LabError?
         var verdict: ChainAudit.Verdict?
         do {
             verdict = try await perform()
         } catch {
-            failure = error as? Failure ?? Failure(description: "\(error)")
+            failure = error as? LabError ?? LabError("\(error)")
         }
         next = "the peers are stopped"
         paint()
@@ -158,28 +128,28 @@ public actor Demo {
         if !isGood || !setup.isTemporary { summary.keptIn = setup.directory }
         if state.blocks > 0 { for line in [ScreenLine()] + summary.lines { terminal.print(line) } }
         if let failure {
-            for line in [failure.description] + failure.log.map({ "  " + $0 }) { Self.complain(line) }
-            Self.complain("configuration, data and logs are in \(setup.directory)")
+            for line in [failure.description] + failure.log.map({ "  " + $0 }) { Self.printError(line) }
+            Self.printError("configuration, data and logs are in \(setup.directory)")
         }
         return isGood ? 0 : 1
     }
 
     /// Returns nil when it was stopped before logs and chains could be compared.
     private func perform() async throws -> ChainAudit.Verdict? {
-        let company = setup.hasNodeos ? " with 4 nodeos" : ""
-        state.log("starts \(named(setup.peers))\(company) in \(setup.directory)", at: clock.now())
+        let nodes = setup.hasNodeos ? " with 4 nodeos" : ""
+        state.log("starts \(peerNames(setup.peers))\(nodes) in \(setup.directory)", at: clock.now())
         for peer in setup.peers { try await start(setup.servers(of: peer)) }
         let background =
             setup.peers.map { peer in Task { await repeating(Self.statusPause) { await askForStatus(of: peer) } } }
-            + [Task { await repeating(Self.statusPause) { await learnLosses() } }]
+            + [Task { await repeating(Self.statusPause) { await fetchLosses() } }]
             + [Task { await repeating(Self.paintPause) { paint() } }]
         defer { for task in background { task.cancel() } }
-        try await wait(patience.start) { state.haveAllAnswered || interruption != nil }
+        try await wait(timeouts.start) { state.allHaveAnswered || interruption != nil }
         let silent = state.ids.filter { state.peers[$0]?.answeredAt == nil }
         if let first = silent.first, interruption == nil {
-            throw Failure(
-                description: "\(named(silent)) did not answer within \(patience.start.text(decimals: 1))",
-                log: lastLines(of: setup.logFile(of: .prodha(first))))
+            throw LabError(
+                "\(peerNames(silent)) did not answer within \(timeouts.start.tenths)",
+                logFile: setup.logFile(of: .prodha(first)))
         }
         // nodeos dials once and then waits for a while, so the gates must be open.
         if setup.hasNodeos { try await start([.outside]) }
@@ -193,13 +163,15 @@ public actor Demo {
         }
         next = "the logs of all peers are compared"
         try await settle()
-        return isUrgent ? nil : await compare()
+        return isAborted ? nil : await compare()
     }
 
     private func followScript() async throws {
-        let script = DemoScript(killEvery: options.killEvery, duration: options.duration, isOnce: options.isOnce)
+        let script = DemoScript(
+            killEvery: options.noKill ? nil : .seconds(options.killEvery),
+            duration: options.duration.map { .seconds($0) }, isOnce: options.once)
         while true {
-            try look()
+            try checkProcesses()
             if let interruption { return state.end(interruption, at: clock.now()) }
             switch script.step(state, at: clock.now()) {
             case .wait(let what): next = what
@@ -214,37 +186,37 @@ public actor Demo {
             case .askForLoss(let region):
                 // As an operator would; the output is in the operator's log.
                 try await runCommand(["history", "--loss", "--region", region.name], on: region, accepting: [0])
-                try await learnLoss(of: region)
+                try await fetchLoss(of: region)
             case .finish:
-                let isTimeOver = options.duration.map { clock.now() >= $0 } ?? false
+                let isTimeOver = script.duration.map { clock.now() >= $0 } ?? false
                 return state.end(isTimeOver ? "the time is over" : "all has been shown", at: clock.now())
-            case .giveUp(let why): throw Failure(description: why, log: lastLines(of: setup.operatorLog))
+            case .giveUp(let why): throw LabError(why, logFile: setup.operatorLog)
             }
-            try? await Task.sleep(for: Self.lookPause)
+            try? await Task.sleep(for: Self.pollInterval)
         }
     }
 
     /// Waits until the condition holds or the time is over.
     private func wait(_ time: Duration, until condition: () async throws -> Bool) async throws {
         let deadline = clock.now() + time
-        while clock.now() < deadline, !isUrgent {
-            try look()
+        while clock.now() < deadline, !isAborted {
+            try checkProcesses()
             if try await condition() { return }
-            try? await Task.sleep(for: Self.lookPause)
+            try? await Task.sleep(for: Self.pollInterval)
         }
     }
 
     /// Brings back all peers and waits until they have the last block, so that they can be compared.
     private func settle() async throws {
-        for peer in state.down where !isUrgent { try await start(setup.servers(of: peer)) }
-        try await wait(patience.catchUp) {
+        for peer in state.down where !isAborted { try await start(setup.servers(of: peer)) }
+        try await wait(timeouts.catchUp) {
             guard case .returning(let region, _) = state.step else {
-                return state.haveAllTheHead && state.isAtMostOneActive
+                return state.allHaveHead && state.isAtMostOneActive
             }
-            if state.isSuperseded(region) { try await learnLoss(of: region) }
+            if state.isSuperseded(region) { try await fetchLoss(of: region) }
             return false
         }
-        await learnLosses()
+        await fetchLosses()
     }
 
     private func compare() async -> ChainAudit.Verdict? {
@@ -263,13 +235,15 @@ public actor Demo {
                 }
             }
         }
-        guard !isUrgent else { return nil }
+        guard !isAborted else { return nil }
         let all = Dictionary(uniqueKeysWithValues: setup.regions.map { ($0, acknowledged[$0] ?? .init()) })
         var verdict = audit.verdict(all, end: all.count > 1 ? lastBlock : nil, lost: lost)
         if let outside = nodeos[.outside] {
             next = "the committed transactions are looked for in the chain"
-            guard let found = await transactions.found(on: outside, goesOn: { await !self.isUrgent }) else {
-                return nil
+            var found = 0
+            for (block, ids) in transactions.byBlock {
+                guard !isAborted else { return nil }
+                found += ids.intersection(await outside.transactions(in: block)).count
             }
             verdict.transactions = (transactions.count, found)
         }
@@ -280,7 +254,7 @@ public actor Demo {
     private func chain(of node: NodeosAPI, through head: UInt32) async -> [BlockID?]? {
         guard await node.info() != nil else { return nil }
         var ids: [BlockID?] = []
-        for number in 1...head where !isUrgent { ids.append(await node.blockID(at: number)) }
+        for number in 1...head where !isAborted { ids.append(await node.blockID(at: number)) }
         return ids
     }
 
@@ -308,14 +282,13 @@ public actor Demo {
     }
 
     /// Notices processes that ended by themselves, or by somebody else's hand, which belongs to the demonstration.
-    private func look() throws {
+    private func checkProcesses() throws {
         for (server, process) in processes {
             guard let ending = process.ended else { continue }
             processes[server] = nil
             state.ended(server, ending, at: clock.now())
             if ending.isFault || server == .outside {
-                throw Failure(
-                    description: "\(server.name): \(ending.text)", log: lastLines(of: setup.logFile(of: server)))
+                throw LabError("\(server.name): \(ending.text)", logFile: setup.logFile(of: server))
             }
         }
         if terminal.isClosed, interruption == nil { interruption = "ended: nobody reads the output" }
@@ -323,33 +296,33 @@ public actor Demo {
 
     private func stopAll() async {
         for process in processes.values { process.send(SIGTERM) }
-        let deadline = clock.now() + patience.stop
+        let deadline = clock.now() + timeouts.stop
         while processes.values.contains(where: \.runs) {
-            if isUrgent || clock.now() >= deadline { for process in processes.values { process.sendToGroup(SIGKILL) } }
+            if isAborted || clock.now() >= deadline { for process in processes.values { process.sendToGroup(SIGKILL) } }
             try? await Task.sleep(for: .milliseconds(10))
         }
     }
 
-    // MARK: - What an operator does
+    // MARK: - Operator commands
 
     private func failover(to region: DemoRegion, _ kind: SwitchKind) async throws {
         state.beginSwitch(to: region, kind, at: clock.now())
-        let words = ["failover", "--region", region.name, "--confirm", region.name, "--reason", "prodha demo"]
+        let arguments = ["failover", "--region", region.name, "--confirm", region.name, "--reason", "prodha demo"]
         let force = kind == .forced ? ["--force", "--accept-loss"] : []
         // 3 and 4: refused or undone, so that nothing has changed.
-        let code = try await runCommand(words + force, on: region, accepting: [0, 3, 4])
+        let code = try await runCommand(arguments + force, on: region, accepting: [0, 3, 4])
         if code == 0 { state.switchEnded(at: clock.now()) } else if code != nil { state.switchFailed(at: clock.now()) }
     }
 
-    /// Runs prodha with these words and shows its output. ^C is passed on to it, and then nil is returned.
+    /// Runs prodha with these arguments and shows its output. ^C is passed on to it, and then nil is returned.
     @discardableResult
-    private func runCommand(_ words: [String], on region: DemoRegion, accepting codes: Set<Int32>) async throws
+    private func runCommand(_ arguments: [String], on region: DemoRegion, accepting codes: Set<Int32>) async throws
         -> Int32?
     {
         let log = setup.operatorLog
         var (file, output) = (GrowingFile(log), FailoverOutput())
         let command =
-            [ownProgram] + words + ["--config", setup.configurationFile(of: region.peers[0]), "--no-color"]
+            [ownProgram] + arguments + ["--config", setup.configurationFile(of: region.peers[0]), "--no-color"]
         let process = try await ChildProcess.start { try ChildProcess(command, output: log) }
         var isInterrupted = false
         while true {
@@ -359,29 +332,29 @@ public actor Demo {
                 for line in output.rest { state.log("  " + line, at: clock.now()) }
                 if case .exit(let code) = ending, codes.contains(code) { return code }
                 if interruption != nil { return nil }
-                throw Failure(description: "prodha \(words[0]) \(ending.text)", log: lastLines(of: log))
+                throw LabError("prodha \(arguments[0]) \(ending.text)", logFile: log)
             }
-            try look()
-            if isUrgent {
+            try checkProcesses()
+            if isAborted {
                 process.sendToGroup(SIGKILL)
             } else if interruption != nil, !isInterrupted {
                 isInterrupted = true
                 process.send(SIGINT)
             }
-            try? await Task.sleep(for: Self.lookPause)
+            try? await Task.sleep(for: Self.pollInterval)
         }
     }
 
-    private func learnLoss(of region: DemoRegion) async throws {
+    private func fetchLoss(of region: DemoRegion) async throws {
         guard let blocks = await loss(of: region) else {
-            throw Failure(description: "\(region.name) does not report which blocks only it has")
+            throw LabError("\(region.name) does not report which blocks only it has")
         }
         lost.formUnion(blocks)
         state.reportedLoss(region, blocks: blocks.count, at: clock.now())
     }
 
     /// Somebody else may have forced a switch, too. A region forgets what it lost when it is active again.
-    private func learnLosses() async {
+    private func fetchLosses() async {
         for region in setup.regions where setup.regions.count > 1 {
             guard let report = state.report(of: region), report.superseded != nil, lossEpochs[region] != report.epoch,
                 let blocks = await loss(of: region)
@@ -401,7 +374,7 @@ public actor Demo {
         return nil
     }
 
-    // MARK: - Beside it
+    // MARK: - Background tasks
 
     private func askForStatus(of peer: Int) async {
         guard let pid = processes[.prodha(peer)]?.pid,
@@ -418,28 +391,28 @@ public actor Demo {
         guard let node = nodeos[.outside] else {
             return setup.regions.map { region in
                 let producer = BlockProducer(peers: peers.filter { region.peers.contains($0.key) }, clock: clock) {
-                    [weak self] in await self?.take($0)
+                    [weak self] in await self?.handle($0)
                 }
                 return Task { try await producer.run() }
             }
         }
         let outside = OutsideNode(node, logFile: setup.logFile(of: .outside), peers: peers, clock: clock) {
-            [weak self] in await self?.take($0)
+            [weak self] in await self?.handle($0)
         }
         self.outside = outside
         let flow = TransactionFlow(
             node: node, peers: setup.peers.compactMap { peers[$0] },
             firstNumber: UInt64(max(0, clock.grid.unixMillisecondsAtStart))
-        ) { [weak self] in await self?.take($0) }
+        ) { [weak self] in await self?.committed(transaction: $0, in: $1) }
         return [Task { await outside.run() }, Task { try await flow.run() }]
     }
 
-    private func take(_ committed: TransactionFlow.Committed) {
-        transactions.append(committed)
+    private func committed(transaction: String, in block: BlockID) {
+        transactions.append(transaction, in: block)
         state.transactions += 1
     }
 
-    private func take(_ report: BlockProducer.Report) {
+    private func handle(_ report: BlockProducer.Report) {
         switch report {
         case .committed(let block, let peer, let term, let time):
             acknowledge(block.id, by: peer)
@@ -450,7 +423,7 @@ public actor Demo {
         }
     }
 
-    private func take(_ report: OutsideNode.Report) {
+    private func handle(_ report: OutsideNode.Report) {
         switch report {
         case .forks(let heights): state.received(forks: heights, at: clock.now())
         case .received(let block):
@@ -479,12 +452,13 @@ public actor Demo {
     }
 
     private func paint() {
-        if terminal.isLive { terminal.paint(screen.lines(state, next: next, at: clock.now())) }
+        guard terminal.isLive else { return }
+        terminal.paint(DemoScreen(state: state, now: clock.now(), hasUnicode: terminal.hasUnicode).lines(next: next))
     }
 
-    private func printNews() {
-        let news = state.journal.suffix(state.entries - printedEntries)
+    private func printNewEntries() {
+        let entries = state.journal.suffix(state.entries - printedEntries)
         printedEntries = state.entries
-        if !terminal.isLive { for entry in news { terminal.print(screen.line(entry)) } }
+        if !terminal.isLive { for entry in entries { terminal.print(DemoScreen.line(entry)) } }
     }
 }

@@ -1,18 +1,15 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import Antelope
-import Glibc
+import FoundationEssentials
 
 /// The time since the demonstration's start, and the slots in which blocks are due. The wall clock is read only once, so
 /// setting it moves no slot.
 struct DemoClock: Sendable {
-    private let start: ContinuousClock.Instant
+    private let start = ContinuousClock.now
     let grid: SlotGrid
 
     init(blockIntervalMS: Int64) {
-        start = .now
-        var now = timespec()
-        clock_gettime(CLOCK_REALTIME, &now)
-        let unixMilliseconds = Int64(now.tv_sec) * 1000 + Int64(now.tv_nsec) / 1_000_000
+        let unixMilliseconds = Int64(Date.now.timeIntervalSince1970 * 1000)
         grid = SlotGrid(intervalMS: blockIntervalMS, unixMillisecondsAtStart: unixMilliseconds)
     }
 
@@ -30,7 +27,7 @@ struct SlotGrid: Sendable, Hashable {
     let unixMillisecondsAtStart: Int64
 
     /// Blocks have the times of their slots. The chain's slots are 500 ms long, so faster blocks run ahead of the time.
-    var isOfTheChain: Bool { intervalMS >= 500 }
+    var followsWallClock: Bool { intervalMS >= 500 }
     var interval: Duration { .milliseconds(intervalMS) }
     private var firstSlot: Int64 { unixMillisecondsAtStart / intervalMS }
 

@@ -1,3 +1,4 @@
+import Operations
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import Vocabulary
 
@@ -29,7 +30,7 @@ struct DemoScript: Sendable {
 
     static let maxFailedSwitches = 5
     /// A region that comes back stops for the other one within this time.
-    private static let patience = Duration.seconds(20)
+    private static let timeout = Duration.seconds(20)
     /// Added to the time between acts, so that leaders die at all phases of a slot.
     private static let shift = Duration.milliseconds(130)
 
@@ -44,7 +45,7 @@ struct DemoScript: Sendable {
     private var downTime: Duration { min(max((killEvery ?? .seconds(8)) / 2, .milliseconds(500)), .seconds(10)) }
 
     /// An act begins only if this much time is left to show what follows.
-    private func aftermath(_ act: Act) -> Duration {
+    private func timeToShow(_ act: Act) -> Duration {
         switch act {
         case .death, .site: downTime + .seconds(1)
         case .planned: .seconds(4)
@@ -59,21 +60,21 @@ struct DemoScript: Sendable {
         }
         if let next = down.min(by: { $0.at < $1.at }) {
             guard now < next.at else { return .start(peer: next.peer) }
-            return .wait("peer \(next.peer) is started again in \((next.at - now).text(decimals: 1))")
+            return .wait("peer \(next.peer) is started again in \((next.at - now).tenths)")
         }
         guard let firstBlock = state.firstBlock else { return .wait("the first block is committed") }
-        if !state.comingBack.isEmpty { return .wait("\(named(state.comingBack)) catches up") }
+        if !state.catchingUp.isEmpty { return .wait("\(peerNames(state.catchingUp)) catches up") }
         let acts = Self.acts(state.regions)
-        if isOnce, state.acts >= acts.count, state.isCalm { return .finish }
+        if isOnce, state.acts >= acts.count, state.isStable { return .finish }
         if let killEvery {
             let act = acts[state.acts % acts.count]
             let due = (state.lastActAt ?? firstBlock.at) + killEvery + Self.shift
-            if duration.map({ max(due, now) + aftermath(act) <= $0 }) ?? true {
+            if duration.map({ max(due, now) + timeToShow(act) <= $0 }) ?? true {
                 return begin(act, state, in: due - now, at: now)
             }
         }
         guard let duration else { return .wait("nothing, until ^C") }
-        return .wait("the end in \((duration - now).text(decimals: 1))")
+        return .wait("the end in \((duration - now).tenths)")
     }
 
     /// What a switch of regions needs next; nil when none is under way.
@@ -86,17 +87,17 @@ struct DemoScript: Sendable {
             // An operator would not force a switch at once.
             let at = since + min(downTime, .seconds(1))
             guard now < at else { return .failover(to: other, .forced) }
-            return .wait("the switch to \(other.name) is forced in \((at - now).text(decimals: 1))")
+            return .wait("the switch to \(other.name) is forced in \((at - now).tenths)")
         case .switching(let kind, let from, let to):
             return .wait("the \(kind.rawValue) switch from \(from.name) to \(to.name) ends")
         case .returning(let region, let since):
             let at = since + downTime
             guard now >= at else {
-                return .wait("all of \(region.name) is started again in \((at - now).text(decimals: 1))")
+                return .wait("all of \(region.name) is started again in \((at - now).tenths)")
             }
             if let peer = region.peers.first(where: { state.peers[$0]?.downSince != nil }) { return .start(peer: peer) }
             if state.isSuperseded(region) { return .askForLoss(region) }
-            guard now < at + Self.patience else { return .giveUp("\(region.name) is back and does not become standby") }
+            guard now < at + Self.timeout else { return .giveUp("\(region.name) is back and does not become standby") }
             return .wait("\(region.name) learns that it is no longer the active region")
         }
     }
@@ -114,9 +115,9 @@ struct DemoScript: Sendable {
                 case .planned: "\(active.name) is switched to \(other?.name ?? "")"
                 case .forced: "all of \(active.name) is killed"
                 }
-            return .wait("\(what) in \(time.text(decimals: 1))")
+            return .wait("\(what) in \(time.tenths)")
         }
-        guard state.isCalm, let leader = state.leader else { return .wait("a leader is elected") }
+        guard state.isStable, let leader = state.leader else { return .wait("a leader is elected") }
         switch act {
         case .death: return .kill(peer: leader)
         case .site:

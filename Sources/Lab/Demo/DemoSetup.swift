@@ -53,9 +53,8 @@ struct DemoSetup: Sendable {
     /// The directory is removed after a run in which all went well.
     let isTemporary: Bool
     let regions: [DemoRegion]
-    let apiPorts: [Int: Int]
+    let members: [Int: LocalPeer]
     let nodeos: [DemoServer: NodeosSetup]
-    private let linkPorts: [Int: Int]
     /// Where the peers' gates accept p2p links, and signing requests of their nodeos. Empty without nodeos.
     private let gatePorts: [Int: Int]
     private let signerPorts: [Int: Int]
@@ -70,7 +69,7 @@ struct DemoSetup: Sendable {
         func ports(_ peers: [Int]) throws -> [Int: Int] {
             Dictionary(uniqueKeysWithValues: zip(peers, try Ports.free(peers.count)))
         }
-        (linkPorts, apiPorts) = (try ports(peers), try ports(peers))
+        members = Dictionary(uniqueKeysWithValues: try peers.map { ($0, try LocalPeer(id: $0)) })
         let guarded = program == nil ? [] : peers
         (gatePorts, signerPorts) = (try ports(guarded), try ports(guarded))
         isTemporary = given == nil
@@ -100,11 +99,8 @@ struct DemoSetup: Sendable {
     }
 
     private func writeFiles() throws {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
         for peer in peers {
-            let text = String(decoding: try encoder.encode(configuration(of: peer)), as: UTF8.self)
-            try writeFile(text + "\n", to: configurationFile(of: peer))
+            try JSONValue.object(configuration(of: peer)).write(to: configurationFile(of: peer))
             // prodha refuses a key that others can read.
             if !nodeos.isEmpty { try writeFile(DevelopmentKey.privateText + "\n", to: keyFile(of: peer), mode: 0o600) }
         }
@@ -120,13 +116,11 @@ struct DemoSetup: Sendable {
             names = try FileManager.default.contentsOfDirectory(atPath: path)
         } catch {
             let reason = ((error as? CocoaError)?.underlying as? POSIXError)?.code.rawValue
-            throw CannotStart(
-                description:
-                    "cannot use \(path) as a directory: \(reason.map { String(cString: strerror($0)) } ?? "\(error)")")
+            throw LabError("cannot use \(path) as a directory: \(reason.map(errorText) ?? "\(error)")")
         }
         guard names.isEmpty || names.contains(marker) else {
-            throw CannotStart(
-                description: "\(path) has other files in it; give a new directory, an empty one, or one that a "
+            throw LabError(
+                "\(path) has other files in it; give a new directory, an empty one, or one that a "
                     + "demonstration of the same kind left")
         }
         return path
@@ -176,16 +170,14 @@ struct DemoSetup: Sendable {
     private func region(of peer: Int) -> DemoRegion { regions.first { $0.peers.contains(peer) } ?? regions[0] }
 
     func configuration(of peer: Int) -> [String: JSONValue] {
-        func address(_ port: Int?) -> JSONValue { .string("127.0.0.1:\(port ?? 0)") }
+        func address(_ port: Int?) -> JSONValue { .loopback(port ?? 0) }
         let own = region(of: peer)
         var keys: [String: JSONValue] = [
             "is_active_raft_cluster": .bool(own == regions.first),
             "leader_election_quorum_size": .integer(Int64(own.quorum)),
             "peers": .array(
                 own.peers.map { id in
-                    var peer = [
-                        "id": .integer(Int64(id)), "address": address(linkPorts[id]), "api": address(apiPorts[id]),
-                    ]
+                    var peer = members[id]?.entry ?? [:]
                     if let site = own.sites[id] {
                         peer["site"] = .string(site)
                         peer["witness"] = .bool(id == own.peers.last)
@@ -211,7 +203,7 @@ struct DemoSetup: Sendable {
             keys["regions"] = .array(
                 regions.map { region in
                     let peers = region.peers.map { id in
-                        JSONValue.object(["id": .integer(Int64(id)), "api": address(apiPorts[id])])
+                        JSONValue.object(["id": .integer(Int64(id)), "api": address(members[id]?.apiPort)])
                     }
                     return .object(["name": .string(region.name), "peers": .array(peers)])
                 })

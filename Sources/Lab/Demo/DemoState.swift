@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
 import Glibc
+import Operations
 import Vocabulary
 
 /// What is known of the demonstration: events change it, and the script, the screen and the summary read it. All times
@@ -28,7 +29,7 @@ struct DemoState: Sendable {
         /// The region's head when the peer went down.
         var headWhenLost: UInt32?
         /// The peer was down and has not caught up yet.
-        var isComingBack = false
+        var isCatchingUp = false
 
         private var processes: [Process] { [process] + (nodeos.map { [$0] } ?? []) }
         var isRunning: Bool { processes.allSatisfy(\.isRunning) }
@@ -56,13 +57,13 @@ struct DemoState: Sendable {
         /// Blocks that only the old region has: those that it acknowledged or, once it has reported, all.
         var lost: Int
 
-        var text: String { "\(from) to \(to): gap \(gap.text(decimals: 1)), slots missed \(slotsMissed), lost \(lost)" }
+        var text: String { "\(from) to \(to): gap \(gap.tenths), slots missed \(slotsMissed), lost \(lost)" }
     }
 
     struct Entry: Hashable, Sendable {
         var at: Duration
         var text: String
-        var look = Look.plain
+        var style = TextStyle.plain
     }
 
     enum Slot: Hashable, Sendable {
@@ -133,7 +134,7 @@ struct DemoState: Sendable {
     var ids: [Int] { peers.keys.sorted() }
     /// "2 regions of 3 peers".
     var size: String {
-        let peers = count(regions[0].peers.count, "peer")
+        let peers = counted(regions[0].peers.count, "peer")
         return regions.count > 1 ? "\(regions.count) regions of \(peers)" : peers
     }
     func region(of peer: Int) -> DemoRegion? { regions.first { $0.peers.contains(peer) } }
@@ -145,14 +146,14 @@ struct DemoState: Sendable {
     /// Peers of the active region that count for its quorum, with or without their nodeos.
     var voting: [Int] { active.peers.filter { peers[$0]?.process.isRunning == true } }
     var down: [Int] { ids.filter { peers[$0]?.downSince != nil } }
-    var comingBack: [Int] { ids.filter { peers[$0]?.isComingBack == true } }
+    var catchingUp: [Int] { ids.filter { peers[$0]?.isCatchingUp == true } }
     /// A peer that was elected while the last leader's lease may still run.
     var waitingForLease: Int? {
         running.first { peers[$0]?.status?.raft.role == .leader && peers[$0]?.status?.production.reason == .leaseWait }
     }
-    var haveAllAnswered: Bool { peers.values.allSatisfy { $0.answeredAt != nil } }
+    var allHaveAnswered: Bool { peers.values.allSatisfy { $0.answeredAt != nil } }
     /// All peers have the last block of their region, in their logs and in their nodeos.
-    var haveAllTheHead: Bool {
+    var allHaveHead: Bool {
         peers.allSatisfy { id, peer in
             guard let status = peer.status else { return false }
             guard let head = region(of: id).flatMap({ heads[$0.name] }) else { return true }
@@ -167,7 +168,7 @@ struct DemoState: Sendable {
     /// The region is back and has stopped for the other one.
     func isSuperseded(_ region: DemoRegion) -> Bool {
         region.peers.allSatisfy { id in
-            guard let peer = peers[id], peer.isRunning, !peer.isComingBack, let status = peer.status else {
+            guard let peer = peers[id], peer.isRunning, !peer.isCatchingUp, let status = peer.status else {
                 return false
             }
             return status.production.state == .standby && status.production.superseded != nil && status.hasLeader
@@ -175,8 +176,8 @@ struct DemoState: Sendable {
     }
     var isAtMostOneActive: Bool { regions.count { report(of: $0)?.state == .active } <= 1 }
     /// No peer is down, coming back or without a leader, and blocks are made.
-    var isCalm: Bool {
-        deadLeader == nil && down.isEmpty && comingBack.isEmpty && step == .none && leader.map(running.contains) == true
+    var isStable: Bool {
+        deadLeader == nil && down.isEmpty && catchingUp.isEmpty && step == .none && leader.map(running.contains) == true
             && peers.values.allSatisfy { $0.status?.hasLeader == true }
     }
 
@@ -198,8 +199,8 @@ struct DemoState: Sendable {
         }
     }
 
-    mutating func log(_ text: String, _ look: Look = .plain, at now: Duration) {
-        journal = (journal + [Entry(at: now, text: text, look: look)]).suffix(Self.keptEntries)
+    mutating func log(_ text: String, _ style: TextStyle = .plain, at now: Duration) {
+        journal = (journal + [Entry(at: now, text: text, style: style)]).suffix(Self.keptEntries)
         entries += 1
     }
 
@@ -214,7 +215,7 @@ struct DemoState: Sendable {
         let wasDown = server.peer.flatMap { peers[$0]?.downSince } != nil
         set(.runs(pid: pid, since: now), of: server)
         guard let peer = server.peer, wasDown, peers[peer]?.isRunning == true else { return }
-        peers[peer]?.isComingBack = true
+        peers[peer]?.isCatchingUp = true
         log("started peer \(peer) again", at: now)
     }
 
@@ -231,7 +232,7 @@ struct DemoState: Sendable {
     mutating func killed(_ site: String, _ peers: [Int], at now: Duration) {
         for peer in peers { lost(.prodha(peer), Process.killed, at: now) }
         acts += 1
-        log("killed the whole site \(site): \(named(peers))", .bad, at: now)
+        log("killed the whole site \(site): \(peerNames(peers))", .bad, at: now)
     }
 
     /// The demonstration killed all peers of a region at once.
@@ -239,7 +240,7 @@ struct DemoState: Sendable {
         step = .lost(region, since: now)
         for peer in region.peers { lost(.prodha(peer), Process.killed, at: now) }
         killSlots.insert(grid.slot(at: now))
-        log("killed \(region.name), the active region: \(named(region.peers))", .bad, at: now)
+        log("killed \(region.name), the active region: \(peerNames(region.peers))", .bad, at: now)
     }
 
     /// A process ended without the demonstration's doing.
@@ -266,7 +267,7 @@ struct DemoState: Sendable {
     private mutating func lost(_ server: DemoServer, _ how: String, at now: Duration) {
         set(.down(how, since: now), of: server)
         guard let peer = server.peer else { return }
-        peers[peer]?.isComingBack = false
+        peers[peer]?.isCatchingUp = false
         let head = region(of: peer).flatMap { heads[$0.name] }
         peers[peer]?.headWhenLost = head
         guard peer == leader, step == .none, deadLeader == nil, lastCommitAt != nil, ending == nil else { return }
@@ -282,7 +283,7 @@ struct DemoState: Sendable {
         peers[peer]?.answeredAt = now
         let own = status.production.head?.blockNum
         heads[region] = [heads[region], own].compactMap { $0 }.max()
-        guard peers[peer]?.isComingBack == true, status.hasLeader, isNearHead(own, region) else { return }
+        guard peers[peer]?.isCatchingUp == true, status.hasLeader, isNearHead(own, region) else { return }
         if case .runs(_, let nodeosSince)? = peers[peer]?.nodeos {
             guard let nodeos = status.nodeos, nodeos.condition == "well", isNearHead(nodeos.head?.blockNum, region)
             else { return }
@@ -290,10 +291,10 @@ struct DemoState: Sendable {
         } else if hasNodeos {
             return
         }
-        peers[peer]?.isComingBack = false
+        peers[peer]?.isCatchingUp = false
         let lacked = Int(own ?? 0) - Int(peers[peer]?.headWhenLost ?? own ?? 0)
-        let blocks = lacked > 0 ? " on \(count(lacked, "block"))" : ""
-        log("peer \(peer) has caught up\(blocks), \((now - since).text()) after its start", .good, at: now)
+        let blocks = lacked > 0 ? " on \(counted(lacked, "block"))" : ""
+        log("peer \(peer) has caught up\(blocks), \((now - since).hundredths) after its start", .good, at: now)
     }
 
     /// The last block may be on its way to a peer.
@@ -315,10 +316,10 @@ struct DemoState: Sendable {
             deadLeader = nil
         } else if let deadLeader, peer != deadLeader || peers[peer]?.isRunning == true {
             gaps.append(gap)
-            log("peer \(peer) leads term \(term) and holds the lease: no block for \(gap.text())", .good, at: now)
+            log("peer \(peer) leads term \(term) and holds the lease: no block for \(gap.hundredths)", .good, at: now)
             self.deadLeader = nil
         } else if peer != leader, deadLeader == nil {
-            log("peer \(peer) leads term \(term) now: no block for \(gap.text())", at: now)
+            log("peer \(peer) leads term \(term) now: no block for \(gap.hundredths)", at: now)
         }
         blocks += 1
         made[peer, default: 0] += 1
@@ -356,7 +357,8 @@ struct DemoState: Sendable {
         let gap = now - lastCommitAt
         guard case .switching(let kind, active, region) = awaitedSwitch else {
             return log(
-                "\(region.name) makes block \(number) after somebody else's switch: no block for \(gap.text())", at: now
+                "\(region.name) makes block \(number) after somebody else's switch: no block for \(gap.hundredths)",
+                at: now
             )
         }
         awaitedSwitch = .none
@@ -389,7 +391,9 @@ struct DemoState: Sendable {
         }
         (step, lastActAt) = (.none, now)
         acts += 1
-        log("\(region.name) is standby again, and reported \(count(blocks, "block")) that only it has", .good, at: now)
+        log(
+            "\(region.name) is standby again, and reported \(counted(blocks, "block")) that only it has", .good, at: now
+        )
     }
 }
 

@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Operations
+
 /// The lines that remain on the screen when the demonstration is over.
 struct DemoSummary: Sendable {
     let state: DemoState
@@ -13,11 +15,11 @@ struct DemoSummary: Sendable {
 
     var lines: [ScreenLine] {
         let title =
-            "prodha demo: \(took.text(decimals: 1)), \(state.size)\(state.hasNodeos ? " with a nodeos each" : "")"
+            "prodha demo: \(took.tenths), \(state.size)\(state.hasNodeos ? " with a nodeos each" : "")"
         var lines = [ScreenLine(title, .strong)]
-        func row(_ label: String, _ text: String, _ look: Look = .plain) {
+        func row(_ label: String, _ text: String, _ style: TextStyle = .plain) {
             var line = ScreenLine("  " + label.left(23), .faint)
-            line.add(text, look)
+            line.add(text, style)
             lines.append(line)
         }
         /// How many heights there are, which must be none, and the first of them.
@@ -39,19 +41,21 @@ struct DemoSummary: Sendable {
         }
         row("leaders killed", "\(state.leadersKilled)")
         if let median = state.gaps.median, let longest = state.gaps.max() {
-            row("no block for", "median \(median.text()), longest \(longest.text()) around a leader's death")
+            row("no block for", "median \(median.hundredths), longest \(longest.hundredths) around a leader's death")
         }
         for done in state.switches {
             row("\(done.kind.rawValue) switch", done.text, done.kind == .planned && done.lost > 0 ? .bad : .plain)
         }
-        row("longest gap at all", "\(state.longestGap.text()); a block is due every \(state.grid.interval.text())")
+        row(
+            "longest gap at all",
+            "\(state.longestGap.hundredths); a block is due every \(state.grid.interval.hundredths)")
         let slots = state.firstBlock.flatMap { first in state.lastSlot.map { $0 - first.slot + 1 } } ?? 0
         row("slots missed", "\(state.missedSlots(at: took)) of \(slots)")
         if state.hasNodeos { row("forks seen outside", state.forks.sorted(), isShownEmpty: true) }
         if let verdict {
             row(
                 "heights with two ids", verdict.heightsWithTwoIDs,
-                " of \(verdict.heights), in the logs of \(named(verdict.peersRead))", isShownEmpty: true)
+                " of \(verdict.heights), in the logs of \(peerNames(verdict.peersRead))", isShownEmpty: true)
             if let nodeos = verdict.nodeos {
                 row(
                     "", nodeos.heightsWithTwoIDs,
@@ -59,11 +63,11 @@ struct DemoSummary: Sendable {
                 row("not in every nodeos", nodeos.missing)
             }
             row("acknowledged, lost", verdict.missing, isShownEmpty: true)
-            if verdict.reportedLost > 0 { row("reported as lost", count(verdict.reportedLost, "block")) }
+            if verdict.reportedLost > 0 { row("reported as lost", counted(verdict.reportedLost, "block")) }
             row("not in the chain", verdict.unchained, " acknowledged")
             row("reported lost, but not", verdict.falselyReported)
             if verdict.unchecked > 0 {
-                row("not checked", "\(count(verdict.unchecked, "block")), older than every log")
+                row("not checked", "\(counted(verdict.unchecked, "block")), older than every log")
             }
             for server in verdict.unread { row("could not be read", "the blocks of \(server.name)", .bad) }
         } else {

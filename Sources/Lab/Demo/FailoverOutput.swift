@@ -5,23 +5,21 @@ struct FailoverOutput: Sendable {
     /// Of a command that took no step, so many of its last lines are shown.
     static let keptLines = 6
 
-    /// Lines before the first step.
-    private var plan: [String] = []
+    /// The lines before the first step. They are shown at the end if no step followed.
+    private(set) var rest: [String] = []
     private var hasBegun = false
 
     /// Returns the line as it is to be shown, or nil.
     mutating func take(_ line: String) -> String? {
         guard let step = Self.step(line) else {
             if hasBegun { return line }
-            plan = (plan + [line]).suffix(Self.keptLines)
+            rest = (rest + [line]).suffix(Self.keptLines)
             return nil
         }
-        (hasBegun, plan) = (true, [])
+        hasBegun = true
+        rest = []
         return step.contains(": left after ") || step.contains(": ended after ") ? nil : step
     }
-
-    /// What is still to be shown when the command has ended.
-    var rest: [String] { plan }
 
     /// `15:43:11.827Z stop: makes east standby ... (within 5.0 s)` without the time and the limit.
     private static func step(_ line: String) -> String? {

@@ -1,7 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
 import Antelope
-import FoundationEssentials
 import HTTP
 import NIOCore
 import NIOHTTP1
@@ -54,13 +53,13 @@ struct NodeosAPI: Sendable {
     let client: HTTPClient
 
     /// Nil without a good answer.
-    private func ask(_ target: String, _ body: String) async -> [String: JSONValue]? {
+    private func ask(_ target: String, _ body: String) async -> JSONValue? {
         let call = HTTPCall(
             .POST, HTTPURL(host: "127.0.0.1", port: port, target: target),
             headers: ["content-type": "application/json"], body: ByteBuffer(string: body), timeout: Self.timeout,
             repetition: .harmless)
         guard let answer = try? await client.send(call), (200..<300).contains(answer.status.code) else { return nil }
-        return try? JSONDecoder().decode([String: JSONValue].self, from: Data(answer.body.readableBytesView))
+        return JSONValue.parse(answer.body.readableBytesView)
     }
 
     struct Info {
@@ -73,32 +72,27 @@ struct NodeosAPI: Sendable {
     func info() async -> Info? {
         guard let info = await ask("/v1/chain/get_info", "{}"),
             let chain = info["chain_id"]?.text.flatMap({ Checksum256(hex: $0) }),
-            let head = info["head_block_id"]?.text.flatMap({ BlockID(hex: $0) }),
+            let head = info["head_block_id"]?.blockID,
             let time = info["head_block_time"]?.text.flatMap({ BlockTimestamp($0) }),
-            let irreversible = info["last_irreversible_block_id"]?.text.flatMap({ BlockID(hex: $0) })
+            let irreversible = info["last_irreversible_block_id"]?.blockID
         else { return nil }
         return Info(chain: chain, head: head, headTime: time, irreversible: irreversible)
     }
 
     func blockID(at number: UInt32) async -> BlockID? {
-        await ask("/v1/chain/get_block_info", #"{"block_num":\#(number)}"#)?["id"]?.text.flatMap { BlockID(hex: $0) }
+        await ask("/v1/chain/get_block_info", #"{"block_num":\#(number)}"#)?["id"]?.blockID
     }
 
-    /// The id of the block at a height, and those of its transactions.
-    func transactions(at number: UInt32) async -> (block: BlockID, ids: Set<String>)? {
-        guard let block = await ask("/v1/chain/get_block", #"{"block_num_or_id":\#(number)}"#),
-            let id = block["id"]?.text.flatMap({ BlockID(hex: $0) }), case .array(let receipts)? = block["transactions"]
-        else { return nil }
-        let ids = receipts.compactMap { receipt -> String? in
-            guard case .object(let members) = receipt else { return nil }
-            // A transaction is given by its id alone, or as a whole.
-            if case .object(let whole)? = members["trx"] { return whole["id"]?.text }
-            return members["trx"]?.text
-        }
-        return (id, Set(ids))
+    /// The ids of a block's transactions; empty if the node's chain does not contain the block.
+    func transactions(in id: BlockID) async -> [String] {
+        guard let block = await ask("/v1/chain/get_block", #"{"block_num_or_id":\#(id.blockNumber)}"#),
+            block["id"]?.blockID == id, case .array(let receipts)? = block["transactions"]
+        else { return [] }
+        // A receipt has either the whole transaction or only its id.
+        return receipts.compactMap { $0["trx"]?["id"]?.text ?? $0["trx"]?.text }
     }
 }
 
 extension JSONValue {
-    var text: String? { if case .string(let text) = self { text } else { nil } }
+    var blockID: BlockID? { text.flatMap { BlockID(hex: $0) } }
 }

@@ -96,7 +96,7 @@ struct MakerSearch: Sendable {
     }
 
     /// For the log entry, and for a report of who leads its term. The gates release no block that is not committed.
-    private static let patience = Duration.seconds(3)
+    private static let timeout = Duration.seconds(3)
 
     /// The highest block that the outside node has; nil before the first look.
     var last: UInt32?
@@ -127,7 +127,7 @@ struct MakerSearch: Sendable {
         while var next = waiting.first {
             if let entry = entries[next.id], let leader = leaders[entry.term] {
                 next.maker = Maker(peer: leader, term: entry.term, slotUnixMS: entry.slotUnixMS)
-            } else if now - next.at < Self.patience {
+            } else if now - next.at < Self.timeout {
                 break
             }
             waiting.removeFirst()

@@ -1,8 +1,9 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import Glibc
+import Operations
 
 /// How a text looks on a terminal with colours.
-enum Look: Hashable, Sendable {
+enum TextStyle: Hashable, Sendable {
     case plain, strong, faint, good, bad
     /// Each peer has a colour of its own.
     case peer(Int)
@@ -22,12 +23,12 @@ enum Look: Hashable, Sendable {
 
 /// One line of the screen.
 struct ScreenLine: Sendable, CustomStringConvertible {
-    private var spans: [(text: String, look: Look)] = []
+    private var spans: [(text: String, style: TextStyle)] = []
 
     init() {}
-    init(_ text: String, _ look: Look = .plain) { add(text, look) }
+    init(_ text: String, _ style: TextStyle = .plain) { add(text, style) }
 
-    mutating func add(_ text: String, _ look: Look = .plain) { spans.append((text, look)) }
+    mutating func add(_ text: String, _ style: TextStyle = .plain) { spans.append((text, style)) }
 
     /// Without colours.
     var description: String { spans.map(\.text).joined() }
@@ -38,27 +39,28 @@ struct ScreenLine: Sendable, CustomStringConvertible {
         return spans.map { span in
             let text = String(span.text.prefix(rest))
             rest -= text.count
-            return colors && !text.isEmpty && span.look != .plain ? "\u{1b}[\(span.look.code)m\(text)\u{1b}[0m" : text
+            return colors && !text.isEmpty && span.style != .plain ? "\u{1b}[\(span.style.code)m\(text)\u{1b}[0m" : text
         }.joined()
     }
 }
 
 /// Standard output: a screen that is painted again and again, or plain lines one after the other.
-struct Terminal: Sendable {
-    /// It can be painted.
-    let isLive: Bool
+struct DemoTerminal: Sendable {
     let hasUnicode: Bool
+    private let terminal: Terminal
     private let hasColors: Bool
-    private var paintedLines = 0
-    /// Nobody reads the output any more.
+    private var screen = Screen()
+    /// The reader of the output has gone.
     private(set) var isClosed = false
 
-    init(environment: [String: String], usesColor: Bool) {
-        let kind = environment["TERM"] ?? ""
-        isLive = isatty(STDOUT_FILENO) == 1 && !kind.isEmpty && kind != "dumb"
-        hasColors = isLive && usesColor && (environment["NO_COLOR"] ?? "").isEmpty
-        hasUnicode = isLive && Self.hasUnicode(environment)
+    init(environment: [String: String], noColor: Bool) {
+        terminal = Terminal.of(STDOUT_FILENO, environment: environment)
+        hasColors = terminal.style(noColor: noColor, environment: environment) != .plain
+        hasUnicode = Self.hasUnicode(environment)
     }
+
+    /// Whether the output can be repainted.
+    var isLive: Bool { terminal.kind == .full }
 
     static func hasUnicode(_ environment: [String: String]) -> Bool {
         let locale = ["LC_ALL", "LC_CTYPE", "LANG"].lazy.compactMap { environment[$0] }.first { !$0.isEmpty } ?? ""
@@ -67,36 +69,21 @@ struct Terminal: Sendable {
 
     /// Paints over what was painted before.
     mutating func paint(_ lines: [ScreenLine]) {
-        var size = winsize()
-        let isKnown = ioctl(STDOUT_FILENO, UInt(TIOCGWINSZ), &size) == 0 && size.ws_col > 0 && size.ws_row > 0
-        let (columns, rows) = isKnown ? (Int(size.ws_col), Int(size.ws_row)) : (80, 24)
-        let lines = lines.prefix(max(1, rows - 1))
-        // The cursor is hidden, and terminals that can show all changes at once.
-        var text = "\u{1b}[?2026h\u{1b}[?25l" + (paintedLines > 0 ? "\r\u{1b}[\(paintedLines)A" : "")
+        let (rows, columns) = terminal.size.flatMap { $0.rows > 0 ? $0 : nil } ?? (24, 80)
         // The last column stays free, since some terminals would begin a new line there.
-        for line in lines { text += line.rendered(width: columns - 1, colors: hasColors) + "\u{1b}[K\n" }
-        write(text + "\u{1b}[J\u{1b}[?2026l")
-        paintedLines = lines.count
+        let lines = lines.map { $0.rendered(width: columns - 1, colors: hasColors) }
+        // Hides the cursor, and uses synchronized output (mode 2026) against flicker.
+        write("\u{1b}[?2026h\u{1b}[?25l" + screen.repaint(lines, rows: rows, columns: columns) + "\u{1b}[?2026l")
     }
 
-    /// Leaves what was painted, so that lines can follow.
+    /// Shows the cursor again. The last frame stays, and lines can follow it.
     mutating func endPainting() {
-        guard isLive else { return }
-        paintedLines = 0
-        write("\r\u{1b}[K\u{1b}[?25h")
+        if isLive { write("\r\u{1b}[K\u{1b}[?25h") }
     }
 
     mutating func print(_ line: ScreenLine) { write(line.rendered(width: .max, colors: hasColors) + "\n") }
 
     private mutating func write(_ text: String) {
-        var bytes = Array(text.utf8)[...]
-        while !bytes.isEmpty, !isClosed {
-            let written = bytes.withUnsafeBytes { Glibc.write(STDOUT_FILENO, $0.baseAddress, $0.count) }
-            if written > 0 {
-                bytes = bytes.dropFirst(written)
-            } else if written < 0, errno != EINTR {
-                isClosed = true
-            }
-        }
+        do { try StandardOutput.write(text) } catch { isClosed = true }
     }
 }

@@ -1,19 +1,12 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
 import Antelope
-import FoundationEssentials
 import Keys
 import NIOCore
 
 /// Sends transactions to the peers in turn, as clients do. Each makes an account, so no two blocks are alike: a chain of empty
 /// blocks could be made twice without anybody's notice.
 struct TransactionFlow: Sendable {
-    /// A peer reported that the transaction is in this block, and the block committed.
-    struct Committed: Hashable, Sendable {
-        var transaction: String
-        var block: BlockID
-    }
-
     /// Several transactions for each block.
     private static let interval = Duration.milliseconds(150)
     /// Longer than another peer needs to take over.
@@ -28,7 +21,8 @@ struct TransactionFlow: Sendable {
     let peers: [PeerAPI]
     /// Accounts are named by numbers from here on, each of which the chain must see only once.
     let firstNumber: UInt64
-    let report: @Sendable (Committed) async -> Void
+    /// Called when a peer reports that a transaction is in a committed block.
+    let report: @Sendable (_ transaction: String, _ block: BlockID) async -> Void
 
     /// Runs until the task is cancelled.
     func run() async throws {
@@ -55,13 +49,10 @@ struct TransactionFlow: Sendable {
         let answer = try? await peer.post(
             "/v1/chain/send_transaction?timeout_ms=\(Self.timeoutMS)", type: "application/json",
             body: ByteBuffer(string: json), timeout: .milliseconds(Self.timeoutMS + 1000))
-        guard let answer, answer.status == .accepted,
-            let document = try? JSONDecoder().decode(
-                [String: JSONValue].self, from: Data(answer.body.readableBytesView)),
-            let transaction = document["transaction_id"]?.text,
-            let block = document["block_id"]?.text.flatMap({ BlockID(hex: $0) })
+        guard let answer, answer.status == .accepted, let document = JSONValue.parse(answer.body.readableBytesView),
+            let transaction = document["transaction_id"]?.text, let block = document["block_id"]?.blockID
         else { return }
-        await report(Committed(transaction: transaction, block: block))
+        await report(transaction, block)
     }
 
     /// Twelve characters that differ for all numbers below 31 to the power of 10.
@@ -93,24 +84,15 @@ struct CommittedTransactions: Sendable {
     /// More than an hour.
     private static let kept = 25_000
 
-    private var ids: [BlockID: Set<String>] = [:]
+    private(set) var byBlock: [BlockID: Set<String>] = [:]
     private var order: [BlockID] = []
     private(set) var count = 0
 
-    mutating func append(_ committed: TransactionFlow.Committed) {
-        if ids[committed.block] == nil { order.append(committed.block) }
-        if ids[committed.block, default: []].insert(committed.transaction).inserted { count += 1 }
-        while count > Self.kept, order.count > 1 { count -= ids.removeValue(forKey: order.removeFirst())?.count ?? 0 }
-    }
-
-    /// How many of them are in the reported block on the chain of `node`. Nil when it was stopped.
-    func found(on node: NodeosAPI, goesOn: @Sendable () async -> Bool) async -> Int? {
-        var found = 0
-        for block in order {
-            guard await goesOn() else { return nil }
-            guard let there = await node.transactions(at: block.blockNumber), there.block == block else { continue }
-            found += ids[block, default: []].intersection(there.ids).count
+    mutating func append(_ transaction: String, in block: BlockID) {
+        if byBlock[block] == nil { order.append(block) }
+        if byBlock[block, default: []].insert(transaction).inserted { count += 1 }
+        while count > Self.kept, order.count > 1 {
+            count -= byBlock.removeValue(forKey: order.removeFirst())?.count ?? 0
         }
-        return found
     }
 }

@@ -10,12 +10,6 @@ package enum Ending: Hashable, Sendable {
     case signal(Int32)
 }
 
-package struct CannotStart: Error, CustomStringConvertible {
-    package let description: String
-
-    package init(description: String) { self.description = description }
-}
-
 /// A child process in a process group of its own. It is killed when this object goes, and by the kernel when this program
 /// ends, however that happens.
 package final class ChildProcess: Sendable {
@@ -37,7 +31,7 @@ package final class ChildProcess: Sendable {
     package init(
         _ command: [String], input: String = "/dev/null", output: String, errors: String? = nil,
         controlsTerminal: Bool = false, environment: [String: String] = ProcessInfo.processInfo.environment
-    ) throws(CannotStart) {
+    ) throws(LabError) {
         var attributes = posix_spawnattr_t()
         posix_spawnattr_init(&attributes)
         defer { posix_spawnattr_destroy(&attributes) }
@@ -70,7 +64,7 @@ package final class ChildProcess: Sendable {
         var pid: pid_t = 0
         let code = posix_spawn(&pid, all[0], &actions, &attributes, arguments, variables)
         guard code == 0 else {
-            throw CannotStart(description: "cannot start \(command[0]): \(String(cString: strerror(code)))")
+            throw LabError("cannot start \(command[0]): \(errorText(code))")
         }
         self.pid = pid
     }

@@ -2,6 +2,8 @@
 import FoundationEssentials
 import Glibc
 
+// File system helpers for running local processes.
+
 /// This program's file; the kernel's own name for it if the file has been replaced or removed since the start.
 var ownProgram: String {
     let path = (try? FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe")) ?? ""
@@ -22,24 +24,29 @@ func programFile(_ name: String, environment: [String: String]) -> String? {
 /// - Parameter place: nil: $TMPDIR or /tmp.
 func temporaryDirectory(
     _ name: String, in place: String? = nil, environment: [String: String]
-) throws(CannotStart) -> String {
+) throws(LabError) -> String {
     let place = place ?? environment["TMPDIR"].flatMap { $0.isEmpty ? nil : $0 } ?? "/tmp"
     var template = Array("\(place)/prodha-\(name)-XXXXXX".utf8CString)
     guard mkdtemp(&template) != nil else {
-        throw CannotStart(
-            description: "cannot make a directory in \(place): \(String(cString: strerror(errno))); give another "
+        throw LabError(
+            "cannot make a directory in \(place): \(errorText()); give another "
                 + "--directory")
     }
     return String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
 }
 
-func writeFile(_ text: String, to path: String, mode: mode_t = 0o644) throws(CannotStart) {
+func writeFile(_ text: String, to path: String, mode: mode_t = 0o644) throws(LabError) {
     unlink(path)
     let descriptor = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode)
     defer { if descriptor >= 0 { close(descriptor) } }
     guard descriptor >= 0, write(descriptor, text, text.utf8.count) == text.utf8.count else {
-        throw CannotStart(description: "cannot write \(path): \(String(cString: strerror(errno)))")
+        throw LabError("cannot write \(path): \(errorText())")
     }
+}
+
+/// Returns an empty string if the file cannot be read.
+func readFile(_ path: String) -> String {
+    String(decoding: FileManager.default.contents(atPath: path) ?? Data(), as: UTF8.self)
 }
 
 /// The last lines of a log.

@@ -31,9 +31,11 @@ package struct NodeosSetup: Sendable {
     package let p2p: Int
     package let signing: Signing
 
-    package init(_ signing: Signing, directory: String) throws(CannotStart) {
-        (self.signing, self.directory) = (signing, directory)
-        (http, p2p) = (try Ports.free(), try Ports.free())
+    package init(_ signing: Signing, directory: String) throws {
+        self.signing = signing
+        self.directory = directory
+        http = try Ports.free()
+        p2p = try Ports.free()
     }
 
     package var dataDirectory: String { directory + "/data" }

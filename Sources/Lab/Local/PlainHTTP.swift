@@ -10,14 +10,12 @@ package enum PlainHTTP {
         package let body: [UInt8]
 
         package init(status: Int, headers: [String: String], body: [UInt8]) {
-            (self.status, self.headers, self.body) = (status, headers, body)
+            self.status = status
+            self.headers = headers
+            self.body = body
         }
 
         package var description: String { "\(status) \(String(decoding: body.prefix(600), as: UTF8.self))" }
-    }
-
-    package struct Malformed: Error, CustomStringConvertible {
-        package let description: String
     }
 
     package static func request(
@@ -42,59 +40,75 @@ package enum PlainHTTP {
         return try answer(from: socket, deadline: deadline)
     }
 
-    /// Reads one answer, without those of status 1xx before it.
+    /// Reads one response, and skips those of status 1xx before it.
     package static func answer(from socket: Socket, deadline: Socket.Deadline) throws -> Answer {
-        var bytes: [UInt8] = []
-        func readMore() throws -> Bool {
-            let part = try socket.receive(deadline: deadline)
-            bytes += part
-            return !part.isEmpty
-        }
+        var reader = ResponseReader(socket: socket, deadline: deadline)
         while true {
-            guard let end = bytes.firstRange(of: Array("\r\n\r\n".utf8))?.upperBound else {
-                guard try readMore() else {
-                    throw bytes.isEmpty
-                        ? SocketError.closed : Malformed(description: String(decoding: bytes, as: UTF8.self))
-                }
-                continue
-            }
-            let (status, headers) = try head(String(decoding: bytes[..<end], as: UTF8.self))
-            bytes.removeFirst(end)
-            if (100..<200).contains(status) { continue }
-            if let length = headers["content-length"].flatMap({ Int($0) }) {
-                while bytes.count < length { guard try readMore() else { throw SocketError.closed } }
-                bytes = Array(bytes.prefix(length))
-            } else {
-                while try readMore() {}
-                if headers["transfer-encoding"]?.lowercased() == "chunked" { bytes = try joined(bytes) }
-            }
-            return Answer(status: status, headers: headers, body: bytes)
+            let (status, headers) = try reader.head()
+            if status >= 200 { return Answer(status: status, headers: headers, body: try reader.body(headers)) }
         }
     }
+}
 
-    private static func head(_ text: String) throws -> (Int, [String: String]) {
-        let lines = text.split(separator: "\r\n")
-        let first = (lines.first ?? "").split(separator: " ")
-        guard first.count >= 2, first[0] == "HTTP/1.1", let status = Int(first[1]) else {
-            throw Malformed(description: text)
+private struct ResponseReader {
+    /// The most bytes that are read for one response.
+    private static let maxBytes = 256 << 20
+
+    let socket: Socket
+    let deadline: Socket.Deadline
+    var buffer: [UInt8] = []
+    var offset = 0
+
+    mutating func head() throws -> (status: Int, headers: [String: String]) {
+        let first = try line()
+        guard first.starts(with: "HTTP/1.1 ".utf8), let status = Int(text(first.dropFirst(9).prefix(3))) else {
+            throw LabError("a response is not HTTP: \(text(first))")
         }
-        let headers = lines.dropFirst().compactMap { line -> (String, String)? in
-            guard let colon = line.firstIndex(of: ":") else { return nil }
-            return (line[..<colon].lowercased(), String(line[line.index(after: colon)...].drop { $0 == " " }))
+        var headers: [String: String] = [:]
+        while case let field = try line(), !field.isEmpty {
+            let name = field.prefix { $0 != UInt8(ascii: ":") }
+            headers[text(name).lowercased()] = text(field.dropFirst(name.count + 1).drop { $0 == UInt8(ascii: " ") })
         }
-        return (status, Dictionary(headers) { $1 })
+        return (status, headers)
     }
 
-    private static func joined(_ chunks: [UInt8]) throws -> [UInt8] {
-        var (rest, body) = (chunks[...], [UInt8]())
-        while true {
-            guard let line = rest.firstRange(of: Array("\r\n".utf8)),
-                let size = Int(String(decoding: rest[..<line.lowerBound], as: UTF8.self), radix: 16),
-                rest.endIndex - line.upperBound >= size + 2
-            else { throw Malformed(description: "the chunks of an answer are not complete") }
+    mutating func body(_ headers: [String: String]) throws -> [UInt8] {
+        if let length = headers["content-length"].flatMap({ UInt32($0) }) { return Array(try take(Int(length))) }
+        guard headers["transfer-encoding"]?.lowercased() == "chunked" else {
+            while try receive() {}
+            return Array(buffer[offset...])
+        }
+        var body: [UInt8] = []
+        while let size = UInt32(text(try line()), radix: 16) {
+            body += try take(Int(size) + 2).dropLast(2)
             if size == 0 { return body }
-            body += rest[line.upperBound..<line.upperBound + size]
-            rest = rest[(line.upperBound + size + 2)...]
+        }
+        throw LabError("a chunk of a response has no size")
+    }
+
+    /// Reads a line and returns it without CR LF.
+    private mutating func line() throws -> ArraySlice<UInt8> {
+        while true {
+            if let end = buffer[offset...].firstIndex(of: 10) { return try take(end + 1 - offset).dropLast(2) }
+            guard try receive() else {
+                throw buffer.isEmpty ? SocketError.closed : LabError("incomplete response: \(text(buffer.prefix(600)))")
+            }
         }
     }
+
+    private mutating func take(_ count: Int) throws -> ArraySlice<UInt8> {
+        while buffer.count < offset + count { guard try receive() else { throw SocketError.closed } }
+        defer { offset += count }
+        return buffer[offset..<offset + count]
+    }
+
+    /// Returns false if the other end has closed.
+    private mutating func receive() throws -> Bool {
+        guard buffer.count < Self.maxBytes else { throw LabError("a response is too long") }
+        let part = try socket.receive(deadline: deadline)
+        buffer += part
+        return !part.isEmpty
+    }
+
+    private func text(_ bytes: ArraySlice<UInt8>) -> String { String(decoding: bytes, as: UTF8.self) }
 }

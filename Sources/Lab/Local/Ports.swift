@@ -8,9 +8,8 @@ import NIOConcurrencyHelpers
 package enum Ports {
     /// `PRODHA_PORTS=2/3` leaves the second third of them to this process, for tests that run beside each other.
     private static let candidates: Range<Int> = {
-        let file = FileManager.default.contents(atPath: "/proc/sys/net/ipv4/ip_local_port_range") ?? Data()
-        let limits = String(decoding: file, as: UTF8.self).split(whereSeparator: \.isWhitespace).compactMap { Int($0) }
-        let firstOutgoing = limits.first ?? 32_768
+        let limits = readFile("/proc/sys/net/ipv4/ip_local_port_range").split(whereSeparator: \.isWhitespace)
+        let firstOutgoing = limits.first.flatMap { Int($0) } ?? 32_768
         let all = 10_000..<(firstOutgoing > 12_000 ? firstOutgoing : 32_768)
         let share = (ProcessInfo.processInfo.environment["PRODHA_PORTS"] ?? "").split(separator: "/")
             .compactMap { Int($0) }
@@ -22,8 +21,8 @@ package enum Ports {
     private static let given = NIOLockedValueBox<Set<Int>>([])
 
     /// A port that is free, as are those that lie `companions` above it.
-    package static func free(companions: [Int] = []) throws(CannotStart) -> Int {
-        let found = given.withLockedValue { given -> Int? in
+    package static func free(companions: [Int] = []) throws -> Int {
+        try given.withLockedValue { given in
             for _ in 0..<1000 {
                 let port = Int.random(in: candidates)
                 let all = [port] + companions.map { port + $0 }
@@ -31,17 +30,11 @@ package enum Ports {
                 given.formUnion(all)
                 return port
             }
-            return nil
+            throw LabError("there is no free port on 127.0.0.1")
         }
-        guard let found else { throw CannotStart(description: "there is no free port on 127.0.0.1") }
-        return found
     }
 
-    package static func free(_ count: Int) throws(CannotStart) -> [Int] {
-        var ports: [Int] = []
-        while ports.count < count { ports.append(try free()) }
-        return ports
-    }
+    package static func free(_ count: Int) throws -> [Int] { try (0..<count).map { _ in try free() } }
 
     package static func isFree(_ port: Int) -> Bool { (try? Listener(port: port)) != nil }
 }

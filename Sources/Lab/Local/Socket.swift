@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import Glibc
 
+/// Why an operation on a blocking socket failed.
 package enum SocketError: Error, Hashable, CustomStringConvertible {
     /// Nobody listens, so nothing was sent.
     case refused
@@ -22,7 +23,7 @@ package enum SocketError: Error, Hashable, CustomStringConvertible {
         case .refused: "connection refused"
         case .timedOut: "no answer in time"
         case .closed: "the other end closed the connection"
-        case .failed(let code): String(cString: strerror(code))
+        case .failed(let code): errorText(code)
         }
     }
 }
@@ -71,12 +72,13 @@ package final class Socket: Sendable {
 
     /// Waits for at least one byte. An empty array means that the other end has closed.
     package func receive(deadline: Deadline) throws -> [UInt8] {
-        var buffer = [UInt8](repeating: 0, count: 1 << 16)
-        while true {
-            try wait(for: POLLIN, until: deadline)
-            let count = recv(descriptor, &buffer, buffer.count, 0)
-            if count >= 0 { return Array(buffer.prefix(count)) }
-            guard errno == EAGAIN || errno == EINTR else { throw SocketError(code: errno) }
+        try withUnsafeTemporaryAllocation(of: UInt8.self, capacity: 1 << 16) { buffer in
+            while true {
+                try wait(for: POLLIN, until: deadline)
+                let count = recv(descriptor, buffer.baseAddress, buffer.count, 0)
+                if count >= 0 { return Array(buffer.prefix(count)) }
+                guard errno == EAGAIN || errno == EINTR else { throw SocketError(code: errno) }
+            }
         }
     }
 

@@ -1,11 +1,15 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+// Formatting of numbers and columns.
+
 extension Duration {
+    /// `0.8 s`.
+    var tenths: String { decimal(self / .seconds(1), 1) + " s" }
     /// `0.79 s`.
-    func text(decimals: Int = 2) -> String { decimal(self / .seconds(1), decimals) + " s" }
+    var hundredths: String { decimal(self / .seconds(1), 2) + " s" }
 }
 
-/// A number with so many decimals, at least one.
+/// Formats a number with `decimals` digits after the point, at least one.
 func decimal(_ value: Double, _ decimals: Int) -> String {
     let scale = (0..<decimals).reduce(Int64(1)) { product, _ in product * 10 }
     let scaled = Int64((abs(value) * Double(scale)).rounded())
@@ -13,18 +17,6 @@ func decimal(_ value: Double, _ decimals: Int) -> String {
     let sign = value < 0 && scaled != 0 ? "-" : ""
     return sign + "\(scaled / scale)." + String(repeating: "0", count: decimals - fraction.count) + fraction
 }
-
-/// `1 block`, `2 blocks`.
-func count(_ number: Int, _ noun: String) -> String { "\(number) \(noun)\(number == 1 ? "" : "s")" }
-
-/// `1`, `1 and 2`, `1, 2 and 3`.
-func list(_ items: [Int]) -> String {
-    guard let last = items.last, items.count > 1 else { return items.first.map { "\($0)" } ?? "" }
-    return items.dropLast().map { "\($0)" }.joined(separator: ", ") + " and \(last)"
-}
-
-/// `peer 1`, `peers 1 and 2`.
-func named(_ peers: [Int]) -> String { (peers.count == 1 ? "peer " : "peers ") + list(peers) }
 
 extension String {
     /// Aligned at the left of a column, and cut to its width.

@@ -5,7 +5,7 @@ import API
 // Helpers that format numbers, lists and paragraphs for command output.
 
 /// "1 error", "2 errors".
-func counted(_ number: Int, _ noun: String, _ plural: String? = nil) -> String {
+package func counted(_ number: Int, _ noun: String, _ plural: String? = nil) -> String {
     "\(number) \(number == 1 ? noun : plural ?? noun + "s")"
 }
 
@@ -16,7 +16,7 @@ func enumeration(_ items: [String]) -> String {
 }
 
 /// "peer 1", "peers 1 and 3".
-func peerNames(_ ids: [Int]) -> String {
+package func peerNames(_ ids: [Int]) -> String {
     (ids.count == 1 ? "peer " : "peers ") + enumeration(ids.map(String.init))
 }
 
