@@ -37,7 +37,8 @@ enum Base58 {
         return String(decoding: text, as: UTF8.self)
     }
 
-    /// Decodes `text` into `output`, which must have exactly the size of the result. After an error its content is undefined.
+    /// Decodes `text` into `output`, which must have exactly the size of the result. After an error its content is
+    /// undefined.
     ///
     /// Makes no other copy, so it can be used for secrets.
     static func decode(_ text: some Collection<UInt8>, into output: UnsafeMutableRawBufferPointer) throws(InvalidKey) {

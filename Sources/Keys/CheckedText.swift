@@ -27,8 +27,8 @@ enum CheckedText {
         prefix + Base58.encode(bytes + RIPEMD160.hash(bytes + Array(salt.utf8)).prefix(checksumSize))
     }
 
-    /// Calls `body` with the `count` bytes that `text` encodes after `prefix`, and wipes them afterwards. Returns nil if
-    /// `text` has another prefix.
+    /// Calls `body` with the `count` bytes that `text` encodes after `prefix`, and wipes them afterwards. Returns nil
+    /// if `text` has another prefix.
     static func decode<Result>(
         _ text: some Collection<UInt8>, prefix: String, count: Int, salt: String,
         _ body: (UnsafeRawBufferPointer) throws(InvalidKey) -> Result

@@ -3,9 +3,9 @@
 import Antelope
 import Crypto
 
-/// Converts ECDSA signatures on the curve P-256 to the chain's form for R1 (`elliptic_r1.cpp`, `signature_from_ecdsa`): with
-/// the lower of the two possible `s`, and with the recovery id, which says whether the point of the nonce has an odd y.
-/// Crypto provides neither.
+/// Converts ECDSA signatures on the curve P-256 to the chain's form for R1 (`elliptic_r1.cpp`, `signature_from_ecdsa`):
+/// with the lower of the two possible `s`, and with the recovery id, which says whether the point of the nonce has an
+/// odd y. Crypto provides neither.
 ///
 /// Everything here becomes public with the signature, so the time it takes may depend on it.
 enum P256Recovery {

@@ -16,8 +16,8 @@ extension Signature {
         self = signature
     }
 
-    /// A signature of more characters is not read, because the time grows with the square of their number. Only WebAuthn
-    /// signatures reach a few hundred.
+    /// A signature of more characters is not read, because the time grows with the square of their number. Only
+    /// WebAuthn signatures reach a few hundred.
     static let longestText = 4096
 
     /// Reads a signature of any kind that blocks may have.

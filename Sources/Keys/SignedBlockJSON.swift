@@ -6,8 +6,8 @@ extension SignedBlock {
     /// The longest JSON that is read, in bytes: the longest block in hexadecimal digits, and the text around it.
     public static let longestJSON = 2 * ChainLimits.blockSize + (4 << 20)
 
-    /// Reads a response of nodeos's `/v1/chain/get_raw_block`. Members without a place in the packed form are an error, so
-    /// that nothing is lost unnoticed.
+    /// Reads a response of nodeos's `/v1/chain/get_raw_block`. Members without a place in the packed form are an error,
+    /// so that nothing is lost unnoticed.
     public init(json: [UInt8]) throws(MalformedBlockJSON) {
         guard json.count <= Self.longestJSON else {
             throw .init(description: "a block as JSON of \(json.count) bytes; \(Self.longestJSON) are the most")

@@ -4,7 +4,7 @@ import Antelope
 import Foundation
 import Testing
 
-/// A block as a test needs it.
+/// A packed block with the header fields that tests compare.
 struct Block: Hashable, Sendable {
     let packed: [UInt8]
     let number: Int
@@ -41,45 +41,43 @@ struct Chain: Sendable {
         builder = try BlockBuilder(startingAt: number, timestamp: BlockTimestamp(slot: 1), producer: Name(producer))
     }
 
-    /// A chain that goes on from `head`, or begins if there is none.
+    /// Continues from `head`, or starts a new chain if it is nil.
     init(after head: (number: Int, id: String)?, producer: String = "prodha.bp1") throws {
         try self.init(producer: producer)
         if let head { try append(number: head.number, id: head.id) }
     }
 
-    /// A block that fits; no two are alike. The chain does not grow by it.
+    /// Builds a unique block on the head, without appending it.
     mutating func candidate(size: Int? = nil) throws -> Block {
         made += 1
         builder.transactions = [(0..<Int.random(in: 60...300)).map { _ in UInt8.random(in: .min ... .max) }]
         return try Block(parsing: size.map { try builder.build(paddedTo: $0) } ?? builder.build())
     }
 
-    /// Goes on from the block with that id, whatever the chain was before.
+    /// Makes the given block the head, regardless of the current one.
     mutating func append(number: Int, id: String) throws {
         builder.previous = try #require(BlockID(hex: id))
         builder.timestamp = BlockTimestamp(slot: builder.timestamp.slot + 1)
         head = (number, id)
     }
 
-    /// Goes on from `block`.
     mutating func append(_ block: Block) throws {
         try append(number: block.number, id: block.id)
     }
 
-    /// A block that fits, and that the next one will stand on.
+    /// Builds a block on the head and appends it.
     mutating func next(size: Int? = nil) throws -> Block {
         let block = try candidate(size: size)
         try append(block)
         return block
     }
 
-    /// As many as asked for, each on top of the one before.
     mutating func next(_ count: Int) throws -> [Block] {
         try (0..<count).map { _ in try next() }
     }
 }
 
-/// Blocks of a real nodeos, as its p2p link sent them, and what it said their ids are.
+/// Blocks recorded from the p2p link of a real nodeos, checked against the ids that it reported.
 enum Recording {
     static func blocks() throws -> [Block] {
         let fixtures = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()

@@ -2,8 +2,7 @@
 
 import Foundation
 
-/// Certificates that openssl makes, in a directory that goes with this. Two authorities are there from the start: `root`
-/// and `other`.
+/// Creates certificates with openssl in a temporary directory. The authorities `root` and `other` always exist.
 public final class TestCertificates: Sendable {
     let directory = FileManager.default.temporaryDirectory.appending(path: "prodha-tls-\(UUID().uuidString)")
 
@@ -37,7 +36,7 @@ public final class TestCertificates: Sendable {
             file("\(name).pem"), daysAgo: daysAgo)
     }
 
-    /// Puts a pair of files in the place of another, as an operator does who renews a certificate.
+    /// Replaces a certificate and its key, as a renewal does.
     public func put(_ new: String, inPlaceOf old: String) throws {
         for ending in ["pem", "key"] {
             let (from, to) = (file("\(new).\(ending)"), file("\(old).\(ending)"))

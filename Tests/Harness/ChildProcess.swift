@@ -21,8 +21,8 @@ func withAddress(_ host: UInt32, _ port: Int, _ body: (UnsafePointer<sockaddr>, 
 }
 
 extension ChildProcess {
-    /// Starts `command`, a path and its arguments, in `directory`. It has few of the tester's own variables.
-    /// - Parameter terminal: in place of the files.
+    /// Starts `command`, a path and its arguments, in `directory`. It inherits only a few environment variables.
+    /// - Parameter terminal: `input` becomes the controlling terminal.
     static func start(
         _ command: [String], in directory: URL, input: URL = URL(fileURLWithPath: "/dev/null"), output: URL,
         errors: URL, terminal: Bool = false, environment: [String: String] = [:]
@@ -38,9 +38,9 @@ extension ChildProcess {
         }
     }
 
-    /// By SIGSTOP.
+    /// Whether SIGSTOP has suspended the process.
     var isStopped: Bool { state == "T" }
-    /// Its first thread waits for something.
+    /// Whether the main thread is blocked.
     var sleeps: Bool { state == "S" }
 
     private var state: Character? {

@@ -3,19 +3,19 @@
 import Foundation
 import Testing
 
-/// What the configuration files of a group say.
+/// The configuration of a test group.
 struct GroupSettings: Sendable {
     var ids = [1, 2, 3]
     var quorum = 2
     var active = true
-    /// Others make blocks between the group's.
+    /// Other producers make blocks, too, so the group's heights are not consecutive.
     var hasGaps = false
-    /// Further keys, and values in place of the usual ones; null takes a key away.
+    /// Additional or overriding keys; null removes a key.
     var keys: [String: JSON] = [:]
     /// Writes `listening_port` in quotes.
     var portsAsText = false
 
-    /// A group that no busy machine makes elect another leader, for tests that count on the one there is.
+    /// Long election timeouts, for tests that need a stable leader even on a busy machine.
     static let calm = GroupSettings(
         keys: ["election_timeout_lower_bound_ms": 1500, "election_timeout_upper_bound_ms": 2500])
 }
@@ -27,7 +27,7 @@ final class Cluster: Sendable {
     let hasGaps: Bool
     let ledger = Ledger()
     let directory: URL
-    /// Who said yes to the last block.
+    /// The peer that answered the last submission.
     private let lastLeader = Guarded<Peer?>(nil)
 
     init(_ settings: GroupSettings) throws {
@@ -110,7 +110,7 @@ final class Cluster: Sendable {
         return running.filter { $0.id != leader.id }
     }
 
-    /// What whoever leads says to `block`: asks on while the answer is only that the group has no leader to ask.
+    /// Submits `block` to the leader and returns its response. Retries while there is no working leader.
     func submit(_ block: Block, as form: Peer.BlockForm = .octets) async throws -> Response {
         try await value("an answer about block \(block.number)") {
             let known = lastLeader.withLock { last in
@@ -127,7 +127,7 @@ final class Cluster: Sendable {
         }
     }
 
-    /// Has `blocks` committed, in order.
+    /// Commits `blocks` in order.
     func commit(_ blocks: [Block], as form: Peer.BlockForm = .octets) async throws {
         for block in blocks {
             let response = try await submit(block, as: form)
@@ -135,8 +135,8 @@ final class Cluster: Sendable {
         }
     }
 
-    /// The same with many blocks on their way at a time, from clients that do not know of each other. The first one goes alone: a
-    /// new group takes any block for its first.
+    /// Commits blocks concurrently from independent clients. The first is sent alone, because a new group accepts any
+    /// block as its first.
     func commit(together blocks: [Block]) async throws {
         try await commit(Array(blocks.prefix(1)))
         let leader = try await leader()
@@ -164,7 +164,7 @@ final class Cluster: Sendable {
         }
     }
 
-    func tell() {
+    func printLogs() {
         for peer in peers {
             let lines = peer.log.split(separator: "\n", omittingEmptySubsequences: true).suffix(60)
             print("---- peer \(peer.id) (\(peer.runs ? "running" : "not running")), last of its log:")
@@ -189,15 +189,15 @@ final class Cluster: Sendable {
     }
 }
 
-/// Runs `test` on a group whose peers have not been started yet, then checks what must hold after every test: the
-/// peers' logs agree and nothing that was acknowledged is missing. No process is left, come what may.
+/// Runs `test` on a group whose peers are not started yet. Then checks that the logs agree and that no acknowledged
+/// block is missing. Always stops all processes.
 func withCluster(_ settings: GroupSettings = GroupSettings(), _ test: (Cluster) async throws -> Void) async throws {
     let cluster = try Cluster(settings)
     do {
         try await test(cluster)
         try await cluster.checkHistories()
     } catch {
-        cluster.tell()
+        cluster.printLogs()
         await cluster.destroy(keeping: kept != nil)
         throw error
     }

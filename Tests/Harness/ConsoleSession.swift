@@ -3,7 +3,7 @@
 import Foundation
 import Testing
 
-/// The prompt of a session, taken apart, and what is typed behind it.
+/// A parsed console prompt, and the text typed after it.
 struct ConsolePrompt: Hashable, Sendable {
     /// `region/id`, or an API.
     let peer: String
@@ -14,11 +14,11 @@ struct ConsolePrompt: Hashable, Sendable {
     /// `?12s`, or `?` when the peer has never answered.
     let age: String?
     let isEnabled: Bool
-    /// Columns, with the blank at its end.
+    /// The width in columns, including the trailing space.
     let length: Int
     let typed: String
 
-    /// nil if `line` is none.
+    /// Nil if `line` is not a prompt.
     init?(_ line: String) {
         guard let end = line.firstIndex(of: ">") else { return nil }
         var words = line[..<end].split(separator: " ", omittingEmptySubsequences: false).map(String.init)
@@ -54,7 +54,7 @@ final class ConsoleSession: Sendable {
         ["XDG_STATE_HOME": directory.appending(path: "state").path]
     }
 
-    /// Starts one. Its home is `directory`.
+    /// Starts a session with `directory` as its home.
     static func start(
         _ arguments: [String], in directory: URL, environment: [String: String] = [:], rows: Int = 30,
         columns: Int = 120
@@ -65,7 +65,7 @@ final class ConsoleSession: Sendable {
         return ConsoleSession(terminal)
     }
 
-    /// With the configuration file of `peer`.
+    /// Starts a session with the configuration file of the first peer.
     static func start(
         _ cluster: Cluster, _ arguments: String..., environment: [String: String] = [:], rows: Int = 30,
         columns: Int = 120
@@ -77,7 +77,7 @@ final class ConsoleSession: Sendable {
 
     // MARK: What is seen
 
-    /// What stands in the line of the cursor, when that is a prompt, and how far the cursor is behind the prompt.
+    /// The prompt in the cursor's line, if any, and the cursor's offset in the typed text.
     static func edited(_ screen: TerminalScreen) -> (prompt: ConsolePrompt, place: Int)? {
         let (line, column) = screen.current
         return ConsolePrompt(line.text).map { ($0, column - $0.length) }
@@ -97,7 +97,7 @@ final class ConsoleSession: Sendable {
         }
     }
 
-    /// Waits until `text` is being edited, with the cursor behind so many of its characters.
+    /// Waits until the input line is `text`, with the cursor at offset `place` or at the end.
     @discardableResult
     func edits(
         _ text: String, at place: Int? = nil, _ promise: String? = nil,
@@ -110,8 +110,8 @@ final class ConsoleSession: Sendable {
         }
     }
 
-    /// Waits until a question with `text` in it takes an answer: the cursor is behind it, and pastes are told from keys. The
-    /// line. What is typed before that is no answer.
+    /// Waits until a question that contains `text` is ready for its answer, and returns its line. The console discards
+    /// anything typed earlier.
     @discardableResult
     func asks(_ text: String) async throws -> String {
         let question = try await terminal.shows("a question with '\(text)'") { screen in
@@ -137,14 +137,14 @@ final class ConsoleSession: Sendable {
 
     // MARK: What is done
 
-    /// Types `command`, and waits for the prompt that follows; what was shown in between.
+    /// Runs `command` and returns its output.
     @discardableResult
     func run(_ command: String, within bound: Duration = Bound.outcome) async throws -> [String] {
         let row = try await begin(command)
         return try await ended(command, from: row, within: bound)
     }
 
-    /// Types `command` at an empty prompt; the row of it.
+    /// Enters `command` at an empty prompt and returns its row.
     @discardableResult
     func begin(_ command: String) async throws -> Int {
         try await prompt("a prompt for '\(command)'")
@@ -153,7 +153,7 @@ final class ConsoleSession: Sendable {
         return row
     }
 
-    /// Waits for the prompt after a command that was typed in `row` or below it; what was shown in between.
+    /// Waits for the end of a command that was entered in or below `row`, and returns its output.
     @discardableResult
     func ended(_ command: String, from row: Int, within bound: Duration = Bound.outcome) async throws -> [String] {
         try await terminal.shows("'\(command)' ends", within: bound) { screen in
@@ -193,7 +193,7 @@ final class ConsoleSession: Sendable {
         throw Violation(description: "\(promise): not within \(Bound.outcome)\n\(terminal)")
     }
 
-    /// Waits until the session knows the options of the commands, which it learns behind its first prompt.
+    /// Waits until option completion works. The session loads the options after its first prompt.
     func knowsOptions() async throws {
         try await prompt()
         try await terminal.type("status --time")
@@ -235,7 +235,7 @@ extension GroupSettings {
     }()
 }
 
-/// Runs `test` on a group of the region east in which all is well, its head at block 1002; who leads, and the chain.
+/// Runs `test` on a healthy group of the region east whose head is block 1002.
 func withEast(
     _ settings: GroupSettings = .east, _ test: (Cluster, _ leader: Peer, inout Chain) async throws -> Void
 ) async throws {
@@ -248,7 +248,7 @@ func withEast(
     }
 }
 
-/// Runs `test` with the files of a group of the region east of which nothing runs.
+/// Runs `test` on a group of the region east that is configured but not running.
 func withDeadEast(_ test: (Cluster) async throws -> Void) async throws { try await withCluster(.east, test) }
 
 /// Has `leader` pause its region, or resume.

@@ -2,7 +2,7 @@
 
 import Foundation
 
-/// A wall clock for some programs, which can be set while they run; by libfaketime (Debian's package faketime).
+/// An adjustable wall clock for child processes, based on libfaketime (Debian's package faketime).
 struct FakeClock {
     static let library: String? = {
         let folders = ["x86_64-linux-gnu/", "aarch64-linux-gnu/", ""].map { "/usr/lib/\($0)faketime" }
@@ -20,7 +20,7 @@ struct FakeClock {
         try "\(seconds < 0 ? "" : "+")\(seconds)s\n".write(to: file, atomically: true, encoding: .utf8)
     }
 
-    /// For the programs. Only their wall clock is another.
+    /// The environment for the processes. Their monotonic clock is unaffected.
     var environment: [String: String] {
         [
             "LD_PRELOAD": Self.library ?? "", "FAKETIME_TIMESTAMP_FILE": file.path, "FAKETIME_NO_CACHE": "1",

@@ -2,8 +2,8 @@
 
 import Foundation
 
-/// A value behind a lock. Not `Mutex`: the thread sanitizer does not see what that one orders where it has to wait, and
-/// reports races that are none.
+/// A value protected by a lock. `Mutex` is avoided because the thread sanitizer reports false races when it is
+/// contended.
 final class Guarded<Value>: @unchecked Sendable {
     private let lock = NSLock()
     private var value: Value

@@ -3,12 +3,12 @@
 import Foundation
 import Testing
 
-/// A promise of the group that was seen broken.
+/// A violated guarantee. Unlike other errors, it ends a wait at once.
 struct Violation: Error, CustomStringConvertible {
     let description: String
 }
 
-/// Every block that any peer said was committed. Two blocks of one height are a violation at once.
+/// Records every acknowledged block. A second block at the same height is a violation.
 final class Ledger: Sendable {
     private let blocks = Guarded<[Int: String]>([:])
 
@@ -75,7 +75,7 @@ extension Peer {
             let document = try await get("/v1/prodha/log?from=\(from)&to=\(last)&limit=\(pageSize)").document()
             let page = try #require(document["entries"]?.array, "\(document)").map(LogEntry.init)
             if page.isEmpty {
-                // All of it, unless the snapshot has taken its place.
+                // The log must be complete, unless a snapshot has replaced it.
                 try #require(
                     entries.last?.index == last || start > last || status["raft.snapshot_index"]?.int == last,
                     "\(status)")
@@ -139,7 +139,7 @@ extension Cluster {
         }
     }
 
-    /// As many of the running peers as a quorum must leave among them have applied all that was acknowledged, at last.
+    /// Waits until the last acknowledged block is applied by as many running peers as any quorum must include.
     private func holdWhatWasAcknowledged() async throws {
         guard let newest = ledger.acknowledged.keys.max() else { return }
         let wanted = running.count == peers.count ? running.count : max(1, quorum - (peers.count - running.count))

@@ -2,7 +2,7 @@
 
 import Foundation
 
-/// A JSON value, read and written by the tests themselves.
+/// A JSON value. It shares no code with the API module, so that tests check the product's JSON independently.
 enum JSON: Hashable, Sendable {
     case null
     case bool(Bool)

@@ -3,9 +3,9 @@
 import Foundation
 import Testing
 
-/// Asks every peer all the time whether it may produce, and compares the yeses.
+/// Continuously asks every peer whether it may produce, and checks that no two leases overlap.
 final class LeaseWatch: Sendable {
-    /// A yes: at some instant between the two, in `term`, and for as long as `remaining` from then on.
+    /// A positive answer: at some instant between `sent` and `received`, the peer's lease had `remaining` left.
     struct Yes: Hashable, Sendable {
         let peer: Int
         let term: Int
@@ -31,7 +31,7 @@ final class LeaseWatch: Sendable {
         state.withLock { $0.stops = true }
     }
 
-    /// The answers of each peer so far.
+    /// The number of status responses from `peer` so far.
     func answers(of peer: Peer) -> Int {
         state.withLock { $0.asked[peer.id] ?? 0 }
     }
@@ -45,8 +45,8 @@ final class LeaseWatch: Sendable {
         }
     }
 
-    /// Asks for the status, which tells a yes and its term at once, and between two of them for `can_produce`, whose
-    /// term is known when both name the same.
+    /// Alternates between `status` and `can_produce`. The latter has no term, so it counts only if the statuses before
+    /// and after it have the same one.
     private func watch(_ peer: Peer) async throws {
         var termBefore: Int?
         while !state.withLock({ $0.stops }) {
@@ -72,7 +72,7 @@ final class LeaseWatch: Sendable {
         let remaining: Double
 
         func yes(_ peer: Int, _ term: Int) -> Yes? {
-            // One less, for it may have been rounded.
+            // One millisecond is subtracted for rounding.
             isYes
                 ? Yes(peer: peer, term: term, sent: sent, received: received, remaining: .milliseconds(remaining - 1))
                 : nil
@@ -91,13 +91,13 @@ final class LeaseWatch: Sendable {
 
     /// What may have ended a lease.
     enum Ending {
-        /// Its time alone.
+        /// Only expiry.
         case time
-        /// A hand-over too, before its time: how long it was to last then says nothing.
+        /// Also a hand-over, which ends a lease before its announced expiry.
         case handOver
     }
 
-    /// Throws unless the yeses can all be true of a lease that one peer at most ever has.
+    /// Throws unless the answers are consistent with at most one lease holder at any time.
     func check(_ ending: Ending = .time) throws {
         let yeses = state.withLock { $0.yeses }
         guard !yeses.isEmpty else { throw Violation(description: "nobody ever could produce") }
@@ -115,7 +115,7 @@ final class LeaseWatch: Sendable {
         for term in holder.keys {
             let mine = yeses.filter { $0.term == term }
             let later = yeses.filter { $0.term > term }
-            // The first sure sign of a later lease, and the last of this one: that it was held, and that it would be.
+            // Compares the earliest sighting of a later lease with the last sighting and the latest expiry of this one.
             guard let first = later.min(by: { $0.received < $1.received }),
                 let last = mine.max(by: { $0.sent < $1.sent }),
                 let longest = mine.max(by: { $0.sent + $0.remaining < $1.sent + $1.remaining })

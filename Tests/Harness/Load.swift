@@ -3,7 +3,7 @@
 import Foundation
 import Testing
 
-/// A block producer that never rests: makes a block, has it committed by whoever leads, makes the next.
+/// A block producer that commits one block after the other through the current leader, without pause.
 ///
 /// When the outcome of a block is unknown, it offers that block again, or, every other time, another one of the same
 /// height: as the new leader's nodeos would, which has never seen the first.
@@ -15,14 +15,14 @@ final class Load: Sendable {
         var failure: Violation?
     }
 
-    /// Reasons that say: not now, or not here.
+    /// Transient refusals, after which the block is retried later or at another peer.
     static let passing: Set = [
         "not_leader", "no_quorum", "lease_expired", "lease_wait", "term_not_applied", "draining", "shutting_down",
         "region_unconfirmed",
     ]
 
     private let cluster: Cluster
-    /// The peers it knows of: all, or the one whose nodeos it is.
+    /// The peers to which blocks are submitted.
     private let targets: [Peer]
     private let producer: String
     private let state = Guarded(State())
@@ -33,9 +33,9 @@ final class Load: Sendable {
         self.producer = producer
     }
 
-    /// How many blocks it was told are committed.
+    /// The number of acknowledged blocks.
     var committed: Int { state.withLock { $0.committed } }
-    /// How often it could not know the outcome.
+    /// The number of submissions with an unknown outcome.
     var doubts: Int { state.withLock { $0.doubts } }
 
     func stop() {
@@ -73,7 +73,7 @@ final class Load: Sendable {
             } catch let violation as Violation {
                 throw violation
             } catch {
-                // Refused connections leave no doubt, and come in numbers.
+                // A refused connection has a known outcome. The pause avoids a busy loop.
                 if error as? SocketError == .refused {
                     try await Task.sleep(for: Bound.poll)
                 } else {
@@ -112,7 +112,7 @@ final class Load: Sendable {
         }
     }
 
-    /// Goes on from the head that the group has.
+    /// Continues from the group's head.
     private func start() async throws -> Chain {
         for peer in cluster.running {
             if let head = try? await peer.head() { return try Chain(after: head, producer: producer) }
@@ -136,7 +136,7 @@ final class Load: Sendable {
 }
 
 extension Cluster {
-    /// Runs `body` while a producer commits all the time; a broken promise that the producer sees fails the test.
+    /// Runs `body` under continuous commits. A violation that the producer detects fails the test.
     func underLoad(_ body: (Load) async throws -> Void) async throws {
         let load = Load(self)
         try await alongside(load.run, stop: load.stop) {
@@ -155,7 +155,7 @@ func alongside(
         try await body()
     } catch {
         stop()
-        // What went wrong beside it is the likelier cause.
+        // A violation in the background task is the more likely cause.
         do { try await task.value } catch let violation as Violation { throw violation } catch {}
         throw error
     }

@@ -2,14 +2,14 @@
 
 import Foundation
 
-/// Listens on a port of loopback and treats each connection as it is told, on a thread of its own.
+/// A mock server on loopback that handles each connection on its own thread.
 final class LoopbackServer: Sendable {
     let port: Int
     private let listener: Listener
     private let accepted = Guarded(0)
 
-    /// - Parameter treat: need not close the connection.
-    init(_ treat: @escaping @Sendable (Int32) -> Void) throws {
+    /// - Parameter handle: need not close the connection.
+    init(_ handle: @escaping @Sendable (Int32) -> Void) throws {
         port = try Ports.free()
         listener = try Listener(port: port, on: INADDR_LOOPBACK)
         Thread.detachNewThread { [listener, accepted] in
@@ -17,19 +17,19 @@ final class LoopbackServer: Sendable {
                 _ = fcntl(connection, F_SETFD, FD_CLOEXEC)
                 accepted.withLock { $0 += 1 }
                 Thread.detachNewThread {
-                    treat(connection)
+                    handle(connection)
                     close(connection)
                 }
             }
         }
     }
 
-    /// Answers every HTTP request with the same bytes; what is no HTTP is sent as well.
-    /// - Parameter answer: all of it, the status line too.
+    /// Answers every request with the same bytes, which need not be valid HTTP.
+    /// - Parameter answer: the complete response, including the status line.
     convenience init(answering answer: [UInt8]) throws {
         try self.init { connection in
-            var patience = timeval(tv_sec: 5, tv_usec: 0)
-            setsockopt(connection, SOL_SOCKET, SO_RCVTIMEO, &patience, socklen_t(MemoryLayout<timeval>.size))
+            var timeout = timeval(tv_sec: 5, tv_usec: 0)
+            setsockopt(connection, SOL_SOCKET, SO_RCVTIMEO, &timeout, socklen_t(MemoryLayout<timeval>.size))
             // One request is one segment here.
             var buffer = [UInt8](repeating: 0, count: 1 << 16)
             guard recv(connection, &buffer, buffer.count, 0) > 0 else { return }
@@ -38,7 +38,7 @@ final class LoopbackServer: Sendable {
         }
     }
 
-    /// Takes what it is sent, and never answers.
+    /// A server that reads everything and never answers.
     static func silent() throws -> LoopbackServer {
         try LoopbackServer { connection in
             var buffer = [UInt8](repeating: 0, count: 1 << 12)
@@ -46,8 +46,7 @@ final class LoopbackServer: Sendable {
         }
     }
 
-    /// Stands before the server at `port`: passes on what reads, and its answers; what would change something it takes,
-    /// tells `taken`, and never answers.
+    /// A proxy for `port` that forwards everything except POST requests. For these it calls `taken` and never answers.
     static func deaf(before port: Int, taken: @escaping @Sendable () -> Void) throws -> LoopbackServer {
         try LoopbackServer { connection in
             let upstream = socket(AF_INET, Int32(SOCK_STREAM.rawValue) | O_CLOEXEC, 0)

@@ -4,9 +4,9 @@ import Foundation
 import Lab
 import Testing
 
-/// A real nodeos on a chain of its own: its files, and its processes while it has some.
+/// The files and the process of a real nodeos on a private chain.
 ///
-/// What is `package` is used by tests of single modules, which know nothing else of this target.
+/// The `package` members are for unit tests that import this target without `@testable`.
 package final class Nodeos: Sendable {
     package typealias Signing = NodeosSetup.Signing
     package typealias Start = NodeosSetup.Start
@@ -47,10 +47,10 @@ package final class Nodeos: Sendable {
     var dataDirectory: URL { directory.appending(path: "data") }
     private var logFile: URL { directory.appending(path: "nodeos.log") }
 
-    /// Of all its starts.
+    /// The output of all runs.
     package var log: String { (try? String(contentsOf: logFile, encoding: .utf8)) ?? "" }
 
-    /// Another time is another chain. For a nodeos without data.
+    /// Changes the genesis time and with it the chain id. The node must have no data yet.
     func setGenesisTime(_ time: String) throws {
         let file = directory.appending(path: "genesis.json")
         var genesis = try JSON(parsing: Array(try Data(contentsOf: file)))
@@ -102,7 +102,7 @@ package final class Nodeos: Sendable {
         }
     }
 
-    /// To nodeos alone.
+    /// Signals nodeos, but not its helper processes.
     package func send(_ signal: Int32) { process.withLock { $0 }?.send(signal) }
 
     /// kill -9 of all its processes.
@@ -118,7 +118,7 @@ package final class Nodeos: Sendable {
         try await end()
     }
 
-    /// Waits for its end, and ends what it leaves behind.
+    /// Waits until nodeos exits, and kills its remaining helper processes.
     package func end() async throws {
         guard let process = process.withLock({ $0 }) else { return }
         try await process.end()
@@ -164,7 +164,7 @@ package final class Nodeos: Sendable {
 
     // MARK: HTTP
 
-    /// On one line, since `{}` on two is an invalid request to nodeos.
+    /// Sends the body on one line, because nodeos rejects an empty object that spans two.
     @discardableResult
     func post(_ target: String, _ body: JSON = [:], within bound: Duration = Bound.call) async throws -> Response {
         try await HTTP.call(
@@ -199,7 +199,7 @@ package final class Nodeos: Sendable {
         return response.status == 200 ? response.json?["id"]?.string : nil
     }
 
-    /// Of what is irreversible when it answers. The file is gone with the data.
+    /// Creates a snapshot of the irreversible state. The file is in the data directory.
     func snapshot() async throws -> URL {
         let answer = try await ask("/v1/producer/create_snapshot")
         return URL(fileURLWithPath: try #require(answer["snapshot_name"]?.string))

@@ -8,9 +8,8 @@ enum Program {
     /// `PRODHA_BINARY`, else `prodha` beside the running test bundle.
     static func path() throws -> String { try path("PRODHA_BINARY", "prodha") }
 
-    /// The same, claiming to be of the next version, with a later store; with a later wire format, which it alone speaks, if
-    /// `PRODHA_CLAIM=alone` is in its environment, and with the one before if `PRODHA_CLAIM=before` is.
-    /// `PRODHA_NEXT_BINARY`, else `prodha-next`.
+    /// `PRODHA_NEXT_BINARY`, else `prodha-next`: a daemon that claims the next version and store format. With
+    /// `PRODHA_CLAIM=alone` it speaks only a later wire format, and with `PRODHA_CLAIM=before` the previous one.
     static func nextVersion() throws -> String { try path("PRODHA_NEXT_BINARY", "prodha-next") }
 
     private static func path(_ variable: String, _ name: String) throws -> String {
@@ -71,7 +70,7 @@ final class Peer: Sendable {
         try FileManager.default.removeItem(at: dataDirectory)
     }
 
-    /// What it has said since the test began, on both channels.
+    /// Standard output and standard error since the start of the test.
     var log: String {
         [outputFile, errorFile].map { (try? String(contentsOf: $0, encoding: .utf8)) ?? "" }.joined()
     }
@@ -154,7 +153,7 @@ final class Peer: Sendable {
         case octets, hex
     }
 
-    /// Asks this peer to commit `block`. A yes goes into the test's ledger.
+    /// Asks this peer to commit `block`, and records an acknowledgement in the ledger.
     func commit(_ block: Block, as form: BlockForm = .octets, within bound: Duration = Bound.call) async throws
         -> Response
     {
@@ -203,7 +202,7 @@ final class Peer: Sendable {
         try await eventually("peer \(id) has block \(number)") { try await self.committedHeight() >= number }
     }
 
-    /// Waits until the log of its process has a line in which `pattern` is found, letters of either case.
+    /// Waits until a log line matches the regular expression `pattern`, ignoring case.
     func says(_ pattern: String, after start: Int = 0) async throws {
         try await eventually("peer \(id) says /\(pattern)/") {
             String(self.log.dropFirst(start)).split(separator: "\n").contains {

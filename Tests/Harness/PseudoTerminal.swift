@@ -2,9 +2,9 @@
 
 import Foundation
 
-/// A process on a terminal that it controls, as in a window of its own: what is typed and what is seen.
+/// Runs a process on its own pseudo-terminal. Tests type into it and inspect the emulated screen.
 final class PseudoTerminal: Sendable {
-    /// What a keyboard sends that is no text.
+    /// The sequences that special keys send.
     enum Key: String, CaseIterable {
         case enter = "\r"
         /// ^O: enters the line and edits the one that follows it in the history.
@@ -60,7 +60,7 @@ final class PseudoTerminal: Sendable {
             else { throw SocketError(code: errno) }
             try setSize(master, rows, columns)
             let device = URL(fileURLWithPath: "/dev/pts/\(number)")
-            // Held until the process has it: with nobody at its other end a terminal ends.
+            // Keeps the slave side open until the child has opened it; otherwise the master would see a hang-up.
             let held = open(device.path, O_RDWR | O_NOCTTY | O_CLOEXEC)
             defer { close(held) }
             let usual = ["TERM": "xterm", "LC_ALL": "C.UTF-8", "INPUTRC": "/dev/null", "HOME": directory.path]
@@ -86,7 +86,7 @@ final class PseudoTerminal: Sendable {
         process.killGroup()
     }
 
-    /// The window is closed: what is on the terminal gets a SIGHUP.
+    /// Closes the terminal, which sends SIGHUP to its processes.
     func hangUp() { state.withLock { $0.isClosing = true } }
 
     private static func read(_ master: Int32, into state: Guarded<State>) {
@@ -121,7 +121,7 @@ final class PseudoTerminal: Sendable {
     /// All has been read, and nobody writes any more.
     private var isClosed: Bool { state.withLock { $0.isClosed } }
 
-    /// Waits until `condition` gives a value of what is on the screen. A failure tells all that is seen.
+    /// Waits until `condition` returns a value for the screen. A failure includes the screen's content.
     @discardableResult
     func shows<Value>(
         _ promise: String, within bound: Duration = Bound.outcome, _ condition: (TerminalScreen) throws -> Value?
@@ -186,7 +186,7 @@ final class PseudoTerminal: Sendable {
         }
     }
 
-    /// From the clipboard: in brackets if the program has asked for them, else as if typed.
+    /// Uses bracketed paste if the program has enabled it, and otherwise types the text.
     func paste(_ text: String) async throws {
         try await type(screen.bracketsPastes ? "\u{1b}[200~\(text)\u{1b}[201~" : text)
     }

@@ -13,7 +13,7 @@ final class Regions: Sendable {
         func cluster(_ name: String) throws -> Cluster {
             var settings = GroupSettings.calm
             settings.active = active.contains(name)
-            // A region goes on where the other one stopped.
+            // A region continues where the other one stopped.
             settings.hasGaps = true
             settings.keys.merge(keys) { _, new in new }
             settings.keys["region"] = .string(name)
@@ -42,7 +42,7 @@ final class Regions: Sendable {
         for cluster in clusters { try await cluster.leader() }
     }
 
-    /// Who may produce at this moment, as each says of itself.
+    /// The peers that currently report that they may produce.
     func producers() async throws -> [Peer] {
         var producers: [Peer] = []
         for peer in peers where peer.runs {
@@ -63,7 +63,7 @@ func withRegions(
         for cluster in regions.clusters { try await cluster.checkHistories() }
     } catch {
         for cluster in regions.clusters {
-            cluster.tell()
+            cluster.printLogs()
             await cluster.destroy(keeping: kept != nil)
         }
         throw error
@@ -71,8 +71,7 @@ func withRegions(
     for cluster in regions.clusters { await cluster.destroy(keeping: kept == "all") }
 }
 
-/// One block producer for all regions, as the nodeos of one chain are: it makes a block for each time slot, on top of the
-/// head of whichever region may produce.
+/// A block producer for all regions. It makes one block per slot on the head of the region that may produce.
 final class RegionLoad: Sendable {
     private let regions: Regions
     private let isStopped = Guarded(false)
@@ -99,7 +98,7 @@ final class RegionLoad: Sendable {
 
     private func produce() async throws {
         for peer in regions.peers where peer.runs {
-            // One that hangs is not waited for.
+            // The short timeout skips peers that hang.
             guard (try? await peer.get("/health/leader", within: .milliseconds(300)))?.status == 200 else { continue }
             let slot = UInt32((Date().timeIntervalSince1970 - 946_684_800) * 2)
             let head = try await peer.head()

@@ -2,12 +2,12 @@
 
 import Foundation
 
-/// Stands in the links between peers and does to them what networks do.
+/// A TCP proxy for the links between peers that injects delays and partitions.
 ///
-/// Peers dial the relay in place of each other: one port for each pair, since it is always the peer with the higher id
-/// that dials. Once a call has returned, what it asked for is in force.
+/// Each pair of peers has one relay port, because the peer with the higher id always dials. A change is in effect when
+/// its call returns.
 final class Relay: Sendable {
-    /// From one peer to another.
+    /// One direction of a link.
     struct Way: Hashable, Sendable {
         let from: Int
         let to: Int
@@ -19,14 +19,14 @@ final class Relay: Sendable {
         /// Connections at a time; another one closes the oldest.
         static let maxConnections = 32
 
-        /// From the one that dials.
+        /// The direction from the dialling peer.
         let way: Way
         let port: Int
         let target: Int
         /// nil: connections are refused.
         var listener: RelaySocket?
         var connections: [RelayConnection] = []
-        /// What connections that are gone had delivered.
+        /// The bytes that closed connections delivered.
         var deliveredBefore = (there: 0, back: 0)
 
         mutating func add(_ connection: RelayConnection) {
@@ -56,20 +56,20 @@ final class Relay: Sendable {
     }
 
     private let state = Guarded(State())
-    /// A byte in it ends the thread's wait.
-    private let bell: (reader: Int32, writer: Int32)
+    /// A pipe that wakes the relay's thread.
+    private let wakeUp: (reader: Int32, writer: Int32)
 
     init() throws {
         var ends: [Int32] = [-1, -1]
         guard pipe(&ends) == 0 else { throw SocketError(code: errno) }
         ends.forEach(makeNonblocking)
-        bell = (ends[0], ends[1])
+        wakeUp = (ends[0], ends[1])
         Thread.detachNewThread { [self] in
             while let (entries, until) = turn() {
                 wait(for: entries, until: until)
             }
-            close(bell.reader)
-            close(bell.writer)
+            close(wakeUp.reader)
+            close(wakeUp.writer)
         }
     }
 
@@ -145,18 +145,18 @@ final class Relay: Sendable {
         try state.withLock {
             try body(&$0)
             var byte: UInt8 = 0
-            _ = write(bell.writer, &byte, 1)
+            _ = write(wakeUp.writer, &byte, 1)
         }
     }
 
     // MARK: The thread
 
-    /// Moves all there is to move; then what to wait for, nil at the end.
+    /// Forwards all pending bytes. Returns what to poll for next, or nil after `stop`.
     private func turn() -> (entries: [pollfd], until: ContinuousClock.Instant?)? {
         state.withLock { state in
             guard !state.stops else { return nil }
             let now = ContinuousClock.now
-            var entries = [pollfd(fd: bell.reader, events: Int16(POLLIN), revents: 0)]
+            var entries = [pollfd(fd: wakeUp.reader, events: Int16(POLLIN), revents: 0)]
             var until: ContinuousClock.Instant?
             for index in state.links.indices {
                 let way = state.links[index].way
@@ -187,8 +187,8 @@ final class Relay: Sendable {
         }
     }
 
-    /// Waits until one of `entries` has something, or until that instant. Which one is of no interest: `turn` tries all,
-    /// so that a socket that was closed meanwhile does no harm.
+    /// Polls `entries` until the deadline. `turn` then tries all sockets, so one that was closed meanwhile does no
+    /// harm.
     private func wait(for entries: [pollfd], until: ContinuousClock.Instant?) {
         var entries = entries
         let left = until.map { ($0 - ContinuousClock.now) / Duration.milliseconds(1) }
@@ -196,7 +196,7 @@ final class Relay: Sendable {
         poll(&entries, nfds_t(entries.count), bound)
         if entries[0].revents != 0 {
             var bytes = [UInt8](repeating: 0, count: 256)
-            while read(bell.reader, &bytes, bytes.count) > 0 {}
+            while read(wakeUp.reader, &bytes, bytes.count) > 0 {}
         }
     }
 }

@@ -5,7 +5,7 @@ import Foundation
 /// What happens to the bytes that travel one way.
 enum RelayRule: Hashable, Sendable {
     case pass
-    /// They arrive so much later, and in order. What is on its way keeps the delay that it set out with.
+    /// Bytes arrive in order after this delay. Bytes in flight keep their original delay.
     case delay(Duration)
     /// A black hole: connections stay, nothing arrives, not even that the other end has hung up. All of it arrives
     /// once the rule changes.
@@ -14,21 +14,21 @@ enum RelayRule: Hashable, Sendable {
 
 /// One way of one connection.
 struct RelayFlow {
-    /// What is kept; beyond it the relay stops reading, and the sender's own buffers fill.
+    /// The buffer limit. Beyond it the relay stops reading, and the sender's own buffers fill.
     static let maxBytes = 1 << 20
 
     private var chunks: [(due: ContinuousClock.Instant, bytes: ArraySlice<UInt8>)] = []
     private var kept = 0
     private var sourceEnded = false
-    private var endTold = false
+    private var isEndForwarded = false
     /// The receiver is gone: what still comes is thrown away.
     private var discards = false
     private(set) var delivered = 0
 
-    var isOver: Bool { sourceEnded && (endTold || discards) }
+    var isOver: Bool { sourceEnded && (isEndForwarded || discards) }
     var wantsInput: Bool { !sourceEnded && kept < Self.maxBytes }
 
-    /// When there is something to send on, nil for never.
+    /// When the next chunk is due; nil if there is none, or if it is held.
     func due(_ rule: RelayRule) -> ContinuousClock.Instant? {
         rule == .hold ? nil : chunks.first?.due
     }
@@ -43,7 +43,7 @@ struct RelayFlow {
             case .nothing: break reading
             case .end:
                 sourceEnded = true
-                // No bytes: the end itself, which is late or held as they are.
+                // An empty chunk marks the end of the stream, which is delayed or held like data.
                 keep([], rule, now)
             }
         }
@@ -54,7 +54,7 @@ struct RelayFlow {
             guard due <= now else { return }
             if bytes.isEmpty {
                 sink.finish()
-                endTold = true
+                isEndForwarded = true
             } else {
                 guard let count = sink.send(bytes) else {
                     discards = true
@@ -103,7 +103,7 @@ struct RelayConnection {
         back.pump(from: far, to: near, backRule, at: now)
     }
 
-    /// What to wait for: input, room for what is due, and the instant at which something will be.
+    /// The poll entries for both sockets, and the time at which the next delayed chunk is due.
     func waits(
         there thereRule: RelayRule, back backRule: RelayRule, at now: ContinuousClock.Instant
     ) -> (entries: [pollfd], until: ContinuousClock.Instant?) {

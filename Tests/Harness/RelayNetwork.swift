@@ -5,7 +5,7 @@ import Foundation
 /// The network between the peers of a group, under the test's control. The peers' APIs are reached all the time.
 final class Network: Sendable {
     enum Manner: CaseIterable, Sendable {
-        /// Nothing arrives, and nobody is told.
+        /// Connections stay open, but nothing arrives.
         case hold
         /// Links are closed, and refused.
         case drop
@@ -14,7 +14,7 @@ final class Network: Sendable {
     private let relay: Relay
     private let ids: [Int]
 
-    /// Writes into the peers' files, each another, that they reach each other through `relay`.
+    /// Changes each peer's configuration so that it reaches the others through `relay`.
     init(_ cluster: Cluster, through relay: Relay) throws {
         self.relay = relay
         ids = cluster.peers.map(\.id)
@@ -65,14 +65,14 @@ final class Network: Sendable {
         }
     }
 
-    /// Nothing that `peer` says is heard; it hears everything.
+    /// Holds all traffic from `peer`.
     func mute(_ peer: Peer) {
         for other in ids where other != peer.id {
             relay.set(.hold, Relay.Way(from: peer.id, to: other))
         }
     }
 
-    /// `peer` hears nothing; all that it says is heard.
+    /// Holds all traffic to `peer`.
     func deafen(_ peer: Peer) {
         for other in ids where other != peer.id {
             relay.set(.hold, Relay.Way(from: other, to: peer.id))
@@ -83,7 +83,7 @@ final class Network: Sendable {
         relay.set(rule, Relay.Way(from: one, to: other))
     }
 
-    /// Everything takes so long, each way, for all peers or to and from one of them.
+    /// Adds a one-way delay to all links, or only to those of `peer`.
     func delay(_ delay: Duration, around peer: Peer? = nil) {
         for one in ids {
             for other in ids where one != other && (peer == nil || [one, other].contains(peer?.id)) {
@@ -96,7 +96,7 @@ final class Network: Sendable {
         try relay.restore(Relay.Way(from: one, to: other))
     }
 
-    /// All is well again.
+    /// Removes all partitions and delays.
     func join() throws {
         try relay.restore()
     }
@@ -133,8 +133,8 @@ extension Cluster {
     }
 }
 
-/// How often the tests do so that take longest: half as often as the others.
+/// The number of rounds of the slowest tests.
 let longRounds = max(1, rounds / 2)
 
-/// How long a disturbance lasts that has no other end: 3 s, and 10 s in more than the usual rounds.
+/// The duration of a fault that no event ends. It is longer if extra rounds were requested.
 let stay = Duration.seconds(rounds > 2 ? 10 : 3)

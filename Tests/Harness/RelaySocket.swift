@@ -7,7 +7,7 @@ final class RelaySocket: Sendable {
     enum Received {
         case bytes([UInt8])
         case nothing
-        /// The other end has said all, or is gone.
+        /// The other end has closed or reset the connection.
         case end
     }
 
@@ -26,14 +26,14 @@ final class RelaySocket: Sendable {
     }
 
     deinit {
-        // A process that is started in the wrong moment has it too; the connection ends all the same.
+        // A child process may have inherited the descriptor, so `close` alone might not end the connection.
         shutdown(descriptor, Int32(SHUT_RDWR))
         close(descriptor)
     }
 
     static func listening(on port: Int) throws -> RelaySocket {
         let socket = try RelaySocket()
-        // Connections of before may still be on their way out.
+        // Earlier connections may still be in TIME_WAIT.
         var yes: Int32 = 1
         setsockopt(socket.descriptor, SOL_SOCKET, SO_REUSEADDR, &yes, socklen_t(MemoryLayout<Int32>.size))
         guard withAddress(INADDR_LOOPBACK, port, { bind(socket.descriptor, $0, $1) }) == 0,
@@ -79,7 +79,7 @@ final class RelaySocket: Sendable {
         return errno == EAGAIN || errno == EINTR ? 0 : nil
     }
 
-    /// Tells the other end that all is said.
+    /// Closes the sending direction.
     func finish() {
         shutdown(descriptor, Int32(SHUT_WR))
     }

@@ -3,7 +3,7 @@
 import Foundation
 
 extension Cluster {
-    /// Gives every peer a certificate, `bp1` for peer 1, for its links and, if told, for its API.
+    /// Gives every peer a certificate, `bp1` for peer 1, for its links and optionally for its API.
     func secure(with certificates: TestCertificates, api: Bool = false) async throws {
         let names = peers.map { JSON.string("bp\($0.id)") }
         for peer in peers {

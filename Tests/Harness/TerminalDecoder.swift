@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-/// Takes apart what a program writes to a terminal, byte by byte, by the grammar of ECMA-48: characters in UTF-8,
-/// controls, escapes. Strings, such as a title for the window, are passed over.
+/// Parses terminal output byte by byte into UTF-8 characters, controls and escape sequences (ECMA-48). Control strings,
+/// such as a window title, are skipped.
 struct TerminalDecoder: Sendable {
     /// `CSI mark numbers final`.
     struct Sequence: Hashable, Sendable, CustomStringConvertible {
@@ -40,7 +40,7 @@ struct TerminalDecoder: Sendable {
     /// Longer ones are cut off.
     private static let longestSequence = 64
 
-    /// What `byte` completes.
+    /// Returns the item that `byte` completes, if any.
     mutating func take(_ byte: UInt8) -> Item? {
         switch state {
         case .string(let endsWithEscape):

@@ -2,8 +2,8 @@
 
 import Foundation
 
-/// What a terminal of the kind xterm shows when a program that edits lines has written to it. Colours are left out, and
-/// so is the alternate screen. A change of the size cuts off or adds, as xterm does, and wraps nothing anew.
+/// An xterm emulator for line editors, without colours and the alternate screen. Like xterm, it does not reflow lines
+/// on a resize.
 struct TerminalScreen: Sendable {
     /// One row. `wraps`: the text goes on in the next row without a line break.
     private struct Row: Sendable {
@@ -40,7 +40,7 @@ struct TerminalScreen: Sendable {
     private(set) var bracketsPastes = false
     private(set) var showsCursor = true
     private var inserts = false
-    /// Sequences that are not understood; a test whose screen is to be believed finds none.
+    /// Unsupported sequences. The screen is reliable only if there are none.
     private(set) var unknown: [String] = []
     private var decoder = TerminalDecoder()
 
@@ -284,7 +284,7 @@ struct TerminalScreen: Sendable {
             for other in 0..<row { erase(other, 0..<columns) }
             eraseInRow(1)
         case 2: for other in 0..<rows { erase(other, 0..<columns) }
-        // What is above the screen, which the tests go on to see.
+        // Erasing the scrollback is ignored, so that tests can still read it.
         default: break
         }
     }

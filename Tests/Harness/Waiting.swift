@@ -15,13 +15,12 @@ enum Bound {
     static let poll = Duration.milliseconds(10)
 }
 
-/// What did not come about in time, and the last reason why not.
+/// A wait timed out. The description includes the last error seen.
 struct TimedOut: Error, CustomStringConvertible {
     let description: String
 }
 
-/// Waits until `condition` holds. An error that it throws counts as "not yet", and is told if
-/// the time runs out; a violation ends the wait.
+/// Polls until `condition` holds. A `Violation` ends the wait; other errors are retried, and reported on timeout.
 func eventually(
     _ promise: String, within bound: Duration = Bound.outcome, _ condition: () async throws -> Bool
 ) async throws {
@@ -48,7 +47,7 @@ func value<Value>(
     throw TimedOut(description: "\(promise): not within \(bound); last seen: \(last)")
 }
 
-/// Looks again and again for as long as `time` whether `condition` still holds.
+/// Checks repeatedly that `condition` holds throughout `time`.
 func always(
     _ promise: String, for time: Duration = Bound.calm, _ condition: () async throws -> Bool
 ) async throws {
@@ -59,10 +58,10 @@ func always(
     } while ContinuousClock.now < end
 }
 
-/// How often the tests that kill things do so: `PRODHA_ROUNDS`, 2 unless told.
+/// The number of rounds of tests that inject faults: `PRODHA_ROUNDS`, by default 2.
 let rounds = ProcessInfo.processInfo.environment["PRODHA_ROUNDS"].flatMap(Int.init) ?? 2
 
-/// Runs what blocks on a thread of its own, away from the threads that all tests share.
+/// Runs blocking code on its own thread, outside the shared cooperative pool.
 func offload<Value: Sendable>(_ body: @escaping @Sendable () throws -> Value) async throws -> Value {
     try await withCheckedThrowingContinuation { continuation in
         Thread.detachNewThread { continuation.resume(with: Result { try body() }) }

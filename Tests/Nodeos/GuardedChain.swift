@@ -228,7 +228,7 @@ final class GuardedChain: Sendable {
         try await settles()
     }
 
-    fileprivate func tell() {
+    fileprivate func printLogs() {
         let nodes = machines.map { ("nodeos of peer \($0.peer.id)", $0.nodeos) } + [("outside nodeos", outside)]
         for (name, node) in nodes {
             print("---- \(name) (\(node.runs ? "running" : "not running")), last of its log:")
@@ -270,7 +270,7 @@ func withGuardedChain(
                 }
             }
         } catch {
-            chain.tell()
+            chain.printLogs()
             chain.destroy()
             throw error
         }

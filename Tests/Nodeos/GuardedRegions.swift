@@ -114,7 +114,7 @@ final class GuardedRegions: Sendable {
         return names
     }
 
-    func tell() async {
+    func printLogs() async {
         for machine in machines {
             let status = try? await machine.status()
             print("---- what peer \(machine.peer.id) says of its nodeos: \(status?.line ?? "nothing")")
@@ -143,7 +143,7 @@ func withGuardedRegions(_ test: (GuardedRegions) async throws -> Void) async thr
                 }
             }
         } catch {
-            await chain.tell()
+            await chain.printLogs()
             throw error
         }
     }

@@ -25,7 +25,7 @@ extension Guarded {
                     try await outages.note(chain, from: height, since: start)
                     try await chain.settles()
                 }
-                outages.tell()
+                outages.printLogs()
                 #expect(outages.medianMissed == 0)
             }
         }
@@ -45,7 +45,7 @@ extension Guarded {
                     try await machine.restart(.prodha)
                     try await chain.settles()
                 }
-                outages.tell()
+                outages.printLogs()
                 #expect(outages.medianMissed == 0)
             }
         }

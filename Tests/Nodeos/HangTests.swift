@@ -24,7 +24,7 @@ extension Guarded {
                     try await outages.note(chain, from: height, since: start)
                     try await chain.settles()
                 }
-                outages.tell()
+                outages.printLogs()
             }
         }
     }

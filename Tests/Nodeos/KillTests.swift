@@ -23,7 +23,7 @@ extension Guarded {
                     try await machine.restart(part)
                     try await chain.settles()
                 }
-                outages.tell()
+                outages.printLogs()
             }
         }
     }

@@ -24,7 +24,7 @@ struct Outages {
 
     var medianMissed: Int { missed.sorted()[missed.count / 2] }
 
-    func tell() {
+    func printLogs() {
         guard !gaps.isEmpty else { return }
         let sorted = gaps.map { $0 / .milliseconds(1) }.sorted()
         print(

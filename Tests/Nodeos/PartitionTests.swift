@@ -46,7 +46,7 @@ extension Guarded {
                         throw Violation(description: "the cut off machine's client saw block \(number) \(id)")
                     }
                 }
-                outages.tell()
+                outages.printLogs()
             }
         }
     }

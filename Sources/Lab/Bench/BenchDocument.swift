@@ -2,7 +2,7 @@
 
 import API
 
-/// What `prodha bench` measured, on one machine and in one run.
+/// The results of one run of `prodha bench`.
 public struct BenchDocument: Document {
     var schemaVersion = SchemaVersion.current
     var version: String
@@ -28,19 +28,19 @@ public struct BenchDocument: Document {
         var max: Double
     }
 
-    /// What the disk and the wire allow, in microseconds.
+    /// The lower bounds that disk and network set, in microseconds.
     struct Floor: Codable, Hashable, Sendable {
         var bytes: Int
         /// One write with fdatasync, alone and while every other member writes too.
         var syncUS: Latency
         var syncAtOnceUS: Latency
-        /// So many bytes there and one back, over loopback.
+        /// `bytes` bytes in one direction and one byte back, over loopback.
         var roundTripUS: Latency
-        /// The medians of the last two together: a durable commit cannot take less.
+        /// The sum of the medians of `syncAtOnceUS` and `roundTripUS`: a durable commit cannot be faster.
         var commitUS: Double
     }
 
-    /// Commits of one size by so many clients.
+    /// The results for one block size and number of clients.
     struct Commits: Codable, Hashable, Sendable {
         var bytes: Int
         var clients: Int
@@ -49,11 +49,11 @@ public struct BenchDocument: Document {
         var latencyUS: Latency
         /// Requests that had to be sent again.
         var again: Int
-        /// How often another member had to be found in the middle of it.
+        /// How often the leader changed during the measurement.
         var leadersLost = 0
     }
 
-    /// Times of something that was done several times, in milliseconds.
+    /// Statistics of a repeated measurement, in milliseconds.
     struct Times: Codable, Hashable, Sendable {
         var count: Int
         var min: Double
@@ -61,15 +61,15 @@ public struct BenchDocument: Document {
         var max: Double
     }
 
-    /// While others took every processor.
+    /// The results while other processes occupied every processor.
     struct Busy: Codable, Hashable, Sendable {
         var seconds: Double
-        /// Terms that began.
+        /// The number of new terms.
         var elections: UInt64
         var commits: [Commits]
     }
 
-    /// Of one member; of several the largest.
+    /// Resource use; each figure is the highest among the members.
     struct Process: Codable, Hashable, Sendable {
         /// In bytes.
         var residentBytes: UInt64
@@ -84,19 +84,19 @@ public struct BenchDocument: Document {
         var idle: Process?
         var commits: [Commits] = []
         var busy: Busy?
-        /// No commit while the leader was killed, and while it was told to end.
+        /// The longest time without a commit after the leader received SIGKILL, and SIGTERM.
         var failoverMS: Times?
         var handOverMS: Times?
-        /// From the start of a killed follower until it knew all commits again, and how many those were.
+        /// The time that a killed follower needed to restart and catch up, and the number of entries in its log.
         var recoveryMS: Times?
         var recoveredEntries: UInt64?
-        /// After all of it.
+        /// After the last measurement.
         var used: Process?
     }
 }
 
 extension BenchDocument.Latency {
-    /// Each share is the smallest sample that so many of a thousand do not exceed; 0 without samples.
+    /// Computes percentiles by the nearest-rank method; all are 0 without samples.
     init(_ samples: [Duration]) {
         let sorted = samples.sorted()
         func microseconds(_ permille: Int) -> Double {

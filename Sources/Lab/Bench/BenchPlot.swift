@@ -2,8 +2,8 @@
 import Glibc
 
 extension BenchDocument {
-    /// A picture of how long commits took, as SVG: one line for each group, size and number of clients, from the median to
-    /// the slowest, on a logarithmic scale.
+    /// An SVG plot of commit latencies on a logarithmic scale: one line for each group, size and number of clients,
+    /// from the median to the maximum.
     public var picture: String { BenchPlot(self).svg }
 }
 

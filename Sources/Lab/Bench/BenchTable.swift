@@ -7,7 +7,6 @@ extension BenchDocument {
     /// One line of JSON.
     public var line: String { String(decoding: json(), as: UTF8.self) + "\n" }
 
-    /// What was measured, for people.
     public var table: String {
         var lines = [
             "\(version), \(peers) peers on \(counted(machine.processors, "processor")), \(machine.system), rounds: \(rounds)"

@@ -2,7 +2,7 @@
 import Glibc
 import NIOPosix
 
-/// What the disk and the network allow. A durable commit of a group needs at least one round trip, and one sync while the
+/// Measures the lower bound of commit latency. A durable commit needs at least one round trip, and one sync while the
 /// other members sync at the same time.
 struct Floor {
     private static let fileBytes = 8 << 20
@@ -41,8 +41,7 @@ struct Floor {
         }
     }
 
-    /// Each writer appends to a file of its own that has its full size already, so that the file system has no space to
-    /// find and no size to change.
+    /// Each writer has its own preallocated file, so that a sync neither allocates space nor changes the file size.
     private func syncs(writers: Int) throws -> [Duration] {
         let files = try (0..<writers).map { writer in
             let path = "\(directory)/floor-\(writer)"
@@ -71,11 +70,11 @@ struct Floor {
                 }
             }
         }
-        // All must have ended before the files are closed.
+        // All writers must finish before the files are closed.
         return try writing.map { thread in Result { try thread.wait() } }.flatMap { try $0.get() }
     }
 
-    /// A block's bytes to another thread's socket and one byte back, over loopback.
+    /// Sends a block to another thread over loopback, and waits for one byte in response.
     private func roundTrips() throws -> [Duration] {
         let port = try Ports.free()
         let listener = try Listener(port: port)

@@ -12,8 +12,8 @@ struct TakeoverClient {
     var target: LocalPeer
     var sockets: [LocalPeer: Socket] = [:]
 
-    /// Commits for a second, signals the leader, and continues until other members have accepted 20 commits. Returns the
-    /// longest time between two commits around the signal.
+    /// Commits for a second, signals the leader, and continues until other members have accepted 20 commits. Returns
+    /// the longest time between two commits around the signal.
     mutating func longestGap(whileSending signal: Int32, to leader: LocalPeer) throws -> Duration {
         let signalAt = ContinuousClock.now + .seconds(1)
         let deadline = signalAt + .seconds(30)

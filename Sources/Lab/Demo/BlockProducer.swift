@@ -10,14 +10,14 @@ struct MadeBlock: Hashable, Sendable {
     var bytes: [UInt8]
     var id: BlockID
     var timestamp: BlockTimestamp
-    /// Of the demonstration's clock.
+    /// The slot on `DemoClock`'s grid.
     var slot: Int
 
     var number: UInt32 { id.blockNumber }
 }
 
-/// Makes the blocks of one region without a nodeos: one for each slot in which a peer of the region may produce. It gives
-/// them to the leader, whichever peer that is.
+/// Stands in for nodeos in one region: builds a block for each slot in which the region may produce, and submits it to
+/// the current leader.
 struct BlockProducer: Sendable {
     enum Report: Sendable {
         case committed(MadeBlock, by: Int, term: UInt64, at: Duration)
@@ -25,7 +25,7 @@ struct BlockProducer: Sendable {
         case abandoned(MadeBlock, at: Duration)
     }
 
-    /// What became of giving a block to a peer once.
+    /// The result of one attempt to submit a block.
     enum Outcome: Hashable, Sendable {
         case committed(term: UInt64)
         case refused(CommitBlockReason, leader: Int?, head: BlockID?)
@@ -34,7 +34,7 @@ struct BlockProducer: Sendable {
         case unknown
     }
 
-    /// For one answer. A dead peer's connection breaks at once; this is for a peer that hangs.
+    /// The timeout of one call. It matters for a peer that hangs; the connection to a dead peer breaks at once.
     private static let timeout = TimeAmount.milliseconds(500)
     private static let retryPause = Duration.milliseconds(5)
     private static let pollInterval = Duration.milliseconds(20)
@@ -82,11 +82,10 @@ struct BlockProducer: Sendable {
         await peer?.get(CanProduceDocument.self, "/v1/prodha/can_produce", timeout: Self.timeout)
     }
 
-    /// Gives a block to the group until it has decided. Returns nil when the task is cancelled, or the region is no longer
-    /// the active one.
+    /// Submits a block until the group commits one. Returns nil if the task is cancelled or the region becomes standby.
     ///
-    /// While a peer may have the block, it is always the same one: another one for its height could fork the chain. A block
-    /// that certainly nobody has is replaced when its slot is over, as nodeos would do it.
+    /// As long as a peer may have the block, the same block is retried, because another one at its height could fork
+    /// the chain. A block that no peer can have is replaced when its slot is over, as nodeos does.
     private func commitOne(
         after head: BlockID?, _ last: BlockTimestamp?, slot: Int, _ target: inout Int
     ) async throws -> MadeBlock? {
@@ -111,8 +110,8 @@ struct BlockProducer: Sendable {
                     if committed == nil, let answer = await canProduce(peers[target]), answer.canProduce {
                         committed = answer.head.flatMap { BlockID(hex: $0.blockID) }
                     }
-                    // If the head is this very block, it is answered as the first time; if it is the one below, another
-                    // block is on its way.
+                    // Retry if the head is this block, whose success is reported again, or its parent, in which case
+                    // another block is still in flight.
                     if let committed, committed != block.id, committed != head {
                         await report(.abandoned(block, at: clock.now()))
                         (head, isUndecided) = (committed, false)

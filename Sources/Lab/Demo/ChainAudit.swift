@@ -2,10 +2,11 @@
 import API
 import Antelope
 
-/// Compares the committed logs of all peers, and the chains of all nodeos, with each other and with what was acknowledged.
+/// Compares the committed logs of all peers, and the chains of all nodeos, with each other and with what was
+/// acknowledged.
 struct ChainAudit: Sendable {
     struct Verdict: Sendable {
-        /// Of the logs.
+        /// The number of heights in the logs.
         var heights: Int
         var peersRead: [Int]
         /// Servers whose log or chain could not be read.
@@ -30,13 +31,13 @@ struct ChainAudit: Sendable {
         }
     }
 
-    /// The heights of all nodeos from 1 on.
+    /// The result of comparing the chains of all nodeos from height 1 on.
     struct Nodeos: Hashable, Sendable {
         var heights: Int
         var chains: Int
-        /// Two nodeos differ, or a nodeos and the logs.
+        /// Heights at which two nodeos differ, or a nodeos differs from the logs.
         var heightsWithTwoIDs: [UInt32] = []
-        /// Not every nodeos has a block there.
+        /// Heights at which some nodeos has no block.
         var missing: [UInt32] = []
 
         var isGood: Bool { heightsWithTwoIDs.isEmpty && missing.isEmpty }
@@ -125,7 +126,7 @@ struct ChainAudit: Sendable {
             chain.insert(before)
             lowest = before
         }
-        // If a log has a block directly below, the chain does not stand on it.
+        // The chain is broken if a log has a block directly below its lowest one, which is then not its parent.
         let hasBlockBelow = holders.keys.contains { $0.blockNumber + 1 == lowest.blockNumber && !lost.contains($0) }
         let isBroken = hasBlockBelow || holders[end] == nil
         verdict.unchained = acknowledged.filter { id in

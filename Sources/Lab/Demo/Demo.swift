@@ -2,12 +2,12 @@
 //
 // `prodha demo` starts real peers on this machine and shows what happens when leaders and regions die.
 //
-// DemoState knows what is going on, DemoScript decides what happens next, DemoScreen and DemoSummary show it, and ChainAudit
-// compares logs and chains at the end. All of these are values without I/O. The actor here connects them with the processes,
-// their APIs and the terminal.
+// DemoState records events, DemoScript decides the next step, DemoScreen and DemoSummary render the state, and
+// ChainAudit compares logs and chains at the end. These are values without I/O. The actor in this file connects them to
+// the processes, their APIs and the terminal.
 //
-// Without nodeos, a BlockProducer makes the blocks of each region. With nodeos, OutsideNode watches a node of the chain that
-// has links to the peers' gates only, and TransactionFlow sends transactions.
+// Without nodeos, a BlockProducer makes the blocks of each region. With nodeos, OutsideNode watches a node of the chain
+// that has links to the peers' gates only, and TransactionFlow sends transactions.
 import API
 import Antelope
 import Glibc
@@ -28,7 +28,7 @@ public actor Demo {
     private let clock: DemoClock
     private let peers: [Int: PeerAPI]
     private let nodeos: [DemoServer: NodeosAPI]
-    /// For the peers' first answers, for those that catch up at the end, and from SIGTERM to SIGKILL. nodeos takes longer.
+    /// The time allowed for starting, for the final catch-up, and from SIGTERM to SIGKILL. nodeos needs longer.
     private let timeouts: (start: Duration, catchUp: Duration, stop: Duration)
 
     private var state: DemoState { didSet { printNewEntries() } }
@@ -44,12 +44,12 @@ public actor Demo {
     private var transactions = CommittedTransactions()
     private var outside: OutsideNode?
     private var next = "the peers are started"
-    /// Why the end was asked for.
+    /// Why the demonstration was asked to stop.
     private var interruption: String?
-    /// The end was asked for twice.
+    /// A second signal has arrived, so the final comparison is skipped.
     private var isAborted = false
 
-    /// Returns the exit code: 0 when all promises held, 1 when not, or when that could not be checked.
+    /// Returns the exit code: 0 if all checks passed, 1 if one failed or could not be made.
     public static func run(_ options: DemoOptions, environment: [String: String]) -> Int32 {
         // All threads must have the signals blocked, so this comes first.
         var signals = sigset_t()
@@ -57,7 +57,7 @@ public actor Demo {
         for number in [SIGINT, SIGTERM, SIGHUP, SIGQUIT] { sigaddset(&signals, number) }
         pthread_sigmask(SIG_BLOCK, &signals, nil)
         signal(SIGPIPE, SIG_IGN)
-        // Whoever started this program may have SIGCHLD ignored, and then no child can be waited for.
+        // If the parent process left SIGCHLD ignored, no child could be waited for.
         signal(SIGCHLD, SIG_DFL)
         let demo: Demo
         do {
@@ -134,7 +134,7 @@ public actor Demo {
         return isGood ? 0 : 1
     }
 
-    /// Returns nil when it was stopped before logs and chains could be compared.
+    /// Returns nil if the run was aborted before logs and chains were compared.
     private func perform() async throws -> ChainAudit.Verdict? {
         let nodes = setup.hasNodeos ? " with 4 nodeos" : ""
         state.log("starts \(peerNames(setup.peers))\(nodes) in \(setup.directory)", at: clock.now())
@@ -158,7 +158,7 @@ public actor Demo {
         try await followScript()
         for task in blocks {
             task.cancel()
-            // What it reports at last must come in before the logs are read.
+            // The task's last report must arrive before the logs are read.
             _ = await task.result
         }
         next = "the logs of all peers are compared"
@@ -184,7 +184,7 @@ public actor Demo {
             case .start(let peer): try await start(setup.servers(of: peer))
             case .failover(let region, let kind): try await failover(to: region, kind)
             case .askForLoss(let region):
-                // As an operator would; the output is in the operator's log.
+                // The command runs for its output, which shows what an operator would see.
                 try await runCommand(["history", "--loss", "--region", region.name], on: region, accepting: [0])
                 try await fetchLoss(of: region)
             case .finish:
@@ -206,7 +206,7 @@ public actor Demo {
         }
     }
 
-    /// Brings back all peers and waits until they have the last block, so that they can be compared.
+    /// Restarts dead peers and waits until all have the last block, so that their logs can be compared.
     private func settle() async throws {
         for peer in state.down where !isAborted { try await start(setup.servers(of: peer)) }
         try await wait(timeouts.catchUp) {
@@ -260,7 +260,7 @@ public actor Demo {
 
     // MARK: - Processes
 
-    /// Starts those of the servers that do not run.
+    /// Starts the servers that are not running.
     private func start(_ servers: [DemoServer]) async throws {
         for server in servers where processes[server] == nil {
             let (command, log) = (setup.command(of: server), setup.logFile(of: server))
@@ -281,7 +281,7 @@ public actor Demo {
         }
     }
 
-    /// Notices processes that ended by themselves, or by somebody else's hand, which belongs to the demonstration.
+    /// Records processes that have exited. A crash is an error, but the user is welcome to kill peers.
     private func checkProcesses() throws {
         for (server, process) in processes {
             guard let ending = process.ended else { continue }
@@ -309,12 +309,12 @@ public actor Demo {
         state.beginSwitch(to: region, kind, at: clock.now())
         let arguments = ["failover", "--region", region.name, "--confirm", region.name, "--reason", "prodha demo"]
         let force = kind == .forced ? ["--force", "--accept-loss"] : []
-        // 3 and 4: refused or undone, so that nothing has changed.
+        // Exit codes 3 and 4 mean that the switch was refused or rolled back.
         let code = try await runCommand(arguments + force, on: region, accepting: [0, 3, 4])
         if code == 0 { state.switchEnded(at: clock.now()) } else if code != nil { state.switchFailed(at: clock.now()) }
     }
 
-    /// Runs prodha with these arguments and shows its output. ^C is passed on to it, and then nil is returned.
+    /// Runs a prodha command, shows its output and returns its exit code. Returns nil after forwarding ^C to it.
     @discardableResult
     private func runCommand(_ arguments: [String], on region: DemoRegion, accepting codes: Set<Int32>) async throws
         -> Int32?
@@ -353,7 +353,8 @@ public actor Demo {
         state.reportedLoss(region, blocks: blocks.count, at: clock.now())
     }
 
-    /// Somebody else may have forced a switch, too. A region forgets what it lost when it is active again.
+    /// Polls for lost blocks: the user may force a switch, too, and a region forgets its losses when it is active
+    /// again.
     private func fetchLosses() async {
         for region in setup.regions where setup.regions.count > 1 {
             guard let report = state.report(of: region), report.superseded != nil, lossEpochs[region] != report.epoch,
@@ -364,7 +365,7 @@ public actor Demo {
         }
     }
 
-    /// Nil when no peer reports all of it.
+    /// The blocks that a region lost; nil without a complete report.
     private func loss(of region: DemoRegion) async -> [BlockID]? {
         for peer in region.peers {
             guard let loss = await peers[peer]?.get(LossDocument.self, "/v1/prodha/loss", timeout: Self.logTimeout)
@@ -386,7 +387,7 @@ public actor Demo {
         if status.hasLeader { await outside?.learn(leader: status.raft.leaderID, of: status.raft.term) }
     }
 
-    /// Starts what makes blocks, or watches them.
+    /// Starts the block producers or, with nodeos, the outside observer and the transactions.
     private func startBlocks() -> [Task<Void, any Error>] {
         guard let node = nodeos[.outside] else {
             return setup.regions.map { region in
@@ -443,7 +444,7 @@ public actor Demo {
         if let region = state.region(of: peer) { acknowledged[region, default: .init()].append(id) }
     }
 
-    /// Until the task is cancelled.
+    /// Repeats `body` until the task is cancelled.
     private func repeating(_ pause: Duration, _ body: () async -> Void) async {
         while !Task.isCancelled {
             await body()

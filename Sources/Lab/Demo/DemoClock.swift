@@ -2,8 +2,8 @@
 import Antelope
 import FoundationEssentials
 
-/// The time since the demonstration's start, and the slots in which blocks are due. The wall clock is read only once, so
-/// setting it moves no slot.
+/// The time since the demonstration's start, and the slots in which blocks are due. The wall clock is read only once,
+/// so setting it moves no slot.
 struct DemoClock: Sendable {
     private let start = ContinuousClock.now
     let grid: SlotGrid
@@ -21,12 +21,12 @@ struct DemoClock: Sendable {
     }
 }
 
-/// Slots of one length, which end at multiples of it on the wall clock. Slot 0 is that of the start.
+/// Slots of equal length, aligned to the wall clock. Slot 0 contains the start of the demonstration.
 struct SlotGrid: Sendable, Hashable {
     let intervalMS: Int64
     let unixMillisecondsAtStart: Int64
 
-    /// Blocks have the times of their slots. The chain's slots are 500 ms long, so faster blocks run ahead of the time.
+    /// Whether block timestamps match real time. The chain's slots are 500 ms long, so faster blocks run ahead.
     var followsWallClock: Bool { intervalMS >= 500 }
     var interval: Duration { .milliseconds(intervalMS) }
     private var firstSlot: Int64 { unixMillisecondsAtStart / intervalMS }

@@ -2,7 +2,7 @@
 import API
 import Operations
 
-/// The demonstration as lines for a terminal of 80 by 24, whose last column and line stay free.
+/// Renders one frame for a terminal of 80 by 24 characters. The last column and row stay empty.
 struct DemoScreen: Sendable {
     private static let width = 79
     private static let slots = 58
@@ -33,7 +33,7 @@ struct DemoScreen: Sendable {
             + chain() + [gaps(), lastSwitch(), ScreenLine()] + journal + [next]
     }
 
-    /// An entry of the journal, also for output that is not a terminal.
+    /// Renders a journal entry. Without a terminal, these lines are the only live output.
     static func line(_ entry: DemoState.Entry) -> ScreenLine {
         var line = ScreenLine(entry.at.tenths.right(9) + "  ", .faint)
         line.add(entry.text, entry.style)

@@ -2,12 +2,12 @@ import Operations
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import Vocabulary
 
-/// Decides what the demonstration does next, and when. It repeats its acts: the leader dies and comes back; with sites, its whole
-/// site does; the active region is switched to the other one and back; the whole active region dies, the switch is forced, and it
-/// comes back.
+/// Decides what the demonstration does next, and when. It repeats a sequence of acts. First the leader is killed and
+/// restarted. With sites, the leader's whole site follows. With two regions, production is switched to the other region
+/// and back; then the active region is killed, a switch is forced, and the region returns.
 struct DemoScript: Sendable {
     enum Step: Hashable, Sendable {
-        /// With what is waited for.
+        /// The text describes the awaited event.
         case wait(String)
         case kill(peer: Int)
         case start(peer: Int)
@@ -17,7 +17,7 @@ struct DemoScript: Sendable {
         /// Asks a region that was dead for the blocks that only it has.
         case askForLoss(DemoRegion)
         case finish
-        /// Something that should happen by itself does not.
+        /// An expected event did not happen.
         case giveUp(String)
     }
 
@@ -29,16 +29,16 @@ struct DemoScript: Sendable {
     }
 
     static let maxFailedSwitches = 5
-    /// A region that comes back stops for the other one within this time.
+    /// A restarted region must become standby within this time.
     private static let timeout = Duration.seconds(20)
     /// Added to the time between acts, so that leaders die at all phases of a slot.
     private static let shift = Duration.milliseconds(130)
 
-    /// Between acts; nil: nothing happens.
+    /// The time between acts; nil disables them.
     let killEvery: Duration?
-    /// Nil: until ^C.
+    /// The length of the run; nil means until ^C.
     let duration: Duration?
-    /// Ends after all acts.
+    /// The run ends after one pass through the acts.
     var isOnce = false
 
     /// How long a dead peer stays down: half the time to the next act, but long enough to be seen.
@@ -77,7 +77,7 @@ struct DemoScript: Sendable {
         return .wait("the end in \((duration - now).tenths)")
     }
 
-    /// What a switch of regions needs next; nil when none is under way.
+    /// The next step of a region switch; nil if none is in progress.
     private func regionStep(_ state: DemoState, at now: Duration) -> Step? {
         switch state.step {
         case .none: return nil

@@ -3,11 +3,11 @@ import API
 import FoundationEssentials
 import Glibc
 
-/// A group of the demonstration. No two peers have the same id, whatever their regions.
+/// A Raft group of the demonstration. Peer ids are unique across regions.
 struct DemoRegion: Hashable, Sendable {
     let name: String
     let peers: [Int]
-    /// Where each peer stands; empty: all beside each other.
+    /// The site of each peer; empty without sites.
     var sites: [Int: String] = [:]
 
     var quorum: Int { peers.count / 2 + 1 }
@@ -34,7 +34,7 @@ enum DemoServer: Hashable, Sendable {
         }
     }
 
-    /// As the subject of a sentence.
+    /// The name in messages.
     var name: String {
         switch self {
         case .prodha(let peer): "peer \(peer)"
@@ -46,7 +46,7 @@ enum DemoServer: Hashable, Sendable {
 
 /// The directory, the ports and the configuration of a demonstration: two regions, or one with nodeos.
 struct DemoSetup: Sendable {
-    /// A region that was dead for longer asks the other one before it produces. The demonstration leaves it dead for longer.
+    /// A region that was down for longer than this asks the other one before it produces. The script always exceeds it.
     private static let returnGateMS: Int64 = 2000
 
     let directory: String
@@ -61,8 +61,8 @@ struct DemoSetup: Sendable {
     private let nodeosProgram: String?
 
     /// - Parameters:
-    ///   - directory: nil: a new one.
-    ///   - nodeos: its file, or nil.
+    ///   - directory: nil creates a temporary one.
+    ///   - nodeos: the path of nodeos; nil for a demonstration without it.
     init(directory given: String?, nodeos program: String?, hasSites: Bool, environment: [String: String]) throws {
         regions = hasSites ? [DemoRegion.spread] : program == nil ? DemoRegion.pair : [DemoRegion.single]
         let peers = regions.flatMap(\.peers)
@@ -107,7 +107,7 @@ struct DemoSetup: Sendable {
         for node in nodeos.values { try node.writeFiles() }
     }
 
-    /// The directory must be new, empty, or left by a demonstration of the same kind, which has a file named `marker`.
+    /// The directory must be new, empty, or left by a demonstration of the same kind, which `marker` identifies.
     private static func use(_ path: String, leftBy marker: String) throws -> String {
         let path = URL(filePath: path).path
         let names: [String]
@@ -161,7 +161,7 @@ struct DemoSetup: Sendable {
             + gates.flatMap { ["--p2p-peer-address", "127.0.0.1:\(gatePorts[$0] ?? 0)"] }
     }
 
-    /// Peers beside a nodeos have a file each, since it names that nodeos; else all peers of a region share one.
+    /// With nodeos each peer has its own file, which names its nodeos. Otherwise the peers of a region share one.
     func configurationFile(of peer: Int) -> String {
         hasNodeos ? "\(directory)/peer-\(peer).json" : "\(directory)/\(region(of: peer).name).json"
     }

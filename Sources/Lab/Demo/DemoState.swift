@@ -4,13 +4,13 @@ import Glibc
 import Operations
 import Vocabulary
 
-/// What is known of the demonstration: events change it, and the script, the screen and the summary read it. All times
-/// count from the start.
+/// The observed state of the demonstration. Events update it; the script, the screen and the summary read it. All times
+/// are relative to the start.
 struct DemoState: Sendable {
     enum Process: Hashable, Sendable {
         case absent
         case runs(pid: Int32, since: Duration)
-        /// With how it ended.
+        /// The text says how the process ended.
         case down(String, since: Duration)
 
         static let killed = "killed"
@@ -36,14 +36,14 @@ struct DemoState: Sendable {
         var downSince: Duration? { processes.compactMap(\.downSince).min() }
     }
 
-    /// What happens to the regions now.
+    /// The phase of the current region switch.
     enum RegionStep: Hashable, Sendable {
         case none
         /// The active region was killed.
         case lost(DemoRegion, since: Duration)
         /// `prodha failover` runs.
         case switching(SwitchKind, from: DemoRegion, to: DemoRegion)
-        /// The killed region is to come back, stop for the other one, and report the blocks that only it has.
+        /// The killed region must restart, become standby, and report the blocks that only it has.
         case returning(DemoRegion, since: Duration)
     }
 
@@ -95,13 +95,13 @@ struct DemoState: Sendable {
     private(set) var firstBlock: (number: UInt32, slot: Int, at: Duration)?
     private(set) var lastSlot: Int?
     private(set) var lastCommitAt: Duration?
-    /// Until the next block is committed.
+    /// The leader that died; cleared when its successor commits a block.
     private(set) var deadLeader: Int?
     private(set) var step = RegionStep.none
     /// The switch whose first block has not come yet; `prodha failover` may end before it.
     private var awaitedSwitch = RegionStep.none
     private(set) var switches: [Switch] = []
-    /// In a row.
+    /// The number of consecutive failures.
     private(set) var failedSwitches = 0
     /// Acts of the script that are over: deaths of leaders, and switches.
     private(set) var acts = 0
@@ -115,7 +115,7 @@ struct DemoState: Sendable {
     private(set) var ending: String?
     /// The latest entries.
     private(set) var journal: [Entry] = []
-    /// How many entries there were.
+    /// The total number of entries, including those dropped from `journal`.
     private(set) var entries = 0
     private var committedBy: [Int: Int] = [:]
     private(set) var killSlots: Set<Int> = []
@@ -161,11 +161,11 @@ struct DemoState: Sendable {
                 && (peer.nodeos == nil || status.nodeos?.head?.blockNum ?? 0 >= head)
         }
     }
-    /// What the peers of a region report of it, by the latest epoch.
+    /// The region's state as reported by the peer with the highest epoch.
     func report(of region: DemoRegion) -> StatusDocument.Production? {
         region.peers.compactMap { peers[$0]?.status?.production }.max { $0.epoch < $1.epoch }
     }
-    /// The region is back and has stopped for the other one.
+    /// Whether all peers of the region run again and know that it was superseded.
     func isSuperseded(_ region: DemoRegion) -> Bool {
         region.peers.allSatisfy { id in
             guard let peer = peers[id], peer.isRunning, !peer.isCatchingUp, let status = peer.status else {
@@ -181,7 +181,7 @@ struct DemoState: Sendable {
             && peers.values.allSatisfy { $0.status?.hasLeader == true }
     }
 
-    /// Slots since the first block that have none, without the current one.
+    /// The number of empty slots since the first block, excluding the current slot.
     func missedSlots(at now: Duration) -> Int {
         guard let firstBlock, let lastSlot else { return 0 }
         let end = ending == nil ? max(lastSlot, grid.slot(at: now) - 1) : lastSlot
@@ -189,7 +189,7 @@ struct DemoState: Sendable {
         return max(0, end - firstBlock.slot + 1 - blocks)
     }
 
-    /// The last slots with the current one.
+    /// The last `length` slots, including the current one.
     func strip(_ length: Int, at now: Duration) -> [(slot: Int, is: Slot)] {
         let current = ending == nil ? grid.slot(at: now) : lastSlot ?? grid.slot(at: now)
         return (current - length + 1...current).map { slot in
@@ -243,7 +243,7 @@ struct DemoState: Sendable {
         log("killed \(region.name), the active region: \(peerNames(region.peers))", .bad, at: now)
     }
 
-    /// A process ended without the demonstration's doing.
+    /// Records the exit of a process that the demonstration did not kill.
     mutating func ended(_ server: DemoServer, _ ending: Ending, at now: Duration) {
         lost(server, ending.text + ",", at: now)
         let isLeader = server.peer != nil && deadLeader == server.peer
@@ -350,7 +350,7 @@ struct DemoState: Sendable {
         log("prodha failover --region \(region.name)\(kind == .forced ? " --force --accept-loss" : "")", at: now)
     }
 
-    /// The first block of another region than that of the block before.
+    /// Records the first block after a change of the producing region.
     private mutating func switched(to region: DemoRegion, _ number: UInt32, _ slot: Int, at now: Duration) {
         switchSlots.insert(slot)
         guard let lastSlot, let lastCommitAt, let head else { return }
@@ -369,7 +369,7 @@ struct DemoState: Sendable {
         log("\(kind.rawValue) switch \(switches[switches.count - 1].text)", .good, at: now)
     }
 
-    /// `prodha failover` has ended well.
+    /// `prodha failover` has succeeded.
     mutating func switchEnded(at now: Duration) {
         guard case .switching(let kind, let from, _) = step else { return }
         (failedSwitches, lastActAt) = (0, now)
@@ -384,7 +384,7 @@ struct DemoState: Sendable {
         failedSwitches += 1
     }
 
-    /// The killed region has stopped for the other one, and reported the blocks that only it has.
+    /// The killed region has become standby and reported the blocks that only it has.
     mutating func reportedLoss(_ region: DemoRegion, blocks: Int, at now: Duration) {
         if let last = switches.indices.last, switches[last].kind == .forced, switches[last].from == region.name {
             switches[last].lost = blocks
@@ -402,7 +402,7 @@ extension StatusDocument {
 }
 
 extension Ending {
-    /// Anybody may end a process from outside by `kill` or `kill -9`.
+    /// The user may stop a process with `kill` or `kill -9`. Any other exit is a fault.
     var isFault: Bool { self != .exit(0) && self != .signal(SIGKILL) }
 
     var text: String {

@@ -8,7 +8,7 @@ struct DemoSummary: Sendable {
     /// Nil if the logs were not compared.
     let verdict: ChainAudit.Verdict?
     let took: Duration
-    /// The directory, if it stays.
+    /// The working directory, if it is kept.
     var keptIn: String?
 
     var isGood: Bool { verdict?.isGood == true && state.forks.isEmpty }
@@ -22,7 +22,7 @@ struct DemoSummary: Sendable {
             line.add(text, style)
             lines.append(line)
         }
-        /// How many heights there are, which must be none, and the first of them.
+        /// Adds a row with the number of faulty heights, and the first five.
         func row(_ label: String, _ heights: [UInt32], _ more: String = "", isShownEmpty: Bool = false) {
             guard isShownEmpty || !heights.isEmpty else { return }
             let some = heights.prefix(5).map { "\($0)" }.joined(separator: ", ") + (heights.count > 5 ? ", ..." : "")

@@ -2,7 +2,7 @@
 
 /// Shortens the output of `prodha failover` to the steps that it took and how it ended.
 struct FailoverOutput: Sendable {
-    /// Of a command that took no step, so many of its last lines are shown.
+    /// How many lines are shown if the command took no step.
     static let keptLines = 6
 
     /// The lines before the first step. They are shown at the end if no step followed.

@@ -14,14 +14,14 @@ struct PeerAPI: Sendable {
 
     private func url(_ target: String) -> HTTPURL { HTTPURL(host: "127.0.0.1", port: port, target: target) }
 
-    /// Nil without a good answer.
+    /// Returns nil if the call fails.
     func get<Answer: Document>(_ type: Answer.Type, _ target: String, timeout: TimeAmount) async -> Answer? {
         guard let answer = try? await client.send(HTTPCall(.GET, url(target), timeout: timeout)), answer.status == .ok
         else { return nil }
         return try? Answer(json: answer.body.readableBytesView)
     }
 
-    /// For requests that may be repeated.
+    /// The request must be idempotent, because it may be sent twice.
     func post(
         _ target: String, type: String, body: ByteBuffer, timeout: TimeAmount
     ) async throws(HTTPClientError) -> HTTPAnswer {
@@ -31,7 +31,7 @@ struct PeerAPI: Sendable {
                 repetition: .harmless))
     }
 
-    /// Gives the committed log from an index on to `take`, page by page. Returns false if it is not complete.
+    /// Reads the committed log from index `first` and passes each page to `take`. Returns whether it reached the end.
     func log(from first: UInt64 = 1, timeout: TimeAmount, _ take: ([LogEntryDocument]) -> Void) async -> Bool {
         var next = first
         while true {
@@ -52,7 +52,7 @@ struct NodeosAPI: Sendable {
     let port: Int
     let client: HTTPClient
 
-    /// Nil without a good answer.
+    /// Returns nil if the call fails.
     private func ask(_ target: String, _ body: String) async -> JSONValue? {
         let call = HTTPCall(
             .POST, HTTPURL(host: "127.0.0.1", port: port, target: target),

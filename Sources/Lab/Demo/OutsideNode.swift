@@ -3,7 +3,7 @@ import API
 import Antelope
 import NIOCore
 
-/// Watches the outside nodeos, which has only what other nodes of the chain have. Finds who made each block, and forks.
+/// Observes the outside nodeos, which sees only what the gates release. Reports forks, and which peer made each block.
 actor OutsideNode {
     enum Report: Sendable {
         case received(MakerSearch.Block)
@@ -12,7 +12,7 @@ actor OutsideNode {
     }
 
     private static let pause = Duration.milliseconds(20)
-    /// Between two looks at its log.
+    /// The interval at which the node's log file is read.
     private static let logPause = Duration.milliseconds(500)
 
     private let node: NodeosAPI
@@ -65,7 +65,7 @@ actor OutsideNode {
         }
     }
 
-    /// Reads what the group has committed since, from its leader first.
+    /// Reads the group's new log entries, preferably from the leader.
     private func readGroup() async {
         let leader = search.leaders.max { $0.key < $1.key }?.value
         for peer in peers.keys.sorted(by: { ($0 == leader ? 0 : $0) < ($1 == leader ? 0 : $1) }) {
@@ -95,10 +95,10 @@ struct MakerSearch: Sendable {
         var slotUnixMS: Int64
     }
 
-    /// For the log entry, and for a report of who leads its term. The gates release no block that is not committed.
+    /// How long a block waits for its log entry and its term's leader. The gates release only committed blocks.
     private static let timeout = Duration.seconds(3)
 
-    /// The highest block that the outside node has; nil before the first look.
+    /// The highest block that the outside node has; nil before the first poll.
     var last: UInt32?
     /// By term.
     var leaders: [UInt64: Int] = [:]
@@ -121,7 +121,7 @@ struct MakerSearch: Sendable {
         }
     }
 
-    /// Blocks whose maker has become known, and those for which the wait is over, in the chain's order.
+    /// Removes and returns, in chain order, the blocks whose maker is known or whose wait has timed out.
     mutating func take(at now: Duration) -> [Block] {
         var taken: [Block] = []
         while var next = waiting.first {
@@ -140,7 +140,7 @@ struct MakerSearch: Sendable {
 
 /// Finds heights at which a nodeos received two blocks, by its log. Forks that do not last are found, too.
 struct ForkLog: Sendable {
-    /// No second block comes so far below the highest.
+    /// Ids are kept for this many heights below the newest block.
     private static let depth: UInt32 = 1000
 
     private(set) var heights: Set<UInt32> = []

@@ -2,7 +2,7 @@
 import Glibc
 import Operations
 
-/// How a text looks on a terminal with colours.
+/// The style of a text on a colour terminal.
 enum TextStyle: Hashable, Sendable {
     case plain, strong, faint, good, bad
     /// Each peer has a colour of its own.
@@ -44,7 +44,7 @@ struct ScreenLine: Sendable, CustomStringConvertible {
     }
 }
 
-/// Standard output: a screen that is painted again and again, or plain lines one after the other.
+/// The demonstration's standard output: a live screen on a terminal, plain lines elsewhere.
 struct DemoTerminal: Sendable {
     let hasUnicode: Bool
     private let terminal: Terminal
@@ -67,7 +67,7 @@ struct DemoTerminal: Sendable {
         return ["utf-8", "utf8"].contains { locale.lowercased().contains($0) }
     }
 
-    /// Paints over what was painted before.
+    /// Replaces the previous frame.
     mutating func paint(_ lines: [ScreenLine]) {
         let (rows, columns) = terminal.size.flatMap { $0.rows > 0 ? $0 : nil } ?? (24, 80)
         // The last column stays free, since some terminals would begin a new line there.

@@ -4,22 +4,22 @@ import Antelope
 import Keys
 import NIOCore
 
-/// Sends transactions to the peers in turn, as clients do. Each makes an account, so no two blocks are alike: a chain of empty
-/// blocks could be made twice without anybody's notice.
+/// Sends transactions to the peers in turn. Each creates an account, so that no two blocks are alike: an empty block
+/// could be produced twice without being detected as a fork.
 struct TransactionFlow: Sendable {
     /// Several transactions for each block.
     private static let interval = Duration.milliseconds(150)
     /// Longer than another peer needs to take over.
     private static let timeoutMS: Int64 = 10_000
-    /// While no peer produces, all of them wait.
+    /// The most transactions in flight. They pile up while no peer produces.
     private static let maxWaiting = 32
     /// How long a transaction stays valid, in seconds.
     private static let lifetime: Int64 = 60
 
-    /// Asked for the block to which the transactions refer.
+    /// Provides the reference block of the transactions.
     let node: NodeosAPI
     let peers: [PeerAPI]
-    /// Accounts are named by numbers from here on, each of which the chain must see only once.
+    /// Account names are derived from consecutive numbers, which must be new to the chain.
     let firstNumber: UInt64
     /// Called when a peer reports that a transaction is in a committed block.
     let report: @Sendable (_ transaction: String, _ block: BlockID) async -> Void
@@ -81,7 +81,7 @@ struct TransactionFlow: Sendable {
 
 /// The newest transactions that peers reported as committed, by their blocks.
 struct CommittedTransactions: Sendable {
-    /// More than an hour.
+    /// Enough for more than an hour.
     private static let kept = 25_000
 
     private(set) var byBlock: [BlockID: Set<String>] = [:]

@@ -10,24 +10,24 @@ package enum Ending: Hashable, Sendable {
     case signal(Int32)
 }
 
-/// A child process in a process group of its own. It is killed when this object goes, and by the kernel when this program
-/// ends, however that happens.
+/// A child process in its own process group. It is killed when this object is released, and by the kernel when this
+/// program exits for any reason.
 package final class ChildProcess: Sendable {
     package let pid: pid_t
     private let ending = NIOLockedValueBox<Ending?>(nil)
 
-    /// util-linux's tool that has the kernel kill a program when the thread that started it ends.
+    /// The util-linux tool that sets the parent-death signal, which is sent when the starting thread exits.
     private static let setpriv = programFile("setpriv", environment: ["PATH": "/usr/bin:/bin"])
 
     /// glibc's POSIX_SPAWN_SETSID, which Swift does not import.
     private static let newSession: Int32 = 0x80
 
-    /// The calling thread must last as long as the process.
+    /// The calling thread must outlive the process; see `start`.
     /// - Parameters:
     ///   - command: the path of a program, and its arguments.
     ///   - output: a file that is appended to.
-    ///   - errors: nil: they go to `output`.
-    ///   - controlsTerminal: `input` is a terminal, which becomes the process's own.
+    ///   - errors: the file for standard error; nil means `output`.
+    ///   - controlsTerminal: `input` is a terminal and becomes the controlling terminal.
     package init(
         _ command: [String], input: String = "/dev/null", output: String, errors: String? = nil,
         controlsTerminal: Bool = false, environment: [String: String] = ProcessInfo.processInfo.environment
@@ -35,7 +35,7 @@ package final class ChildProcess: Sendable {
         var attributes = posix_spawnattr_t()
         posix_spawnattr_init(&attributes)
         defer { posix_spawnattr_destroy(&attributes) }
-        // No signal is blocked or ignored, whatever this program does with its own: nodeos needs its timer's.
+        // The child must not inherit blocked or ignored signals: nodeos needs its timer signal.
         let group = controlsTerminal ? Self.newSession : POSIX_SPAWN_SETPGROUP
         posix_spawnattr_setflags(&attributes, Int16(group | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF))
         posix_spawnattr_setpgroup(&attributes, 0)
@@ -75,7 +75,7 @@ package final class ChildProcess: Sendable {
         return thread
     }()
 
-    /// Starts a process on a thread that lasts as long as this program, and returns what `start` makes there.
+    /// Calls `start` on a thread that lives as long as this program.
     package static func start(_ start: @escaping @Sendable () throws -> ChildProcess) async throws -> ChildProcess {
         try await starter.runIfActive(start)
     }
@@ -98,7 +98,7 @@ package final class ChildProcess: Sendable {
     /// Signals the whole group: nodeos has helper processes.
     package func sendToGroup(_ signal: Int32) { if runs { kill(-pid, signal) } }
 
-    /// Kills what is left of the group once its first process has ended.
+    /// Kills the remaining processes of the group after its leader has exited.
     package func killRest() { if !runs { kill(-pid, SIGKILL) } }
 
     deinit { sendToGroup(SIGKILL) }

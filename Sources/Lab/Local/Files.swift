@@ -4,13 +4,13 @@ import Glibc
 
 // File system helpers for running local processes.
 
-/// This program's file; the kernel's own name for it if the file has been replaced or removed since the start.
+/// The path of this executable, or /proc/self/exe if the file has been replaced or removed since the start.
 var ownProgram: String {
     let path = (try? FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe")) ?? ""
     return access(path, X_OK) == 0 ? path : "/proc/self/exe"
 }
 
-/// The file of a program that is given by a path, or by a name to be found in PATH; nil when there is none.
+/// Resolves a path, or a name in PATH, to an executable file.
 func programFile(_ name: String, environment: [String: String]) -> String? {
     func isProgram(_ path: String) -> Bool {
         var status = stat()
@@ -21,7 +21,7 @@ func programFile(_ name: String, environment: [String: String]) -> String? {
 }
 
 /// Makes a new directory `prodha-NAME-...`.
-/// - Parameter place: nil: $TMPDIR or /tmp.
+/// - Parameter place: the parent directory; nil means $TMPDIR or /tmp.
 func temporaryDirectory(
     _ name: String, in place: String? = nil, environment: [String: String]
 ) throws(LabError) -> String {
@@ -59,14 +59,14 @@ func lastLines(of file: String, _ count: Int = 12) -> [String] {
 struct GrowingFile: Sendable {
     /// Longer lines are cut.
     static let maxLineBytes = 1000
-    /// Read at a time.
+    /// The most bytes that one call reads.
     private static let maxBytes = 256 << 10
 
     private let path: String
     private var offset: off_t
     private var rest: [UInt8] = []
 
-    /// What the file holds already is not read.
+    /// Reading starts at the current end of the file.
     init(_ path: String) {
         self.path = path
         var status = stat()

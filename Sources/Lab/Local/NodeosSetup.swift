@@ -9,12 +9,12 @@ package enum DevelopmentKey {
 
 /// The files and the command of a nodeos on a chain of its own, whose one producer `eosio` has the development key.
 package struct NodeosSetup: Sendable {
-    /// Who signs its blocks.
+    /// How the node signs blocks.
     package enum Signing: Sendable {
         case itself
-        /// A program that speaks as keosd does, on this port of 127.0.0.1.
+        /// A keosd-compatible signer on this port of 127.0.0.1.
         case signer(port: Int)
-        /// It is not a producer.
+        /// The node is not a producer.
         case nobody
     }
 
@@ -55,7 +55,7 @@ package struct NodeosSetup: Sendable {
         try writeFile(String(decoding: PackageResources.genesis_json, as: UTF8.self), to: directory + "/genesis.json")
     }
 
-    /// - Parameter program: nodeos's file.
+    /// - Parameter program: the path of nodeos.
     package func command(_ program: String, _ start: Start = .usual) -> [String] {
         let isNew = !FileManager.default.fileExists(atPath: dataDirectory)
         var command = [program, "--config-dir", directory, "--data-dir", dataDirectory]

@@ -1,7 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import Glibc
 
-/// HTTP/1.1 over a blocking connection of this machine, byte for byte under the caller's control.
+/// A minimal blocking HTTP/1.1 client for loopback. Tests use it to control every byte of a request, and the benchmark
+/// because the client's own time is part of every figure.
 package enum PlainHTTP {
     package struct Answer: Sendable, CustomStringConvertible {
         package let status: Int
@@ -27,7 +28,7 @@ package enum PlainHTTP {
         return Array((lines.joined(separator: "\r\n") + "\r\n\r\n").utf8) + (body ?? [])
     }
 
-    /// One request on a connection of its own.
+    /// Sends one request on a new connection.
     package static func call(
         _ method: String, _ target: String, port: Int, headers: [(String, String)] = [], body: [UInt8]? = nil,
         within bound: Duration

@@ -3,10 +3,10 @@ import FoundationEssentials
 import Glibc
 import NIOConcurrencyHelpers
 
-/// Free ports of this machine, each given out once. They lie below those that the kernel gives to outgoing connections,
-/// one of which could take a port while its server is down.
+/// Allocates free local ports, each only once. They lie below the ephemeral range, where an outgoing connection could
+/// take a port while its server is down.
 package enum Ports {
-    /// `PRODHA_PORTS=2/3` leaves the second third of them to this process, for tests that run beside each other.
+    /// `PRODHA_PORTS=2/3` restricts this process to the second third of the range, for tests that run in parallel.
     private static let candidates: Range<Int> = {
         let limits = readFile("/proc/sys/net/ipv4/ip_local_port_range").split(whereSeparator: \.isWhitespace)
         let firstOutgoing = limits.first.flatMap { Int($0) } ?? 32_768
@@ -20,7 +20,7 @@ package enum Ports {
 
     private static let given = NIOLockedValueBox<Set<Int>>([])
 
-    /// A port that is free, as are those that lie `companions` above it.
+    /// Returns a free port. The ports at the offsets `companions` above it are reserved, too.
     package static func free(companions: [Int] = []) throws -> Int {
         try given.withLockedValue { given in
             for _ in 0..<1000 {

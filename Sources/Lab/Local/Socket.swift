@@ -82,7 +82,7 @@ package final class Socket: Sendable {
         }
     }
 
-    /// Waits for any of `events`, or an error, and returns what came.
+    /// Waits for any of `events`, or an error, and returns the events that occurred.
     @discardableResult
     private func wait(for events: Int32, until deadline: Deadline) throws -> Int32 {
         while true {
@@ -96,7 +96,7 @@ package final class Socket: Sendable {
     }
 }
 
-/// Holds a port of this machine for as long as it lives.
+/// A listening socket, which is closed when this object is released.
 package final class Listener: Sendable {
     package let descriptor: Int32
 
