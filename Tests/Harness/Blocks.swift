@@ -25,17 +25,13 @@ struct Block: Hashable, Sendable {
 
     var hex: String { Self.hex(packed) }
 
-    static func hex(_ bytes: [UInt8]) -> String {
-        let digits = Array("0123456789abcdef".utf8)
-        return String(decoding: bytes.flatMap { [digits[Int($0 >> 4)], digits[Int($0 & 15)]] }, as: UTF8.self)
-    }
+    static func hex(_ bytes: [UInt8]) -> String { bytes.hexDigits }
 }
 
 /// A chain that grows by a block at a time.
 struct Chain: Sendable {
     private var builder: BlockBuilder
     private(set) var head: (number: Int, id: String)?
-    private var made: UInt64 = 0
 
     init(startingAt number: UInt32 = 1000, producer: String = "prodha.bp1") throws {
         builder = try BlockBuilder(startingAt: number, timestamp: BlockTimestamp(slot: 1), producer: Name(producer))
@@ -49,7 +45,6 @@ struct Chain: Sendable {
 
     /// Builds a unique block on the head, without appending it.
     mutating func candidate(size: Int? = nil) throws -> Block {
-        made += 1
         builder.transactions = [(0..<Int.random(in: 60...300)).map { _ in UInt8.random(in: .min ... .max) }]
         return try Block(parsing: size.map { try builder.build(paddedTo: $0) } ?? builder.build())
     }

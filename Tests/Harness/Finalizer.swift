@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Foundation
+
 /// A key that a Spring nodeos votes with. These were made for tests alone.
 public struct Finalizer: Sendable {
     /// `PUB_BLS_...` and `PVT_BLS_...`.
@@ -11,16 +13,8 @@ public struct Finalizer: Sendable {
 
     /// The public key as it is packed: 96 bytes, in front of a checksum in the text.
     public var packed: [UInt8] {
-        let alphabet = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_")
-        var (bits, count, bytes) = (0, 0, [UInt8]())
-        for digit in publicKey.dropFirst("PUB_BLS_".count) {
-            bits = (bits << 6 | (alphabet.firstIndex(of: digit) ?? 0)) & 0xffff
-            count += 6
-            guard count >= 8 else { continue }
-            count -= 8
-            bytes.append(UInt8(truncatingIfNeeded: bits >> count))
-        }
-        return Array(bytes.prefix(96))
+        let base64 = publicKey.dropFirst("PUB_BLS_".count).replacing("-", with: "+").replacing("_", with: "/")
+        return Array(Data(base64Encoded: String(base64) + "==")?.prefix(96) ?? Data())
     }
 
     public static let all = [

@@ -171,12 +171,7 @@ final class Peer: Sendable {
         return response
     }
 
-    func info() async throws -> JSON {
-        let response = try await get("/v1/producer_ha/get_info")
-        try #require(response.status == 200, "\(response)")
-        return try #require(response.json)
-    }
-
+    func info() async throws -> JSON { try await get("/v1/producer_ha/get_info").document() }
     func status() async throws -> JSON { try await get("/v1/prodha/status").document() }
     func canProduce() async throws -> JSON { try await get("/v1/prodha/can_produce").document() }
     func leaderID() async throws -> Int { try #require(try await info()["leader_id"]?.int) }

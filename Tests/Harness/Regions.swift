@@ -104,16 +104,9 @@ final class RegionLoad: Sendable {
             let head = try await peer.head()
             let known = try last.map { try SignedBlock(parsing: $0.packed).header.timestamp.slot } ?? 0
             guard slot > known else { return }
-            var builder: BlockBuilder
-            let producer = try Name("prodha.bp1")
-            if let head {
-                builder = BlockBuilder(
-                    previous: try #require(BlockID(hex: head.id)), timestamp: BlockTimestamp(slot: slot),
-                    producer: producer)
-            } else {
-                builder = try BlockBuilder(
-                    startingAt: 1000, timestamp: BlockTimestamp(slot: slot), producer: producer)
-            }
+            let previous = try head.map { try #require(BlockID(hex: $0.id)) } ?? BlockID(number: 999, digest: .zero)
+            var builder = BlockBuilder(
+                previous: previous, timestamp: BlockTimestamp(slot: slot), producer: try Name("prodha.bp1"))
             builder.transactions = [(0..<100).map { _ in UInt8.random(in: .min ... .max) }]
             let block = try Block(parsing: builder.build())
             guard try await peer.commit(block, within: .seconds(2)).status == 200 else { continue }
