@@ -20,7 +20,7 @@ func product(_ name: String, _ package: String) -> Target.Dependency { .product(
 let layers: [Target] = [
     .target(name: "Vocabulary"),
     .target(name: "Raft", dependencies: [product("DequeModule", "swift-collections")]),
-    .target(name: "Antelope", dependencies: [product("Crypto", "swift-crypto")]),
+    .target(name: "Antelope", dependencies: ["Vocabulary", product("Crypto", "swift-crypto")]),
     .systemLibrary(name: "CSecp256k1", providers: [.apt(["libsecp256k1-dev"])]),
     .target(name: "Keys", dependencies: ["Antelope", "CSecp256k1", product("Crypto", "swift-crypto")]),
     .systemLibrary(name: "CYAML", providers: [.apt(["libyaml-dev"])]),

@@ -27,7 +27,7 @@ let package = Package(
     targets: [
         layer("Vocabulary", []),
         layer("Raft", []),
-        layer("Antelope", []),
+        layer("Antelope", ["Vocabulary"]),
         .systemLibrary(name: "CSecp256k1", path: "Layers/CSecp256k1", providers: [.apt(["libsecp256k1-dev"])]),
         layer("Keys", ["Antelope", "CSecp256k1"]),
         .systemLibrary(name: "CYAML", path: "Layers/CYAML", providers: [.apt(["libyaml-dev"])]),
