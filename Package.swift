@@ -92,7 +92,7 @@ let layers: [Target] = [
     .target(
         name: "Lab",
         dependencies: [
-            "API", "Antelope", "HTTP", "Keys", "Operations", "Vocabulary",
+            "API", "Antelope", "Gate", "HTTP", "Keys", "Operations", "Vocabulary",
             product("ArgumentParser", "swift-argument-parser"), product("NIOConcurrencyHelpers", "swift-nio"),
             product("NIOCore", "swift-nio"), product("NIOHTTP1", "swift-nio"), product("NIOPosix", "swift-nio"),
         ],
@@ -207,7 +207,7 @@ let tests: [Target] = [
     .testTarget(
         name: "LabTests",
         dependencies: [
-            "API", "Antelope", "HTTP", "Harness", "Keys", "Lab", "Operations", "Vocabulary",
+            "API", "Antelope", "Gate", "HTTP", "Harness", "Keys", "Lab", "Operations", "Vocabulary",
             product("Logging", "swift-log"),
             product("NIOConcurrencyHelpers", "swift-nio"), product("NIOCore", "swift-nio"),
             product("NIOHTTP1", "swift-nio"), product("NIOPosix", "swift-nio"),

@@ -60,11 +60,11 @@ extension NodeosFailure {
     }
 }
 
-enum NodeosDocuments {
+package enum NodeosDocuments {
     /// Longest text of nodeos that is used in messages, in characters.
     static let longestMessage = 300
 
-    static func info(_ json: [UInt8]) throws(InvalidJSON) -> NodeosInfo {
+    package static func info(_ json: [UInt8]) throws(InvalidJSON) -> NodeosInfo {
         var scanner = JSONScanner(json)
         var ids: [String: Checksum256] = [:]
         var numbers: [String: UInt32] = [:]

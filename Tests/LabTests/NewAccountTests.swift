@@ -4,15 +4,16 @@ import Antelope
 import Keys
 import Testing
 
+@testable import Gate
 @testable import Lab
 
 /// Against a transaction that another program built, in the way of one that a real nodeos took.
 struct NewAccountTests {
-    let info: NodeosAPI.Info
+    let info: NodeosInfo
 
     init() throws {
-        info = NodeosAPI.Info(
-            chain: try #require(Checksum256(hex: "cf057bbfb72640471fd910bcb67639c22df9f92470936cddc1ade0e2f2e7dc4f")),
+        info = NodeosInfo(
+            chainID: try #require(Checksum256(hex: "cf057bbfb72640471fd910bcb67639c22df9f92470936cddc1ade0e2f2e7dc4f")),
             head: .zero, headTime: try #require(BlockTimestamp("2026-11-24T15:58:30.000")),
             irreversible: try #require(
                 BlockID(hex: "000000b5b5f77fb5c7996f6100112233445566778899aabbccddeeff00112233")))

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
 import Antelope
+import Gate
 import HTTP
 import NIOCore
 import NIOHTTP1
@@ -52,40 +53,25 @@ struct NodeosAPI: Sendable {
     let port: Int
     let client: HTTPClient
 
-    /// Returns nil if the call fails.
-    private func ask(_ target: String, _ body: String) async -> JSONValue? {
+    /// Returns the body of the response, which is empty if the call fails.
+    private func ask(_ target: String, _ body: String) async -> [UInt8] {
         let call = HTTPCall(
             .POST, HTTPURL(host: "127.0.0.1", port: port, target: target),
             headers: ["content-type": "application/json"], body: ByteBuffer(string: body), timeout: Self.timeout,
             repetition: .harmless)
-        guard let answer = try? await client.send(call), (200..<300).contains(answer.status.code) else { return nil }
-        return JSONValue.parse(answer.body.readableBytesView)
+        guard let answer = try? await client.send(call), (200..<300).contains(answer.status.code) else { return [] }
+        return Array(answer.body.readableBytesView)
     }
 
-    struct Info {
-        var chain: Checksum256
-        var head: BlockID
-        var headTime: BlockTimestamp
-        var irreversible: BlockID
-    }
-
-    func info() async -> Info? {
-        guard let info = await ask("/v1/chain/get_info", "{}"),
-            let chain = info["chain_id"]?.text.flatMap({ Checksum256(hex: $0) }),
-            let head = info["head_block_id"]?.blockID,
-            let time = info["head_block_time"]?.text.flatMap({ BlockTimestamp($0) }),
-            let irreversible = info["last_irreversible_block_id"]?.blockID
-        else { return nil }
-        return Info(chain: chain, head: head, headTime: time, irreversible: irreversible)
-    }
+    func info() async -> NodeosInfo? { try? NodeosDocuments.info(await ask("/v1/chain/get_info", "{}")) }
 
     func blockID(at number: UInt32) async -> BlockID? {
-        await ask("/v1/chain/get_block_info", #"{"block_num":\#(number)}"#)?["id"]?.blockID
+        JSONValue.parse(await ask("/v1/chain/get_block_info", #"{"block_num":\#(number)}"#))?["id"]?.blockID
     }
 
     /// The ids of a block's transactions; empty if the node's chain does not contain the block.
     func transactions(in id: BlockID) async -> [String] {
-        guard let block = await ask("/v1/chain/get_block", #"{"block_num_or_id":\#(id.blockNumber)}"#),
+        guard let block = JSONValue.parse(await ask("/v1/chain/get_block", #"{"block_num_or_id":\#(id.blockNumber)}"#)),
             block["id"]?.blockID == id, case .array(let receipts)? = block["transactions"]
         else { return [] }
         // A receipt has either the whole transaction or only its id.

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
 import Antelope
+import Gate
 import Keys
 import NIOCore
 
@@ -67,14 +68,14 @@ struct TransactionFlow: Sendable {
     }
 
     /// The body of `send_transaction` for a new account, which has the development key.
-    static func newAccount(_ account: Name, on info: NodeosAPI.Info, _ key: PrivateKey) throws -> String {
+    static func newAccount(_ account: Name, on info: NodeosInfo, _ key: PrivateKey) throws -> String {
         // One key that is enough: threshold 1, weight 1, no accounts, no waits (`authority` in contract_types.hpp).
         let authority = [1, 0, 0, 0, 1] + key.publicKey.packed + [1, 0, 0, 0]
         let eosio = try Name("eosio")
         let names: [UInt8] = .littleEndian(eosio.rawValue) + .littleEndian(account.rawValue)
         return try key.signedTransaction(
             action: Name("newaccount"), actor: eosio, permission: Name("active"), data: names + authority + authority,
-            chainID: info.chain, reference: info.irreversible,
+            chainID: info.chainID, reference: info.irreversible,
             expiration: UInt32(truncatingIfNeeded: info.headTime.unixMilliseconds / 1000 + lifetime))
     }
 }
