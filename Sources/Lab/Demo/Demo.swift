@@ -49,39 +49,7 @@ public actor Demo {
     /// A second signal has arrived, so the final comparison is skipped.
     private var isAborted = false
 
-    /// Returns the exit code: 0 if all checks passed, 1 if one failed or could not be made.
-    public static func run(_ options: DemoOptions, environment: [String: String]) -> Int32 {
-        // All threads must have the signals blocked, so this comes first.
-        var signals = sigset_t()
-        sigemptyset(&signals)
-        for number in [SIGINT, SIGTERM, SIGHUP, SIGQUIT] { sigaddset(&signals, number) }
-        pthread_sigmask(SIG_BLOCK, &signals, nil)
-        signal(SIGPIPE, SIG_IGN)
-        // If the parent process left SIGCHLD ignored, no child could be waited for.
-        signal(SIGCHLD, SIG_DFL)
-        let demo: Demo
-        do {
-            demo = try Demo(options, environment)
-        } catch {
-            printError("\(error)")
-            return 1
-        }
-        let waiter = NIOThreadPool(numberOfThreads: 1)
-        waiter.start()
-        waiter.submit { [signals] _ in
-            var (signals, number) = (signals, Int32(0))
-            while true { if sigwait(&signals, &number) == 0 { Task { [number] in await demo.interrupt(number) } } }
-        }
-        let exitCode = MultiThreadedEventLoopGroup.singleton.next().makePromise(of: Int32.self)
-        Task { exitCode.succeed(await demo.run()) }
-        return (try? exitCode.futureResult.wait()) ?? 1
-    }
-
-    private static func printError(_ text: String) {
-        try? StandardOutput.write("prodha demo: \(text)\n", to: STDERR_FILENO)
-    }
-
-    private init(_ options: DemoOptions, _ environment: [String: String]) throws {
+    init(_ options: DemoOptions, _ environment: [String: String]) throws {
         self.options = options
         let program = try options.nodeos.map { try Self.findNodeos($0, environment) }
         setup = try DemoSetup(
@@ -103,14 +71,14 @@ public actor Demo {
                 + "; give its path with --nodeos, or run `make demo-nodeos` in prodha's sources, which fetches one")
     }
 
-    private func interrupt(_ signal: Int32) {
+    func interrupt(_ signal: Int32) {
         isAborted = interruption != nil
         interruption = signal == SIGINT ? "ended by ^C" : "ended by signal \(signal)"
     }
 
     // MARK: - Main sequence
 
-    private func run() async -> Int32 {
+    func run() async -> Int32 {
         var failure: LabError?
         var verdict: ChainAudit.Verdict?
         do {
