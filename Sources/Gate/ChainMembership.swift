@@ -24,7 +24,7 @@ struct Membership: Sendable {
         case has
         case lacks
         /// Another block of that height is irreversible: the chain has continued without the group's block.
-        case passed
+        case dropped
     }
 
     var committed: BlockID
@@ -34,7 +34,7 @@ struct Membership: Sendable {
 }
 
 extension NodeosControl {
-    /// nodeos's chain is as it should be: its next block would follow the group's head.
+    /// Whether nodeos's next block would follow the group's head.
     var isInStep: Bool {
         guard let head, let committed = orders.committed else { return false }
         if head == committed { return true }
@@ -52,7 +52,7 @@ extension NodeosControl {
     }
 
     /// The call that shows whether the chain contains the group's head, if that is unknown or may have changed.
-    func membershipQuestion() -> NodeosRequest? {
+    func membershipRequest() -> NodeosRequest? {
         guard case .only = producers, let head, let committed = orders.committed, head != committed, !headIsOurs,
             head.blockNumber >= committed.blockNumber
         else { return nil }
@@ -63,13 +63,13 @@ extension NodeosControl {
         return isSettled ? nil : .blockID(committed.blockNumber)
     }
 
-    mutating func membershipCame(_ number: UInt32, _ found: BlockID?, _ now: Instant) {
+    mutating func membershipReceived(_ number: UInt32, _ found: BlockID?, _ now: Instant) {
         guard case .only = producers, let head, let committed = orders.committed, committed.blockNumber == number else {
             return
         }
         let isIrreversible = info.map { $0.irreversible.blockNumber >= number } ?? false
         let answer: Membership.Answer =
-            if found == committed { .has } else if found != nil && isIrreversible { .passed } else { .lacks }
+            if found == committed { .has } else if found != nil && isIrreversible { .dropped } else { .lacks }
         membership = Membership(committed: committed, head: head, answer: answer)
         noteProgress(headChanged: false, now)
     }

@@ -1,9 +1,11 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import DequeModule
+
 /// Processes events one after the other. An event that arrives while another one is being processed waits for its turn,
 /// so that the resulting actions stay in order. Confined to one thread.
 public final class EventQueue<Event> {
-    private var waiting: [Event] = []
+    private var waiting: Deque<Event> = []
     private var isBusy = false
 
     public init() {}
@@ -15,12 +17,7 @@ public final class EventQueue<Event> {
         waiting.append(event)
         guard !isBusy else { return false }
         isBusy = true
-        var next = 0
-        while next < waiting.count {
-            handle(waiting[next])
-            next += 1
-        }
-        waiting.removeAll(keepingCapacity: true)
+        while let event = waiting.popFirst() { handle(event) }
         isBusy = false
         return true
     }

@@ -5,33 +5,23 @@ import HTTP
 import Keys
 import NIOCore
 import NIOHTTP1
-import Raft
 
 /// A block of the group that nodeos is to receive.
 public struct FeedBlock: Hashable, Sendable {
     public let id: BlockID
     public let previous: BlockID
     public let bytes: [UInt8]
-    private let headerSize: Int
+    let headerSize: Int
     public var number: UInt32 { id.blockNumber }
 
+    /// The producer's signature; nil if the bytes end before it.
+    public var signature: Signature? { Signature(parsingPrefixOf: bytes.dropFirst(headerSize)) }
+}
+
+extension FeedBlock {
     public init(_ bytes: [UInt8]) throws(MalformedBlock) {
         let header = try BlockHeader(parsingPrefixOf: bytes)
-        id = header.id
-        previous = header.previous
-        headerSize = header.packedSize
-        self.bytes = bytes
-    }
-
-    /// The producer's signature; nil when the bytes end before it does.
-    public var signature: Signature? { Signature(parsingPrefixOf: bytes.dropFirst(headerSize)) }
-
-    /// For tests, whose blocks have no bytes.
-    init(id: BlockID, previous: BlockID) {
-        self.id = id
-        self.previous = previous
-        headerSize = 0
-        bytes = []
+        self.init(id: header.id, previous: header.previous, bytes: bytes, headerSize: header.packedSize)
     }
 }
 
@@ -48,7 +38,7 @@ public enum NodeosRequest: Hashable, Sendable {
     case previous(BlockID)
     case rawBlock(BlockID)
 
-    public var name: String {
+    var name: String {
         switch self {
         case .info: "get_info"
         case .isPaused: "paused"
@@ -61,14 +51,8 @@ public enum NodeosRequest: Hashable, Sendable {
         }
     }
 
-    /// While nodeos waits for a signature, it answers no calls.
-    public var timeout: Duration {
-        switch self {
-        case .info, .isPaused, .pause, .resume, .blockID, .previous: .milliseconds(1000)
-        case .rawBlock: .milliseconds(2000)
-        case .push: .milliseconds(5000)
-        }
-    }
+    /// nodeos's main thread answers these calls. Since Spring 1.1, other threads answer the rest.
+    var isForProducerAPI: Bool { [.isPaused, .pause, .resume].contains(self) }
 }
 
 public enum NodeosAnswer: Hashable, Sendable {
@@ -86,144 +70,115 @@ public enum NodeosAnswer: Hashable, Sendable {
 /// Calls the local nodeos over HTTP, and sends it blocks over p2p. Each call completes by its deadline. Calls whose
 /// order matters must be made one after the other; they then share one connection. Confined to one event loop.
 public final class NodeosClient {
-    static let smallAnswer = 256 << 10
+    /// `unknown_block_exception`. `block_validate_exception` belongs to the same family but is not meant here.
+    private static let unknownBlock: UInt64 = 3_100_002
 
     private let client: HTTPClient
     private let url: HTTPURL
-    private let producerURL: HTTPURL?
+    private let producerURL: HTTPURL
     private let feed: BlockFeedSession
     /// As nodeos last reported it. The first message of a p2p session contains it.
     private var chainID: Checksum256?
-    /// `get_block_info` is cheaper than `get_block`, but EOSIO 2.0 lacks it.
-    private var hasBlockInfo = true
 
     /// - Parameters:
     ///   - url: nodeos's HTTP address. A path in it comes before the paths of the calls.
     ///   - producerURL: the address of the producer API, if it differs.
-    ///   - feed: delivers blocks.
     public init(url: HTTPURL, producerURL: HTTPURL? = nil, client: HTTPClient, feed: BlockFeedSession) {
         self.url = url
-        self.producerURL = producerURL
+        self.producerURL = producerURL ?? url
         self.client = client
         self.feed = feed
     }
 
     /// Fails only with `NodeosFailure`.
     public func call(_ request: NodeosRequest) -> EventLoopFuture<NodeosAnswer> {
-        let loop = client.eventLoop
-        loop.preconditionInEventLoop()
-        let target: String
-        var body = Array("{}".utf8)
-        var limit = Self.smallAnswer
+        client.eventLoop.preconditionInEventLoop()
+        let response: EventLoopFuture<HTTPAnswer>
         switch request {
-        case .info: target = "/v1/chain/get_info"
-        case .isPaused: target = "/v1/producer/paused"
-        case .pause: target = "/v1/producer/pause"
-        case .resume: target = "/v1/producer/resume"
         case .push(let block):
             guard let chainID else {
-                return loop.makeFailedFuture(NodeosFailure.unreachable("it has not told its chain yet"))
+                return client.eventLoop.makeFailedFuture(NodeosFailure.unreachable("its chain id is not known yet"))
             }
             return feed.send(block, chainID: chainID).map { .done }
-        case .blockID(let number): (target, body, limit) = blockInfo(number)
-        case .previous(let id): (target, body, limit) = blockInfo(id.blockNumber)
+        case .info: response = post(url, "/v1/chain/get_info")
+        case .isPaused: response = post(producerURL, "/v1/producer/paused")
+        case .pause: response = post(producerURL, "/v1/producer/pause")
+        case .resume: response = post(producerURL, "/v1/producer/resume")
+        case .blockID(let number): response = blockInfo(number)
+        case .previous(let id): response = blockInfo(id.blockNumber)
         case .rawBlock(let id):
-            target = "/v1/chain/get_raw_block"
-            body = Array(#"{"block_num_or_id":"\#(id.hex)"}"#.utf8)
-            limit = SignedBlock.longestJSON
+            response = post(
+                url, "/v1/chain/get_raw_block", #"{"block_num_or_id":"\#(id.hex)"}"#, timeout: .seconds(2),
+                maxBytes: SignedBlock.longestJSON)
         }
-        let call = HTTPCall(
-            .POST, (request.isForProducer ? producerURL ?? url : url).appending(target),
-            headers: ["content-type": "application/json"], body: ByteBuffer(bytes: body),
-            timeout: .nanoseconds(request.timeout.inNanoseconds), maxAnswerBytes: limit, repetition: .harmless)
-        let promise = loop.makePromise(of: NodeosAnswer.self)
-        client.send(call).assumeIsolated().whenComplete { [self] result in
-            switch result {
-            case .success(let answer) where request.isBlockInfo && hasBlockInfo && Self.isUnknownCall(answer):
-                hasBlockInfo = false
-                promise.completeWith(self.call(request))
-            case .success(let answer) where request.isForProducer && Self.isUnknownCall(answer):
-                promise.fail(
-                    NodeosFailure.refused(
-                        status: 404,
-                        message:
-                            "its producer API is not at \(producerURL ?? url): load eosio::producer_api_plugin, or give its "
-                            + "address as nodeos.producer_http"))
-            case .success(let answer):
-                do throws(NodeosFailure) {
-                    let answer = try read(answer, to: request)
-                    if case .info(let info) = answer { chainID = info.chainID }
-                    promise.succeed(answer)
-                } catch {
-                    promise.fail(error)
-                }
-            case .failure(let error): promise.fail(Self.failure(error))
-            }
-        }
-        return promise.futureResult
+        return response.assumeIsolated().flatMapThrowing { try self.read($0, to: request) }.nonisolated()
+            .flatMapErrorThrowing { throw $0 as? NodeosFailure ?? .garbage(onOneLine("\($0)")) }
     }
 
-    /// Whose turn it is when. Fails for any answer that is none.
+    /// Reads the active producer schedule.
     public func schedule() -> EventLoopFuture<ProducerSchedule> {
-        let call = HTTPCall(
-            .POST, url.appending("/v1/chain/get_producer_schedule"), headers: ["content-type": "application/json"],
-            body: ByteBuffer(string: "{}"), timeout: .seconds(1), maxAnswerBytes: Self.smallAnswer,
-            repetition: .harmless)
-        return client.send(call).flatMapThrowing {
+        post(url, "/v1/chain/get_producer_schedule").flatMapThrowing {
             try NodeosDocuments.schedule(Array($0.body.readableBytesView))
         }
     }
 
-    private func blockInfo(_ number: UInt32) -> (target: String, body: [UInt8], limit: Int) {
-        hasBlockInfo
-            ? ("/v1/chain/get_block_info", Array(#"{"block_num":\#(number)}"#.utf8), Self.smallAnswer)
-            : ("/v1/chain/get_block", Array(#"{"block_num_or_id":\#(number)}"#.utf8), 64 << 20)
+    private func blockInfo(_ number: UInt32) -> EventLoopFuture<HTTPAnswer> {
+        post(url, "/v1/chain/get_block_info", #"{"block_num":\#(number)}"#)
     }
 
-    private func read(_ answer: HTTPAnswer, to request: NodeosRequest) throws(NodeosFailure) -> NodeosAnswer {
+    /// The timeout is generous, because nodeos answers no calls while it waits for a signature.
+    private func post(
+        _ base: HTTPURL, _ path: String, _ body: String = "{}", timeout: TimeAmount = .seconds(1),
+        maxBytes: Int = 256 << 10
+    ) -> EventLoopFuture<HTTPAnswer> {
+        let call = HTTPCall(
+            .POST, base.appending(path), headers: ["content-type": "application/json"], body: ByteBuffer(string: body),
+            timeout: timeout, maxAnswerBytes: maxBytes, repetition: .harmless)
+        return client.send(call).flatMapErrorThrowing { throw Self.failure($0) }
+    }
+
+    private func read(_ answer: HTTPAnswer, to request: NodeosRequest) throws -> NodeosAnswer {
         let body = Array(answer.body.readableBytesView)
         guard (200..<300).contains(answer.status.code) else {
-            guard let error = NodeosDocuments.error(body) else {
-                let start = onOneLine(String(decoding: body.prefix(80), as: UTF8.self))
-                throw .garbage("HTTP status \(answer.status.code), \"\(start)\"")
-            }
-            if Self.unknownBlock.contains(error.code) {
-                switch request {
-                case .blockID: return .blockID(nil)
-                case .previous: return .previous(nil)
-                default: break
-                }
-            }
-            throw .refused(status: Int(answer.status.code), message: error.message)
+            return try readError(body, status: Int(answer.status.code), to: request)
         }
-        do {
-            switch request {
-            case .info: return .info(try NodeosDocuments.info(body))
-            case .isPaused: return .isPaused(try NodeosDocuments.bool(body))
-            case .pause, .resume, .push: return .done
-            case .blockID(let number):
-                let id = try NodeosDocuments.ids(ofBlock: body).own
-                guard id.blockNumber == number else { throw NodeosFailure.garbage("it is about another block") }
-                return .blockID(id)
-            case .previous(let id):
-                let ids = try NodeosDocuments.ids(ofBlock: body)
-                return .previous(ids.own == id ? ids.previous : nil)
-            case .rawBlock(let id):
-                let block = try FeedBlock(SignedBlock(json: body).bytes)
-                guard block.id == id else { throw NodeosFailure.garbage("it is another block") }
-                return .rawBlock(block)
-            }
-        } catch let error as NodeosFailure {
-            throw error
-        } catch {
-            throw .garbage(onOneLine(String(describing: error)))
+        switch request {
+        case .info:
+            let info = try NodeosDocuments.info(body)
+            chainID = info.chainID
+            return .info(info)
+        case .isPaused: return .isPaused(try NodeosDocuments.bool(body))
+        case .pause, .resume, .push: return .done
+        case .blockID(let number):
+            let id = try NodeosDocuments.ids(ofBlock: body).own
+            guard id.blockNumber == number else { throw NodeosFailure.garbage("it is about another block") }
+            return .blockID(id)
+        case .previous(let id):
+            let ids = try NodeosDocuments.ids(ofBlock: body)
+            return .previous(ids.own == id ? ids.previous : nil)
+        case .rawBlock(let id):
+            let block = try FeedBlock(SignedBlock(json: body).bytes)
+            guard block.id == id else { throw NodeosFailure.garbage("it is another block") }
+            return .rawBlock(block)
         }
     }
 
-    /// `unknown_block_exception`. `block_validate_exception` belongs to the same family but is not meant here.
-    private static let unknownBlock: Set<UInt64> = [3_100_002]
-
-    private static func isUnknownCall(_ answer: HTTPAnswer) -> Bool { answer.status == .notFound }
+    /// Throws the error in a response, unless it only says that nodeos lacks a block whose id was asked for.
+    private func readError(_ body: [UInt8], status: Int, to request: NodeosRequest) throws -> NodeosAnswer {
+        if request.isForProducerAPI, status == 404 {
+            let remedy = "load eosio::producer_api_plugin, or give its address as nodeos.producer_http"
+            throw NodeosFailure.refused(status: 404, message: "its producer API is not at \(producerURL): \(remedy)")
+        }
+        guard let error = NodeosDocuments.error(body) else {
+            let start = onOneLine(String(decoding: body.prefix(80), as: UTF8.self))
+            throw NodeosFailure.garbage("HTTP status \(status), \"\(start)\"")
+        }
+        switch (request, error.code) {
+        case (.blockID, Self.unknownBlock): return .blockID(nil)
+        case (.previous, Self.unknownBlock): return .previous(nil)
+        default: throw NodeosFailure.refused(status: status, message: error.message)
+        }
+    }
 
     private static func failure(_ error: any Error) -> NodeosFailure {
         guard let error = error as? HTTPClientError else { return .noAnswer("\(error)") }
@@ -233,25 +188,6 @@ public final class NodeosClient {
         case .noAnswer: .late(text)
         case .closedEarly, .cancelled: .noAnswer(text)
         case .badAnswer, .answerTooLarge: .garbage(text)
-        }
-    }
-}
-
-extension NodeosRequest {
-    fileprivate var isForProducer: Bool { [.isPaused, .pause, .resume].contains(self) }
-
-    /// Since Spring 1.1, other threads of nodeos answer the remaining calls.
-    var isForMainThread: Bool {
-        switch self {
-        case .isPaused, .pause, .resume: true
-        case .info, .push, .blockID, .previous, .rawBlock: false
-        }
-    }
-
-    var isBlockInfo: Bool {
-        switch self {
-        case .blockID, .previous: true
-        case .info, .isPaused, .pause, .resume, .push, .rawBlock: false
         }
     }
 }

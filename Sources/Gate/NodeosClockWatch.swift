@@ -3,14 +3,15 @@
 import Antelope
 import Raft
 
-/// Whether nodeos's clock, as the times of its blocks show it, differs from this machine's.
+/// Detects from the time stamps of its blocks that nodeos's clock differs from this machine's.
 struct NodeosClockWatch: Sendable {
-    /// By how many milliseconds nodeos's clock is ahead. Nil: not by more than `NodeosTiming.maxClockOffset`, as far as is known.
+    /// By how many milliseconds nodeos's clock is ahead. Nil unless it is known to differ by more than the limit.
     private(set) var offset: Int64?
     private var since: Instant?
     private var lateHeads = 0
 
-    /// - Parameter isNewBlock: nodeos has just made this head itself. Only such a block tells whether its clock is late.
+    /// - Parameter isNewBlock: nodeos has just made this head itself. Only such a block tells whether its clock is
+    /// late.
     mutating func observe(head: BlockTimestamp, isNewBlock: Bool, wallClock: Int64, at now: Instant) {
         let ahead = head.unixMilliseconds - wallClock
         if ahead > NodeosTiming.maxClockOffset {
@@ -22,12 +23,12 @@ struct NodeosClockWatch: Sendable {
         } else if let offset, offset > 0 {
             self.offset = nil
         } else if let since, offset != nil, now - since >= NodeosTiming.clockRetry {
-            // While its clock is late, it makes no blocks that could show that it is not any more. Try again.
-            (offset, lateHeads) = (nil, 0)
+            // A nodeos with a late clock stays paused, so no block could show that the clock was set. Try again.
+            reset()
         }
         since = offset == nil ? nil : since ?? now
     }
 
-    /// Somebody may have set a clock.
-    mutating func forget() { (offset, lateHeads) = (nil, 0) }
+    /// Discards all observations, because somebody may have set a clock.
+    mutating func reset() { (offset, lateHeads) = (nil, 0) }
 }

@@ -73,7 +73,7 @@ public struct NodeosControl: Sendable {
     private var pendingCall: (id: CallID, what: PendingCall, since: Instant)?
     private var nextCallDue: Instant
     private var failures = 0
-    /// Of any call.
+    /// When a call of either lane failed last.
     private var lastFailure: Instant
     /// A pause was not answered. nodeos may carry it out much later, together with the next one.
     private var hasUnansweredPause = false
@@ -81,6 +81,7 @@ public struct NodeosControl: Sendable {
     /// Why blocks cannot be delivered.
     var feedProblem: String?
     private var checkDue: Instant
+    /// Since when nodeos's head has differed from the group's without progress.
     private var stuckSince: Instant?
     /// When the first call was sent that nodeos's main thread has not answered. Since Spring 1.1 another thread answers
     /// `get_info`.
@@ -127,8 +128,8 @@ public struct NodeosControl: Sendable {
         actions = []
         switch event {
         case .tick: break
-        case .orders(let new): take(new, now)
-        case .signing(let signing): take(signing, now)
+        case .orders(let new): ordersChanged(new, now)
+        case .signing(let signing): sawSigning(signing, now)
         case .confirm(let question): confirmWaiting = question
         case .linksLost:
             linksLostAt = now
@@ -145,16 +146,15 @@ public struct NodeosControl: Sendable {
             loadEnded(height, block, now)
         }
         nextWake = now + NodeosTiming.maxBackoff
-        sendQuestions(now)
+        sendInfoCalls(now)
         sendNextCall(now)
-        renewStatus(now)
-        defer { actions = [] }
+        updateStatus(now)
         return actions
     }
 
     // MARK: - Events
 
-    private mutating func take(_ new: NodeosOrders, _ now: Instant) {
+    private mutating func ordersChanged(_ new: NodeosOrders, _ now: Instant) {
         let old = orders
         orders = new
         if new.mayProduce != old.mayProduce {
@@ -169,35 +169,36 @@ public struct NodeosControl: Sendable {
         }
     }
 
-    private mutating func take(_ signing: Signing, _ now: Instant) {
+    private mutating func sawSigning(_ signing: Signing, _ now: Instant) {
+        if signing == .newConnection {
+            // nodeos may have been restarted.
+            doubtPause()
+            if production == .resumed {
+                checkDue = now
+                infoDue = min(infoDue, now)
+            }
+            return
+        }
         if signing == .signed { signedAt = signedAt ?? now }
-        switch (production, signing) {
-        case (.settling(_, requests: 2..., _), .signed), (.settling(_, requests: 2..., _), .refused):
-            // It continues to produce: somebody resumed it, or it was restarted.
-            becomeUnknown()
-        case (.settling(let until, let requests, let isSlow), .signed),
-            (.settling(let until, let requests, let isSlow), .refused):
-            let next =
-                isSlow || requests > 0 ? now + NodeosTiming.settleTime : min(until, now + NodeosTiming.afterLastRequest)
+        switch production {
+        // nodeos continues to produce: somebody resumed it, or it was restarted.
+        case .settling(_, requests: 2..., _), .paused, .unchecked: becomeUnknown()
+        case .settling(let until, let requests, let isSlow):
+            let isLast = !isSlow && requests == 0
+            let next = isLast ? min(until, now + NodeosTiming.afterLastRequest) : now + NodeosTiming.settleTime
             production = .settling(until: next, requests: requests + 1, isSlow: isSlow)
-        case (.paused, .newConnection): production = .unchecked
-        case (.paused, _), (.unchecked, .signed), (.unchecked, .refused):
-            becomeUnknown()
-        case (.resumed, .newConnection):
-            checkDue = now
-            infoDue = min(infoDue, now)
-        case (.settling, .newConnection), (.unchecked, .newConnection), (.unknown, _), (.resumed, _): break
+        case .unknown, .resumed: break
         }
     }
 
     private mutating func answered(_ id: CallID, _ answer: NodeosAnswer, _ wallClock: Int64, _ now: Instant) {
-        if let sentAt = endQuestion(id, answer, now) {
-            if case .info(let info) = answer { take(info, id, sentAt, wallClock, now) }
+        if let sentAt = endInfoCall(id, answer, now) {
+            if case .info(let info) = answer { infoReceived(info, id, sentAt, wallClock, now) }
             return
         }
         guard let pendingCall, pendingCall.id == id, case .call(let request) = pendingCall.what else { return }
         self.pendingCall = nil
-        if request.isForMainThread { hungSince = nil }
+        if request.isForProducerAPI { hungSince = nil }
         switch (request, answer) {
         case (.pause, .done):
             let isSlow =
@@ -211,7 +212,7 @@ public struct NodeosControl: Sendable {
             checkDue = now + NodeosTiming.checkInterval
             stuckSince = nil
             noteProgress(headChanged: false, now)
-        case (.isPaused, .isPaused(let isPaused)): checked(isPaused, id, pendingCall.since, now)
+        case (.isPaused, .isPaused(let isPaused)): productionChecked(isPaused, id, pendingCall.since, now)
         case (.rawBlock, .rawBlock(let block)):
             let fits = producers == .all ? block.previous == orders.committed : ownHead == block.id
             guard fits, orders.mayProduce else {
@@ -222,9 +223,9 @@ public struct NodeosControl: Sendable {
             actions.append(.propose(block))
         case (.push(let block), .done): pushed(block, now)
         case (.blockID(let number), .blockID(let found)):
-            membershipCame(number, found, now)
-            idCame(number, found, id, pendingCall.since, now)
-            // Whether nodeos accepted the block is decided there.
+            membershipReceived(number, found, now)
+            blockIDReceived(number, found, id, pendingCall.since, now)
+            // The feed decides whether this call counts as a success.
             return
         default:
             return callFailed(request, .garbage("an answer to another question"), sentAt: pendingCall.since, now)
@@ -234,13 +235,13 @@ public struct NodeosControl: Sendable {
 
     private mutating func failed(_ id: CallID, _ failure: NodeosFailure, _ now: Instant) {
         lastFailure = now
-        if let sentAt = endQuestion(id, nil, now) {
+        if let sentAt = endInfoCall(id, nil, now) {
             infoFailures += 1
             let isDead = if case .unreachable = failure { true } else { false }
             silentSince = (silentSince?.at ?? sentAt, isDead)
-            infoDue = now + max(NodeosTiming.backoff(infoFailures), questionInterval(now))
-            unreachable = failure.description + hint(failure)
-            lostSight()
+            infoDue = now + max(NodeosTiming.backoff(infoFailures), infoInterval(now))
+            unreachable = failure.description + restartHint(failure)
+            lostContact()
             return
         }
         guard let pendingCall, pendingCall.id == id, case .call(let request) = pendingCall.what else { return }
@@ -249,7 +250,7 @@ public struct NodeosControl: Sendable {
     }
 
     /// A nodeos that was killed refuses to start again, and only its log says why.
-    private func hint(_ failure: NodeosFailure) -> String {
+    private func restartHint(_ failure: NodeosFailure) -> String {
         guard case .unreachable = failure, info != nil else { return "" }
         return """
             . It ran before: if it does not start and its log says "database dirty flag set", it was killed; start it \
@@ -262,7 +263,7 @@ public struct NodeosControl: Sendable {
     ) {
         problem = "\(request.name): \(failure)"
         var isLate = false
-        if request.isForMainThread, case .late = failure {
+        if request.isForProducerAPI, case .late = failure {
             isLate = true
             hungSince = hungSince ?? sentAt
             problem = "its main thread does not answer (\(request.name)): it hangs, or is writing a snapshot"
@@ -292,15 +293,15 @@ public struct NodeosControl: Sendable {
             case .late, .noAnswer: pushed(block, now)
             case .unreachable, .refused, .garbage: feed = nil
             }
-            lostSight()
+            lostContact()
         case .blockID:
             feed = nil
-            lostSight()
+            lostContact()
         case .info, .previous: break
         }
     }
 
-    private mutating func checked(_ isPaused: Bool, _ id: CallID, _ since: Instant, _ now: Instant) {
+    private mutating func productionChecked(_ isPaused: Bool, _ id: CallID, _ since: Instant, _ now: Instant) {
         checkDue = now + NodeosTiming.checkInterval
         isWithoutVotes = production == .resumed && isPaused && orders.lacksVotes
         switch (production, isPaused) {
@@ -320,13 +321,13 @@ public struct NodeosControl: Sendable {
         }
     }
 
-    private mutating func take(
+    private mutating func infoReceived(
         _ new: NodeosInfo, _ id: CallID, _ sentAt: Instant, _ wallClock: Int64, _ now: Instant
     ) {
         infoFailures = 0
         silentSince = nil
         if unreachable != nil {
-            clock.forget()
+            clock.reset()
             unreachable = nil
             (failures, nextCallDue) = (0, now)
         }
@@ -346,7 +347,7 @@ public struct NodeosControl: Sendable {
     }
 
     /// nodeos has the group's block `position` in its chain.
-    mutating func found(_ position: BlockID, by id: CallID, _ sentAt: Instant, _ now: Instant) {
+    mutating func foundInChain(_ position: BlockID, by id: CallID, _ sentAt: Instant, _ now: Instant) {
         isForked = false
         feedProblem = nil
         guard id > knownBy, let head, position.blockNumber >= head.blockNumber else { return }
@@ -364,7 +365,7 @@ public struct NodeosControl: Sendable {
         }
     }
 
-    private mutating func lostSight() {
+    private mutating func lostContact() {
         switch production {
         case .paused: production = .unchecked
         case .resumed: production = .unknown
@@ -387,51 +388,44 @@ public struct NodeosControl: Sendable {
         problem = nil
     }
 
-    /// nodeos drops the blocks it receives, so it is not as paused as it seemed.
+    /// Requires nodeos to confirm again that it is paused.
     mutating func doubtPause() { if production == .paused { production = .unchecked } }
 
     // MARK: - Calls of get_info
 
     /// Ends the `get_info` call with this number, and returns when it was sent; nil if there is none.
-    private mutating func endQuestion(_ id: CallID, _ answer: NodeosAnswer?, _ now: Instant) -> Instant? {
+    private mutating func endInfoCall(_ id: CallID, _ answer: NodeosAnswer?, _ now: Instant) -> Instant? {
         if let call = confirmCall, call.id == id {
             confirmCall = nil
             var head: BlockID?
-            if case .info(let info) = answer, !isWrong(info) { head = headForConfirmation(info) }
+            if case .info(let info) = answer, !isWrongChain(info) { head = headForConfirmation(info) }
             actions.append(.confirmed(call.question, head: head))
             return call.sentAt
         }
         guard let call = infoCall, call.id == id else { return nil }
         infoCall = nil
-        infoDue = call.sentAt + questionInterval(now)
+        infoDue = call.sentAt + infoInterval(now)
         return call.sentAt
     }
 
-    private func questionInterval(_ now: Instant) -> Duration {
+    private func infoInterval(_ now: Instant) -> Duration {
         if let linksLostAt, now - linksLostAt < NodeosTiming.dyingTime { return NodeosTiming.dyingInterval }
         return NodeosTiming.infoInterval
     }
 
-    private mutating func sendQuestions(_ now: Instant) {
-        if let question = confirmWaiting, confirmCall == nil {
-            if now >= confirmDue {
-                confirmWaiting = nil
-                confirmDue = now + NodeosTiming.confirmInterval
-                confirmCall = (call(.info), question, now)
-            } else {
-                wake(at: confirmDue)
-            }
+    private mutating func sendInfoCalls(_ now: Instant) {
+        if let question = confirmWaiting, confirmCall == nil, isDue(confirmDue, now) {
+            confirmWaiting = nil
+            confirmDue = now + NodeosTiming.confirmInterval
+            confirmCall = (call(.info), question, now)
         }
-        guard infoCall == nil else { return }
-        if now >= infoDue { infoCall = (call(.info), now) } else { wake(at: infoDue) }
+        if infoCall == nil, isDue(infoDue, now) { infoCall = (call(.info), now) }
     }
 
     // MARK: - Ordered calls
 
     private mutating func sendNextCall(_ now: Instant) {
-        guard pendingCall == nil else { return }
-        guard now >= nextCallDue else { return wake(at: nextCallDue) }
-        guard let next = nextPendingCall(now) else { return }
+        guard pendingCall == nil, isDue(nextCallDue, now), let next = nextPendingCall(now) else { return }
         switch next {
         case .call(let request):
             // From now on nodeos may produce.
@@ -444,58 +438,48 @@ public struct NodeosControl: Sendable {
     }
 
     private mutating func nextPendingCall(_ now: Instant) -> PendingCall? {
-        if let info, isWrong(info) || info.unsupported != nil { return nil }
+        if let info, isWrongChain(info) || info.unsupported != nil { return nil }
         if info == nil, unreachable == nil { return nil }
-        if unreachable == nil, let question = membershipQuestion() { return .call(question) }
+        if unreachable == nil, let question = membershipRequest() { return .call(question) }
         if production == .resumed {
             guard orders.mayProduce else { return .call(.pause) }
-            if let own = ownBlock(now) { return own }
-            guard let since = stuckSince, now - since >= NodeosTiming.stuckTime else {
-                if let stuckSince { wake(at: stuckSince + NodeosTiming.stuckTime) }
-                return check(now)
-            }
+            if let own = fetchOwnBlock(now) { return own }
+            guard let stuckSince, isDue(stuckSince + NodeosTiming.stuckTime, now) else { return checkProduction(now) }
             becomeUnknown()
         }
         if orders.mayProduce, unreachable == nil, clock.offset == nil {
             if isInStep, !orders.lacksVotes {
                 if now - headAskedAt <= NodeosTiming.freshHead { return .call(.resume) }
-                ask(now)
+                refreshInfo(now)
                 return nil
             }
             if let head = ownHead {
                 guard let proposed, proposed.id == head else { return .call(.rawBlock(head)) }
                 if let again = proposed.again {
-                    if now >= again { return .call(.rawBlock(head)) }
-                    wake(at: again)
-                    return nil
+                    return isDue(again, now) ? .call(.rawBlock(head)) : nil
                 }
             }
         }
         switch production {
         case .unknown, .resumed: return .call(.pause)
         case .settling(let until, _, _):
-            if now >= until { return .call(.isPaused) }
-            wake(at: until)
-            return nil
+            return isDue(until, now) ? .call(.isPaused) : nil
         case .unchecked: return .call(.isPaused)
         case .paused:
             guard unreachable == nil else { return nil }
             guard knownBy > pausedBy else {
-                ask(now)
+                refreshInfo(now)
                 return nil
             }
-            return nextOfFeed(now) ?? check(now)
+            return nextFeedCall(now) ?? checkProduction(now)
         }
     }
 
-    /// A block was signed but did not arrive over p2p: there may be no link.
-    private mutating func ownBlock(_ now: Instant) -> PendingCall? {
+    /// Reads a signed block over HTTP if it has not arrived over p2p in time: there may be no link.
+    private mutating func fetchOwnBlock(_ now: Instant) -> PendingCall? {
         guard let signedAt else { return nil }
         let due = signedAt + NodeosTiming.ownBlockTime
-        guard now >= due else {
-            wake(at: due)
-            return nil
-        }
+        guard isDue(due, now) else { return nil }
         guard let head = ownHead, proposed.map({ $0.id != head || $0.again.map { now >= $0 } ?? false }) ?? true
         else {
             if headAskedAt < due || now - headAskedAt >= NodeosTiming.confirmInterval, infoCall == nil {
@@ -507,17 +491,13 @@ public struct NodeosControl: Sendable {
         return .call(.rawBlock(head))
     }
 
-    private mutating func check(_ now: Instant) -> PendingCall? {
-        if now >= checkDue { return .call(.isPaused) }
-        wake(at: checkDue)
-        return nil
+    private mutating func checkProduction(_ now: Instant) -> PendingCall? {
+        isDue(checkDue, now) ? .call(.isPaused) : nil
     }
 
     /// Calls `get_info` now instead of later.
-    private mutating func ask(_ now: Instant) {
-        guard infoCall == nil else { return }
-        let due = headAskedAt + NodeosTiming.firstVerifyWait
-        if now >= due { infoCall = (call(.info), now) } else { wake(at: due) }
+    private mutating func refreshInfo(_ now: Instant) {
+        if infoCall == nil, isDue(headAskedAt + NodeosTiming.firstVerifyWait, now) { infoCall = (call(.info), now) }
     }
 
     private mutating func call(_ request: NodeosRequest) -> CallID {
@@ -526,17 +506,23 @@ public struct NodeosControl: Sendable {
         return nextCall
     }
 
-    mutating func wake(at instant: Instant) { nextWake = min(nextWake, instant) }
+    /// Returns whether `time` has come, and otherwise asks for a tick at that time.
+    mutating func isDue(_ time: Instant, _ now: Instant) -> Bool {
+        if now < time { wake(at: time) }
+        return now >= time
+    }
+
+    private mutating func wake(at instant: Instant) { nextWake = min(nextWake, instant) }
 
     // MARK: - Status
 
-    private func isWrong(_ info: NodeosInfo) -> Bool { orders.chainID.map { $0 != info.chainID } ?? false }
+    private func isWrongChain(_ info: NodeosInfo) -> Bool { orders.chainID.map { $0 != info.chainID } ?? false }
 
     private func condition(_ now: Instant) -> NodeosStatus.Condition {
         if let unreachable { return .unreachable(unreachable) }
         guard let info, let head else { return status.condition }
         if let why = info.unsupported { return .unsupported(why) }
-        if isWrong(info) { return .wrongChain(info.chainID) }
+        if isWrongChain(info) { return .wrongChain(info.chainID) }
         guard let committed = orders.committed, head != committed else { return .well }
         // Another region produces the chain.
         if orders.isStandby, head.blockNumber >= committed.blockNumber { return .well }
@@ -552,7 +538,7 @@ public struct NodeosControl: Sendable {
         return .behind(by: committed.blockNumber - head.blockNumber)
     }
 
-    private mutating func renewStatus(_ now: Instant) {
+    private mutating func updateStatus(_ now: Instant) {
         var new = NodeosStatus(condition: condition(now))
         switch production {
         case .unknown: new.production = .unknown
@@ -569,7 +555,7 @@ public struct NodeosControl: Sendable {
         }
         new.clockOffset = clock.offset
         new.isWithoutVotes = isWithoutVotes && production == .resumed || orders.lacksVotes && production == .paused
-        if case .only = producers, isInStep, membership?.answer == .passed, let committed = orders.committed {
+        if case .only = producers, isInStep, membership?.answer == .dropped, let committed = orders.committed {
             problem = "the chain has gone on without the group's block \(committed.blockNumber), \(committed.hex)"
         }
         new.problem = isInStep ? problem : feedProblem ?? problem

@@ -35,31 +35,14 @@ public enum NodeosFailure: Error, Hashable, Sendable, CustomStringConvertible {
         case .garbage(let what): "the answer is not one of nodeos: \(what); is this the right port?"
         }
     }
-}
 
-/// The program's version according to `get_info`. Forks of a chain append to it, as in `v5.0.3wax01`.
-struct NodeosVersion {
-    /// `v1.2.2`, `v4.0.6`, ...
-    var text: String?
-    /// `earliest_available_block_num` exists since Leap 3.1. EOSIO and EOSIO-Taurus lack it.
-    var hasEarliestBlock = false
-
-    /// Why it cannot be guarded: it lacks `get_raw_block`, or sends blocks in another format.
-    var unsupported: String? {
-        guard let text else { return nil }
-        let major = text.drop { $0 == "v" }.prefix { $0.isASCII && $0.isNumber }
-        let name = hasEarliestBlock ? "Leap" : "EOSIO or EOSIO-Taurus"
-        guard !hasEarliestBlock || major == "3" else { return nil }
-        return "\(name) \(onOneLine(text)) cannot be guarded: use Spring 1.x, or Leap 4 or 5"
-    }
-}
-
-extension NodeosFailure {
+    /// The message in one of nodeos's error responses.
     public static func text(of body: [UInt8]) -> String {
         NodeosDocuments.error(body)?.message ?? onOneLine(String(decoding: body, as: UTF8.self))
     }
 }
 
+/// Parses nodeos's JSON responses.
 package enum NodeosDocuments {
     /// Longest text of nodeos that is used in messages, in characters.
     static let longestMessage = 300
@@ -70,7 +53,8 @@ package enum NodeosDocuments {
         var numbers: [String: UInt32] = [:]
         var time: BlockTimestamp?
         var producer: Name?
-        var version = NodeosVersion()
+        var version: String?
+        var hasEarliestBlock = false
         try scanner.object { scanner, name throws(InvalidJSON) in
             switch name {
             case "chain_id", "head_block_id", "last_irreversible_block_id": ids[name] = try scanner.checksum()
@@ -79,9 +63,9 @@ package enum NodeosDocuments {
                 time = BlockTimestamp(try scanner.string())
                 if time == nil { throw scanner.invalid("a slot's time") }
             case "head_block_producer": producer = try? Name(try scanner.string())
-            case "server_version_string": version.text = try scanner.string()
+            case "server_version_string": version = try scanner.string()
             case "earliest_available_block_num":
-                version.hasEarliestBlock = true
+                hasEarliestBlock = true
                 try scanner.skip()
             default: try scanner.skip()
             }
@@ -92,7 +76,8 @@ package enum NodeosDocuments {
         else { throw scanner.invalid("a member of get_info") }
         let info = NodeosInfo(
             chainID: chain, head: BlockID(head), headTime: time, headProducer: producer,
-            irreversible: BlockID(irreversible), unsupported: version.unsupported)
+            irreversible: BlockID(irreversible),
+            unsupported: version.flatMap { whyUnsupported($0, hasEarliestBlock: hasEarliestBlock) })
         guard numbers["head_block_num"] == info.head.blockNumber,
             numbers["last_irreversible_block_num"] == info.irreversible.blockNumber,
             info.irreversible.blockNumber <= info.head.blockNumber
@@ -100,16 +85,22 @@ package enum NodeosDocuments {
         return info
     }
 
-    /// The members `id` and `previous` of `get_block_info` and `get_block`.
+    /// Old versions lack `get_raw_block`, or send blocks in another format. Forks of a chain append to `version`, as in
+    /// `v5.0.3wax01`. `earliest_available_block_num` exists since Leap 3.1, but not in EOSIO and EOSIO-Taurus.
+    private static func whyUnsupported(_ version: String, hasEarliestBlock: Bool) -> String? {
+        let major = version.drop { $0 == "v" }.prefix { $0.isASCII && $0.isNumber }
+        guard !hasEarliestBlock || major == "3" else { return nil }
+        let name = hasEarliestBlock ? "Leap" : "EOSIO or EOSIO-Taurus"
+        return "\(name) \(onOneLine(version)) cannot be guarded: use Spring 1.x, or Leap 4 or 5"
+    }
+
+    /// The members `id` and `previous` of `get_block_info`.
     static func ids(ofBlock json: [UInt8]) throws(InvalidJSON) -> (own: BlockID, previous: BlockID) {
         var scanner = JSONScanner(json)
         var ids: [String: BlockID] = [:]
         try scanner.object { scanner, name throws(InvalidJSON) in
-            if name == "id" || name == "previous" {
-                ids[name] = BlockID(try scanner.checksum())
-            } else {
-                try scanner.skip()
-            }
+            guard name == "id" || name == "previous" else { return try scanner.skip() }
+            ids[name] = BlockID(try scanner.checksum())
         }
         try scanner.end()
         guard let own = ids["id"], let previous = ids["previous"] else {
@@ -121,22 +112,9 @@ package enum NodeosDocuments {
     /// The producers of the active schedule in `get_producer_schedule`.
     static func schedule(_ json: [UInt8]) throws(InvalidJSON) -> ProducerSchedule {
         var scanner = JSONScanner(json)
-        var producers: [Name] = []
-        func producer(_ scanner: inout JSONScanner) throws(InvalidJSON) {
-            try scanner.object { scanner, member throws(InvalidJSON) in
-                guard member == "producer_name" else { return try scanner.skip() }
-                guard let name = try? Name(try scanner.string()) else { throw scanner.invalid("an account") }
-                producers.append(name)
-            }
-        }
-        try scanner.object { scanner, member throws(InvalidJSON) in
-            guard member == "active" else { return try scanner.skip() }
-            try scanner.object { scanner, member throws(InvalidJSON) in
-                guard member == "producers" else { return try scanner.skip() }
-                try scanner.array { scanner, _ throws(InvalidJSON) in try producer(&scanner) }
-            }
-        }
+        let names = try scanner.strings(at: ["active", "producers", "*", "producer_name"])
         try scanner.end()
+        guard let producers = try? names.map({ try Name($0) }) else { throw scanner.invalid("an account") }
         guard !producers.isEmpty else { throw scanner.invalid("an active schedule") }
         return ProducerSchedule(producers)
     }
@@ -154,15 +132,6 @@ package enum NodeosDocuments {
         var code: UInt64 = 0
         var name = ""
         var messages: [String] = []
-        func details(_ scanner: inout JSONScanner) throws(InvalidJSON) {
-            try scanner.array { scanner, _ throws(InvalidJSON) in
-                try scanner.object { scanner, member throws(InvalidJSON) in
-                    guard member == "message" else { return try scanner.skip() }
-                    let message = try scanner.string()
-                    if messages.count < 3 { messages.append(message) }
-                }
-            }
-        }
         do throws(InvalidJSON) {
             try scanner.object { scanner, member throws(InvalidJSON) in
                 switch member {
@@ -171,7 +140,8 @@ package enum NodeosDocuments {
                         switch member {
                         case "code": code = try scanner.integer(UInt64.self)
                         case "what": name = try scanner.string()
-                        case "details": try details(&scanner)
+                        case "details":
+                            messages += try scanner.strings(at: ["*", "message"]).prefix(max(0, 3 - messages.count))
                         default: try scanner.skip()
                         }
                     }
@@ -185,5 +155,21 @@ package enum NodeosDocuments {
         var all: [String] = []
         for text in messages + [name] where !text.isEmpty && !all.contains(text) { all.append(text) }
         return (code, onOneLine(all.joined(separator: ": "), limit: longestMessage))
+    }
+}
+
+extension JSONScanner {
+    /// Reads the next value and returns the strings at a path of member names. `*` stands for all elements of an array.
+    fileprivate mutating func strings(at path: ArraySlice<String>) throws(InvalidJSON) -> [String] {
+        guard let step = path.first else { return [try string()] }
+        var found: [String] = []
+        if step == "*" {
+            try array { scanner, _ throws(InvalidJSON) in found += try scanner.strings(at: path.dropFirst()) }
+        } else {
+            try object { scanner, name throws(InvalidJSON) in
+                if name == step { found += try scanner.strings(at: path.dropFirst()) } else { try scanner.skip() }
+            }
+        }
+        return found
     }
 }

@@ -17,21 +17,21 @@ struct Feed: Sendable {
         case link(UInt32)
         /// Did nodeos accept this block? Asked again until `NodeosTiming.verifyTime` after `since`.
         case verify(FeedBlock, since: Instant, next: Instant, wait: Duration)
-        /// The block lies beside nodeos's own, and its child does not exist yet. nodeos may have accepted it
+        /// The block competes with nodeos's own, and its child does not exist yet. nodeos may have accepted it
         /// nevertheless.
-        case lookBeside(FeedBlock)
-        /// The group's block of this height was sent and lies beside nodeos's own. nodeos switches to it when its child
-        /// arrives.
+        case verifyFork(FeedBlock)
+        /// The group's block of this height was sent and competes with nodeos's own. nodeos switches to it when its
+        /// child arrives.
         case waitForChild(of: UInt32)
         /// Nothing can be done now.
-        case rest(until: Instant)
+        case idle(until: Instant)
     }
 
     var step: Step
     /// nodeos has the block before the group's block of this height.
     var linked: UInt32?
-    /// The block that was sent last. It may lie beside nodeos's own.
-    var given: BlockID?
+    /// The block that was sent last. It may compete with nodeos's own.
+    var lastSent: BlockID?
     /// The height of nodeos's own head when the delivery started.
     let ownHead: UInt32
 }
@@ -39,13 +39,13 @@ struct Feed: Sendable {
 extension NodeosControl {
     /// Waiting times when nothing can be done, unless a head changes before. The longer one is for a chain that left
     /// the group's below its last irreversible block, which cannot be repaired by sending blocks.
-    private static let rest = Duration.seconds(1)
-    private static let longRest = Duration.seconds(10)
+    private static let retryDelay = Duration.seconds(1)
+    private static let longRetryDelay = Duration.seconds(10)
     /// With several producers, a nodeos that lacks more blocks than this first gets them from its p2p peers.
     private static let farBehind: UInt32 = 250
 
     /// The next call or read, while nodeos is known to be paused.
-    mutating func nextOfFeed(_ now: Instant) -> PendingCall? {
+    mutating func nextFeedCall(_ now: Instant) -> PendingCall? {
         guard let committed = orders.committed, let head, !isInStep,
             !orders.isStandby || head.blockNumber < committed.blockNumber
         else {
@@ -54,11 +54,8 @@ extension NodeosControl {
             feedProblem = nil
             return nil
         }
-        if case .rest(let until) = feed?.step {
-            guard now >= until else {
-                wake(at: until)
-                return nil
-            }
+        if case .idle(let until) = feed?.step {
+            guard isDue(until, now) else { return nil }
             feed = nil
         }
         if feed == nil {
@@ -70,7 +67,7 @@ extension NodeosControl {
                     && committed.blockNumber - head.blockNumber > Self.farBehind
                 // nodeos's own head may have been abandoned. Then the group's block of that height comes first.
                 let first = headIsOurs ? head.blockNumber : head.blockNumber + 1
-                step = isFar ? .rest(until: now + Self.rest) : .push(min(first, committed.blockNumber))
+                step = isFar ? .idle(until: now + Self.retryDelay) : .push(min(first, committed.blockNumber))
             } else if head.blockNumber > committed.blockNumber {
                 step = .compare
             } else {
@@ -98,7 +95,7 @@ extension NodeosControl {
                         continue
                     }
                     isForked = isForked || height <= head.blockNumber
-                    if ![head, feed?.given].contains(block.previous), feed?.linked != height {
+                    if ![head, feed?.lastSent].contains(block.previous), feed?.linked != height {
                         feed?.step = .link(height)
                         continue
                     }
@@ -106,14 +103,12 @@ extension NodeosControl {
                 return .call(.push(block))
             case .link(let height): return .call(.blockID(height - 1))
             case .verify(let block, _, let next, _):
-                if now >= next { return .call(.blockID(block.number)) }
-                wake(at: next)
-                return nil
-            case .lookBeside(let block): return .call(.blockID(block.number))
+                return isDue(next, now) ? .call(.blockID(block.number)) : nil
+            case .verifyFork(let block): return .call(.blockID(block.number))
             case .waitForChild(let height):
                 guard height < committed.blockNumber else { return nil }
                 feed?.step = .push(height + 1)
-            case .rest: return nil
+            case .idle: return nil
             }
         }
         return nil
@@ -122,9 +117,9 @@ extension NodeosControl {
     /// The group's head has changed, so earlier findings may be out of date.
     mutating func committedChanged() {
         switch feed?.step {
-        case .compare, .rest: feed = nil
+        case .compare, .idle: feed = nil
         case .waitForChild(let height) where orders.committed.map({ $0.blockNumber <= height }) ?? true: feed = nil
-        case .locate, .push, .link, .verify, .lookBeside, .waitForChild, nil: break
+        case .locate, .push, .link, .verify, .verifyFork, .waitForChild, nil: break
         }
     }
 
@@ -133,8 +128,8 @@ extension NodeosControl {
         guard let head, let feed else { return }
         switch feed.step {
         case .push(let height) where head.blockNumber >= height && !isForked: self.feed = nil
-        case .compare, .locate, .link, .rest, .waitForChild: self.feed = nil
-        case .push, .verify, .lookBeside: break
+        case .compare, .locate, .link, .idle, .waitForChild: self.feed = nil
+        case .push, .verify, .verifyFork: break
         }
     }
 
@@ -146,89 +141,75 @@ extension NodeosControl {
                 loaded = nil
                 feedProblem =
                     "block \(height) is not in the group's log any more; nodeos has to get it from its p2p peers"
-                feed?.step = .rest(until: now + Self.rest)
+                feed?.step = .idle(until: now + Self.retryDelay)
                 return
             }
             loaded = block
-        case .compare, .locate, .push, .link, .verify, .lookBeside, .waitForChild, .rest, nil: break
+        case .compare, .locate, .push, .link, .verify, .verifyFork, .waitForChild, .idle, nil: break
         }
     }
 
     mutating func pushed(_ block: FeedBlock, _ now: Instant) {
-        guard case .push(block.number) = feed?.step, let committed = orders.committed else { return }
-        feed?.given = block.id
-        guard let feed else { return }
+        guard let feed, case .push(block.number) = feed.step, let committed = orders.committed else { return }
+        self.feed?.lastSent = block.id
         guard isForked && block.number <= feed.ownHead else {
             self.feed?.step = .verify(block, since: now, next: now, wait: NodeosTiming.firstVerifyWait)
             return
         }
-        self.feed?.step = block.number < committed.blockNumber ? .push(block.number + 1) : .lookBeside(block)
+        self.feed?.step = block.number < committed.blockNumber ? .push(block.number + 1) : .verifyFork(block)
     }
 
     /// nodeos reported its block at a height, in response to call `id`, sent at `sentAt`.
-    mutating func idCame(_ number: UInt32, _ found: BlockID?, _ id: CallID, _ sentAt: Instant, _ now: Instant) {
+    mutating func blockIDReceived(_ number: UInt32, _ found: BlockID?, _ id: CallID, _ sentAt: Instant, _ now: Instant)
+    {
         succeeded()
         switch feed?.step {
         case .compare:
             guard let committed = orders.committed, committed.blockNumber == number else { break }
-            if found == committed {
-                isForked = false
-                feed?.step = .rest(until: now + Self.rest)
-            } else {
-                isForked = true
-                feed?.step = .locate(number)
-            }
+            isForked = found != committed
+            feed?.step = isForked ? .locate(number) : .idle(until: now + Self.retryDelay)
         case .locate(let height) where height == number + 1:
             guard let block = loaded, block.number == height else { break }
             guard let found else {
-                feedProblem = "nodeos does not tell its block \(number)"
+                feedProblem = "nodeos does not report its block \(number)"
                 feed = nil
                 return retryLater(now)
             }
             located(height, found == block.previous, now)
         case .link(let height) where height == number + 1:
             guard let block = loaded, block.number == height else { break }
-            guard found == block.previous else {
-                feedProblem = Self.lacksOthers(height)
-                feed?.step = .rest(until: now + Self.rest)
-                return
-            }
+            guard found == block.previous else { return waitForOtherProducers(before: height, now) }
             feed?.linked = height
             feed?.step = .push(height)
+        case .verify(let block, _, _, _) where block.number == number && found == block.id,
+            .verifyFork(let block) where block.number == number && found == block.id:
+            foundInChain(block.id, by: id, sentAt, now)
+            feed?.step = .push(number + 1)
         case .verify(let block, let since, _, let wait) where block.number == number:
-            if found == block.id {
-                self.found(block.id, by: id, sentAt, now)
-                feed?.step = .push(number + 1)
-            } else if now - since < NodeosTiming.verifyTime {
+            if now - since < NodeosTiming.verifyTime {
                 feed?.step = .verify(block, since: since, next: now + wait, wait: min(wait * 2, .milliseconds(50)))
-                return
             } else if producers != .all {
-                feedProblem = Self.lacksOthers(number)
-                feed?.step = .rest(until: now + Self.rest)
-                return
+                waitForOtherProducers(before: number, now)
             } else {
                 feedProblem = "nodeos does not take block \(number), \(block.id.hex), of the group; its log may say why"
                 feed = nil
+                // nodeos drops blocks while it produces.
                 doubtPause()
-                return retryLater(now)
+                retryLater(now)
             }
-        case .lookBeside(let block) where block.number == number:
-            if found == block.id {
-                self.found(block.id, by: id, sentAt, now)
-                feed?.step = .push(number + 1)
-            } else {
-                feed?.step = .waitForChild(of: number)
-            }
-        case .locate, .push, .link, .verify, .lookBeside, .waitForChild, .rest, nil: break
+        case .verifyFork(let block) where block.number == number: feed?.step = .waitForChild(of: number)
+        case .locate, .push, .link, .verify, .verifyFork, .waitForChild, .idle, nil: break
         }
     }
 
-    private static func lacksOthers(_ number: UInt32) -> String {
-        "nodeos does not take block \(number) yet; it may lack blocks of other producers before it"
+    private mutating func waitForOtherProducers(before number: UInt32, _ now: Instant) {
+        feedProblem = "nodeos does not take block \(number) yet; it may lack blocks of other producers before it"
+        feed?.step = .idle(until: now + Self.retryDelay)
     }
 
-    private mutating func located(_ height: UInt32, _ isSame: Bool, _ now: Instant) {
-        if isSame {
+    /// Starts the delivery at `height` if nodeos has the parent of that block, and otherwise searches further down.
+    private mutating func located(_ height: UInt32, _ hasParent: Bool, _ now: Instant) {
+        if hasParent {
             feed?.step = .push(height)
             return
         }
@@ -236,9 +217,9 @@ extension NodeosControl {
         guard let info, height > 1, height - 1 > info.irreversible.blockNumber else {
             feedProblem = """
                 nodeos's chain has left the group's at or below its last irreversible block, which it never undoes: start \
-                it anew, from a snapshot of a well one
+                it again from a snapshot of a healthy nodeos
                 """
-            feed?.step = .rest(until: now + Self.longRest)
+            feed?.step = .idle(until: now + Self.longRetryDelay)
             return
         }
         feed?.step = .locate(height - 1)

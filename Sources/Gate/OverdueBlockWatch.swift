@@ -37,7 +37,8 @@ public struct OverdueBlockWatch: Sendable {
             : schedule?.nextSlot(of: { producers.contains($0) }, after: head)?.unixMilliseconds
         guard let due else { return false }
         let delay = Duration.milliseconds(wallClock - due)
-        // A slot that began before nodeos was ready says nothing about it. Otherwise leadership would go round while the chain stands.
+        // A slot that began before nodeos was ready says nothing about it. Otherwise leadership would keep moving while
+        // the chain is halted.
         return delay > Self.longestDelay && now - readySince >= delay + .milliseconds(BlockTimestamp.slotMilliseconds)
     }
 }

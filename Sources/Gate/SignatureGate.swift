@@ -37,32 +37,22 @@ public final class SignatureGate {
         case signer(String)
     }
 
-    private final class Pending {
+    private struct Pending {
         let call: SignaturePermit.Call
         let answer: EventLoopPromise<Response>
         let startedAt: NIODeadline
         /// The end of its waiting time.
         let until: NIODeadline
+        /// Nil unless the request has had to wait.
         var timer: Scheduled<Void>?
-
-        init(
-            _ call: SignaturePermit.Call, _ answer: EventLoopPromise<Response>, at start: NIODeadline,
-            until: NIODeadline
-        ) {
-            self.call = call
-            self.answer = answer
-            startedAt = start
-            self.until = until
-        }
     }
 
-    /// After a request has waited in vain, the next one may wait only this long after the first began to wait. Some
-    /// versions of nodeos repeat a refused request at once. They get an immediate refusal meanwhile, because they
-    /// answer other calls only between their requests, and such an answer may be what the gate is waiting for. Less
-    /// than a slot, because Spring asks once in a slot.
-    private let pauseBetweenVainWaits: TimeAmount
+    /// If a request waits and is then refused, later requests do not wait until this long after its start. Some
+    /// versions of nodeos repeat a refused request at once and answer other calls only in between, and the gate may be
+    /// waiting for such an answer. Shorter than a slot, because Spring asks once in a slot.
+    private let waitCooldown: TimeAmount
     /// How often a waiting request is checked again, apart from known changes.
-    static let lookInterval = TimeAmount.milliseconds(10)
+    static let recheckInterval = TimeAmount.milliseconds(10)
 
     public private(set) var counters: StatusDocument.Signer
     public private(set) var trouble: Trouble?
@@ -75,7 +65,7 @@ public final class SignatureGate {
     /// The waiting request. There is at most one, because nodeos makes one call at a time.
     private var waiting: Pending?
     private var waitsAgainAt: NIODeadline
-    private var isLookScheduled = false
+    private var isRecheckScheduled = false
 
     /// - Parameters:
     ///   - signers: one for each key.
@@ -84,9 +74,9 @@ public final class SignatureGate {
     ///   - owner: must outlive the gate.
     public init(
         eventLoop: any EventLoop, signers: [any BlockSigner], longestWait: TimeAmount,
-        pauseBetweenVainWaits: TimeAmount = .milliseconds(400), owner: any SignatureGateOwner
+        waitCooldown: TimeAmount = .milliseconds(400), owner: any SignatureGateOwner
     ) {
-        self.pauseBetweenVainWaits = pauseBetweenVainWaits
+        self.waitCooldown = waitCooldown
         self.eventLoop = eventLoop
         self.signers = signers
         counters = .init(publicKeys: signers.map(\.publicKey.description))
@@ -116,11 +106,11 @@ public final class SignatureGate {
         calls += 1
         let now = eventLoop.now
         let pending = Pending(
-            SignaturePermit.Call(number: calls, digest: asked.digest, key: key, connection: request.connection),
-            eventLoop.makePromise(), at: now, until: now < waitsAgainAt ? now : now + longestWait)
+            call: SignaturePermit.Call(number: calls, digest: asked.digest, key: key, connection: request.connection),
+            answer: eventLoop.makePromise(), startedAt: now, until: now < waitsAgainAt ? now : now + longestWait)
         request.over?.assumeIsolated().whenComplete { [weak self] _ in
             self?.permit.ended(pending.call)
-            self?.look()
+            self?.scheduleRecheck()
         }
         let earlier = waiting
         waiting = nil
@@ -143,25 +133,26 @@ public final class SignatureGate {
     }
 
     private func waitOrRefuse(_ pending: Pending, _ refusal: SignaturePermit.Refusal) {
-        guard refusal.mayPass, eventLoop.now < pending.until else {
+        guard refusal.isTransient, eventLoop.now < pending.until else {
             var answer = self.refusal(500, name: refusal.name, "prodha does not sign: \(refusal.name)")
             // nodeos notices that a connection was closed only if a response says so; otherwise its next request is
             // lost. On the next connection it first has to confirm its head, which it does by being paused.
             if case .mayNotProduce(let obstacle) = refusal { answer.closesConnection = obstacle.outlook == .standingBy }
             return end(pending, answer, isRefused: true)
         }
-        waiting = pending
-        // No event tells that a lease is valid again.
-        let next = min(eventLoop.now + Self.lookInterval, pending.until)
+        // No event reports that a lease is valid again.
+        let next = min(eventLoop.now + Self.recheckInterval, pending.until)
+        var pending = pending
         pending.timer = eventLoop.assumeIsolated().scheduleTask(deadline: next) { [weak self] in self?.decideWaiting() }
+        waiting = pending
     }
 
     /// Checks the waiting request again at the end of this turn of the loop.
-    private func look() {
-        guard waiting != nil, !isLookScheduled else { return }
-        isLookScheduled = true
+    private func scheduleRecheck() {
+        guard waiting != nil, !isRecheckScheduled else { return }
+        isRecheckScheduled = true
         eventLoop.assumeIsolated().execute { [weak self] in
-            self?.isLookScheduled = false
+            self?.isRecheckScheduled = false
             self?.decideWaiting()
         }
     }
@@ -194,12 +185,12 @@ public final class SignatureGate {
                 end(pending, refusal(500, name: "signer_failed", "\(error)"), isRefused: true)
             }
             // A later request may be waiting for this one.
-            look()
+            scheduleRecheck()
         }
     }
 
-    /// Each signature closes its connection. nodeos would not notice that an idle connection has ended with this process, so its first
-    /// request to the next process would be lost, and with Spring its time slot.
+    /// Each signature closes its connection. nodeos would not notice that an idle connection has ended with this
+    /// process, so its first request to the next process would be lost, and with Spring its time slot.
     private func send(_ signature: Signature, for pending: Pending) {
         var answer = Response.json(.created, Array("\"\(signature.text)\"".utf8))
         answer.closesConnection = true
@@ -208,7 +199,7 @@ public final class SignatureGate {
     }
 
     private func end(_ pending: Pending, _ answer: Response, isRefused: Bool) {
-        if pending.timer != nil, isRefused { waitsAgainAt = pending.startedAt + pauseBetweenVainWaits }
+        if pending.timer != nil, isRefused { waitsAgainAt = pending.startedAt + waitCooldown }
         permit.ended(pending.call)
         owner.sawRequest(isRefused: isRefused)
         pending.answer.succeed(answer)
@@ -217,13 +208,13 @@ public final class SignatureGate {
     /// A block with this signature was committed and applied.
     public func committed(_ signature: Signature) {
         permit.committed(signature)
-        look()
+        scheduleRecheck()
     }
 
-    /// The result of a question; nil if there was none.
+    /// Reports the result of `askForHead`; `head` is nil if nodeos did not answer.
     public func answered(_ question: SignaturePermit.Question, head: BlockID?, committed: BlockID?) {
         permit.answered(question, head: head, committed: committed)
-        look()
+        scheduleRecheck()
     }
 
     public func confirmedPaused() { permit.confirmedPaused() }
@@ -236,11 +227,9 @@ public final class SignatureGate {
     /// An error in nodeos's own format. nodeos writes the text to its log.
     private func refusal(_ code: Int, name: String, _ what: String) -> Response {
         counters.refused[name, default: 0] += 1
-        var text = "{\"code\":\(code),\"message\":\"Internal Service Error\",\"error\":{\"code\":1,\"name\":\""
-        text += name
-        text += "\",\"what\":\""
-        text += String(what.unicodeScalars.filter { $0 != "\"" && $0 != "\\" && $0.value >= 32 && $0.value != 127 })
-        text += "\",\"details\":[]}}"
+        let what = String(what.unicodeScalars.filter { $0 != "\"" && $0 != "\\" && $0.value >= 32 && $0.value != 127 })
+        let error = #"{"code":1,"name":"\#(name)","what":"\#(what)","details":[]}"#
+        let text = #"{"code":\#(code),"message":"Internal Service Error","error":\#(error)}"#
         return .json(code == 400 ? .badRequest : .internalServerError, Array(text.utf8))
     }
 }

@@ -2,14 +2,14 @@
 
 import Antelope
 
-/// The fence: decides whether a signature may be made now. A signature uses up the permit, so nodeos is never more than
+/// Decides whether a signature may be made now. A signature uses up the permit, so nodeos is never more than
 /// one block ahead of what its group has committed. One block is the most that the only producer of a chain can undo.
 ///
 /// The permit is restored when the block with this signature was committed. It is also restored when nodeos, asked
 /// after the signing call has ended, reports the committed head as its own head, because then it has not used the
 /// signature. nodeos signs one block at a time, so a later call proves that the earlier one has ended, if only by a
-/// timeout. After a restart of either side, and on an unexpected connection, the gate cannot know what nodeos has, so nodeos
-/// has to report its head first. A paused nodeos has no signing call in progress.
+/// timeout. After a restart of either side, and on an unexpected connection, the gate cannot know what nodeos has, so
+/// nodeos has to report its head first. A paused nodeos has no signing call in progress.
 ///
 /// A refused call may wait and be decided again, by `request` with the same call. The rule still holds:
 /// - During the call nodeos waits. So the head that it reported after the call began is still its head when the
@@ -68,9 +68,9 @@ public struct SignaturePermit: Sendable {
         }
 
         /// The same call may be permitted some milliseconds later.
-        public var mayPass: Bool {
+        public var isTransient: Bool {
             switch self {
-            case .mayNotProduce(let obstacle): obstacle.outlook == .passing
+            case .mayNotProduce(let obstacle): obstacle.outlook == .transient
             case .uncommittedBlock, .unconfirmedHead, .busy: true
             case .abandoned: false
             }
@@ -99,16 +99,15 @@ public struct SignaturePermit: Sendable {
     private var latest: UInt64 = 0
     private var isOpen = false
     private var connection: Connection?
-    /// A new connection is no surprise.
+    /// The next call may use a new connection without being a sign of a restart.
     public var expectsNewConnection: Bool { connection == nil && latest > 0 }
     /// The next call may come on any connection. For tests.
     var takesAnyConnection: Bool { connection == nil && state == .free }
     /// The latest question, and whether its answer still counts. It does not if something was signed since.
     private var asked: Question = 0
     private var answerCounts = false
-    public private(set) var wantsQuestion = false
-
-    public init() {}
+    /// The gate should ask nodeos for its head: see `ask`.
+    private(set) var wantsQuestion = false
 
     /// The signatures for a block that is not committed yet.
     public var outstanding: Issued? {
@@ -120,7 +119,7 @@ public struct SignaturePermit: Sendable {
 
     /// Decides about a new call, or again about the latest one while it has no response.
     /// - Parameter obstacle: why this peer may not produce at this moment; nil if it may.
-    public mutating func request(_ call: Call, obstacle: SigningObstacle?) -> Decision {
+    mutating func request(_ call: Call, obstacle: SigningObstacle?) -> Decision {
         if call.number > latest {
             begin(call)
         } else if call.number < latest || !isOpen {
@@ -141,8 +140,7 @@ public struct SignaturePermit: Sendable {
                     return .sign
                 }
                 // nodeos may now make a block with it, so the answer to an earlier question is out of date.
-                answerCounts = false
-                wantsQuestion = false
+                discardQuestion()
                 return .again(signature)
             }
             // The call for the earlier digest has ended.
@@ -164,13 +162,17 @@ public struct SignaturePermit: Sendable {
 
     private mutating func sign(_ call: Call, earlier: Issued?) {
         state = .signing(call, earlier: earlier)
+        discardQuestion()
+    }
+
+    private mutating func discardQuestion() {
         answerCounts = false
         wantsQuestion = false
     }
 
     /// The signature that `sign` asked for has been made.
     /// - Returns: whether it may be sent now. If not, nodeos no longer waits for it, and the permit is not used up.
-    public mutating func signed(_ call: Call, _ signature: Signature) -> Bool {
+    mutating func signed(_ call: Call, _ signature: Signature) -> Bool {
         guard case .signing(call, let earlier) = state else { return false }
         guard call.number == latest && isOpen else {
             abandon(call)
@@ -183,7 +185,7 @@ public struct SignaturePermit: Sendable {
     }
 
     /// The signature that `sign` asked for was not made, or is not sent because this peer may no longer produce.
-    public mutating func abandon(_ call: Call) {
+    mutating func abandon(_ call: Call) {
         guard case .signing(call, let earlier) = state else { return }
         if let earlier {
             state = .spent(earlier)
@@ -193,45 +195,43 @@ public struct SignaturePermit: Sendable {
     }
 
     /// The call has its response, or nodeos has closed the connection.
-    public mutating func ended(_ call: Call) {
+    mutating func ended(_ call: Call) {
         if call.number == latest { isOpen = false }
     }
 
-    /// The gate has closed the connection after a signature, so a new one is no sign of a restart; `mayHaveRestarted` is. A restart
-    /// that nobody notices has the same limited effect as in `confirmedPaused`.
-    public mutating func closedConnection() { connection = nil }
+    /// The gate has closed the connection after a signature, so a new one is no sign of a restart; `mayHaveRestarted`
+    /// is. A restart that nobody notices has the same limited effect as in `confirmedPaused`.
+    mutating func closedConnection() { connection = nil }
 
     /// nodeos may have been restarted since it was asked, and may have lost blocks.
-    public mutating func mayHaveRestarted() {
+    mutating func mayHaveRestarted() {
         answerCounts = false
         if state == .free { state = .unconfirmed }
     }
 
     /// The group committed a block with this signature.
-    public mutating func committed(_ signature: Signature) {
+    mutating func committed(_ signature: Signature) {
         guard case .spent(let issued) = state, issued.has(signature) else { return }
         state = .free
-        answerCounts = false
-        wantsQuestion = false
+        discardQuestion()
     }
 
     /// nodeos is known to be paused, so no signing call is in progress, and its head, read since then, is the committed
     /// head. That is as good as an answer to a question, so the next call may come on any connection. If nodeos
     /// restarts in between with fewer blocks, and so quickly that nobody notices, it gets one signature for a height
     /// that is already committed. That block never leaves this machine, and nodeos can undo one block.
-    public mutating func confirmedPaused() {
+    mutating func confirmedPaused() {
         switch state {
         case .spent, .unconfirmed: state = .free
         case .free: break
         case .signing: return
         }
         connection = nil
-        answerCounts = false
-        wantsQuestion = false
+        discardQuestion()
     }
 
     /// Numbers a question for nodeos's head that is sent now. Only the answer to the latest one counts.
-    public mutating func ask() -> Question {
+    mutating func ask() -> Question {
         asked += 1
         wantsQuestion = false
         answerCounts = true
@@ -240,7 +240,7 @@ public struct SignaturePermit: Sendable {
 
     /// nodeos's answer: its head, or nil if there was none.
     /// - Parameter committed: the group's head at this moment.
-    public mutating func answered(_ question: Question, head: BlockID?, committed: BlockID?) {
+    mutating func answered(_ question: Question, head: BlockID?, committed: BlockID?) {
         guard question == asked, answerCounts else { return }
         answerCounts = false
         guard let head, head == committed else { return }
@@ -255,7 +255,7 @@ public struct SignaturePermit: Sendable {
 public struct SigningObstacle: Hashable, Sendable {
     public enum Outlook: Hashable, Sendable {
         /// Usually over within milliseconds, like a lease that is renewed late.
-        case passing
+        case transient
         /// Another peer produces, or soon will, and nodeos is being paused.
         case standingBy
         case lasting

@@ -5,55 +5,58 @@ import HTTP
 import Keys
 import NIOCore
 
-/// Signs at once with a key in memory.
-public struct KeySigner: BlockSigner {
-    private let key: PrivateKey
-    private let eventLoop: any EventLoop
+/// A key that signs blocks, and where its private part is.
+public enum SigningKey: Sendable {
+    case local(PrivateKey)
+    /// The URL is that of keosd's `sign_digest`, including the path.
+    case keosd(HTTPURL, PublicKey)
 
-    public init(_ key: PrivateKey, eventLoop: any EventLoop) {
+    public var publicKey: PublicKey {
+        switch self {
+        case .local(let key): key.publicKey
+        case .keosd(_, let key): key
+        }
+    }
+}
+
+/// Signs with a key in memory, or through a keosd.
+public struct KeySigner: BlockSigner {
+    struct Failure: Error, CustomStringConvertible {
+        var description: String
+    }
+
+    /// Must be shorter than nodeos's `keosd-provider-timeout`.
+    private static let keosdTimeout = TimeAmount.milliseconds(250)
+
+    private let key: SigningKey
+    private let client: HTTPClient
+
+    public init(_ key: SigningKey, client: HTTPClient) {
         self.key = key
-        self.eventLoop = eventLoop
+        self.client = client
     }
 
     public var publicKey: PublicKey { key.publicKey }
 
     public func sign(_ digest: Checksum256) -> EventLoopFuture<Signature> {
-        eventLoop.makeCompletedFuture { try key.sign(digest) }
-    }
-}
-
-public struct KeosdSigner: BlockSigner {
-    public let publicKey: PublicKey
-    private let url: HTTPURL
-    private let client: HTTPClient
-    private let timeout: TimeAmount
-
-    public struct Failure: Error, CustomStringConvertible {
-        public var description: String
+        switch key {
+        case .local(let key): client.eventLoop.makeCompletedFuture { try key.sign(digest) }
+        case .keosd(let url, _): sign(digest, keosd: url)
+        }
     }
 
-    /// - Parameters:
-    ///   - url: the address of keosd's `sign_digest`, including the path.
-    ///   - timeout: must be shorter than nodeos's `keosd-provider-timeout`.
-    public init(url: HTTPURL, publicKey: PublicKey, client: HTTPClient, timeout: TimeAmount) {
-        self.url = url
-        self.publicKey = publicKey
-        self.client = client
-        self.timeout = timeout
-    }
-
-    public func sign(_ digest: Checksum256) -> EventLoopFuture<Signature> {
+    private func sign(_ digest: Checksum256, keosd url: HTTPURL) -> EventLoopFuture<Signature> {
         let body = ByteBuffer(string: "[\"\(digest)\",\"\(publicKey)\"]")
         let call = HTTPCall(
-            .POST, url, headers: ["content-type": "application/json"], body: body, timeout: timeout,
+            .POST, url, headers: ["content-type": "application/json"], body: body, timeout: Self.keosdTimeout,
             repetition: .harmless)
-        return client.send(call).flatMapThrowing { [url] answer in
+        return client.send(call).flatMapThrowing { answer in
             let text = String(buffer: answer.body)
             guard answer.status == .created || answer.status == .ok else {
                 throw Failure(description: "keosd at \(url) answers \(answer.status.code): is its wallet unlocked?")
             }
             guard text.count <= 200, let signature = try? Signature(text: text.filter { $0 != "\"" && $0 != "\n" })
-            else { throw Failure(description: "keosd at \(url) answers something that is no signature") }
+            else { throw Failure(description: "keosd at \(url) does not answer with a signature") }
             return signature
         }
     }

@@ -396,3 +396,19 @@ extension NodeosRequest {
         }
     }
 }
+
+extension FeedBlock {
+    /// A simulated block, which has no bytes.
+    init(id: BlockID, previous: BlockID) { self.init(id: id, previous: previous, bytes: [], headerSize: 0) }
+}
+
+extension NodeosRequest {
+    /// When a simulated call fails.
+    var timeout: Duration {
+        switch self {
+        case .info, .isPaused, .pause, .resume, .blockID, .previous: .milliseconds(1000)
+        case .rawBlock: .milliseconds(2000)
+        case .push: .milliseconds(5000)
+        }
+    }
+}

@@ -55,7 +55,7 @@ private final class SlowSigner: BlockSigner {
 /// A gate, to be used on its loop.
 private final class Bench {
     static let head = BlockID(number: 7, digest: .zero)
-    static let late = SigningObstacle("lease_expired", .passing)
+    static let late = SigningObstacle("lease_expired", .transient)
 
     let loop: any EventLoop
     let owner = Owner()
@@ -67,9 +67,9 @@ private final class Bench {
     init(_ loop: any EventLoop, _ keys: [String], _ wait: TimeAmount, _ pause: TimeAmount, isSlow: Bool) throws {
         self.loop = loop
         slow = SlowSigner(try PrivateKey(text: developmentKey), loop)
-        let signers = try keys.map { KeySigner(try PrivateKey(text: $0), eventLoop: loop) }
+        let signers = try keys.map { KeySigner(.local(try PrivateKey(text: $0)), client: HTTPClient(eventLoop: loop)) }
         gate = SignatureGate(
-            eventLoop: loop, signers: isSlow ? [slow] : signers, longestWait: wait, pauseBetweenVainWaits: pause,
+            eventLoop: loop, signers: isSlow ? [slow] : signers, longestWait: wait, waitCooldown: pause,
             owner: owner)
     }
 
@@ -254,7 +254,7 @@ private struct Stage {
         try await Stage(isSlow: true).turn { bench in
             bench.gate.confirmedPaused()
             let answer = bench.ask("a")
-            bench.slow.waiting[0].1.fail(KeosdSigner.Failure(description: "keosd is locked"))
+            bench.slow.waiting[0].1.fail(KeySigner.Failure(description: "keosd is locked"))
             bench.slow.waiting = []
             #expect(answer.response?.status == .internalServerError)
             #expect(answer.text.contains("signer_failed") && answer.text.contains("keosd is locked"))

@@ -156,7 +156,9 @@ private struct Bench {
         let wasWaiting = new.isWaiting
         let isLeaseLate = Int.random(in: 0..<6, using: &random) == 0
         let obstacle: SigningObstacle? =
-            if leads { isLeaseLate ? .init("lease_expired", .passing) : nil } else { .init("not_leader", .standingBy) }
+            if leads { isLeaseLate ? .init("lease_expired", .transient) : nil } else {
+                .init("not_leader", .standingBy)
+            }
         let decision = permit.request(new.call, obstacle: obstacle)
         let isAbandoned = abandoned.contains(new.call.number)
         switch decision {
@@ -176,7 +178,7 @@ private struct Bench {
             }
         case .refuse(let refusal):
             if refusal == .abandoned { refusedAsAbandoned += 1 }
-            if refusal.mayPass, Int.random(in: 0..<4, using: &random) > 0 {
+            if refusal.isTransient, Int.random(in: 0..<4, using: &random) > 0 {
                 new.isWaiting = true
                 pending.append(new)
             } else {
@@ -295,7 +297,7 @@ private struct Numbers: RandomNumberGenerator {
     @Test func aCallThatIsOverGetsNothingAndSpendsNothing() {
         var permit = SignaturePermit()
         permit.confirmedPaused()
-        let late = SigningObstacle("lease_expired", .passing)
+        let late = SigningObstacle("lease_expired", .transient)
         #expect(permit.request(Self.call(1), obstacle: late) == .refuse(.mayNotProduce(late)))
         permit.ended(Self.call(1))
         #expect(permit.request(Self.call(1), obstacle: nil) == .refuse(.abandoned))

@@ -9,30 +9,16 @@ import Keys
 
 /// The `nodeos` section of the configuration in the form that the gates need.
 struct AttachmentSettings {
-    struct Signer {
-        enum Key {
-            case here(PrivateKey)
-            case keosd(HTTPURL, PublicKey)
-
-            var publicKey: PublicKey {
-                switch self {
-                case .here(let key): key.publicKey
-                case .keosd(_, let key): key
-                }
-            }
-        }
-
-        var listen: HostPort
-        var keys: [Key]
-    }
-
     var http: HTTPURL
     /// The address of the producer API, if it differs.
     var producerHTTP: HTTPURL?
     var producers = GuardedProducers.all
     var p2p: NodeosSettings.P2P?
-    var signer: Signer?
+    var signer: (listen: HostPort, keys: [SigningKey])?
     var finalizer: FinalizerSettings?
+
+    /// The p2p address at which nodeos receives the group's blocks. 9876 is the default of its `p2p-listen-endpoint`.
+    var p2pAddress: HostPort { p2p?.node ?? HostPort(host: http.host, port: 9876) }
 
     /// Nil if no nodeos is configured.
     init?(_ configuration: Configuration) throws(AttachmentError) {
@@ -42,14 +28,12 @@ struct AttachmentSettings {
         producerHTTP = nodeos.producerHTTP.map { HTTPURL($0) }
         if case .only(let names) = nodeos.producers { producers = .only(Set(names.compactMap { try? Name($0) })) }
         p2p = nodeos.p2p
-        signer = try nodeos.signer.map { signer throws(AttachmentError) in
-            Signer(listen: signer.listen, keys: try signer.keys.map(Signer.Key.init))
-        }
+        if let signer = nodeos.signer { self.signer = (signer.listen, try signer.keys.map(SigningKey.init)) }
         finalizer = try nodeos.finalizer.map(FinalizerSettings.init)
     }
 }
 
-extension AttachmentSettings.Signer.Key {
+extension SigningKey {
     fileprivate init(_ key: NodeosSettings.Signer.Key) throws(AttachmentError) {
         switch key.source {
         case .keosd(let url):
@@ -63,7 +47,7 @@ extension AttachmentSettings.Signer.Key {
                     "the key in \(path) is that of \(found.publicKey), not of nodeos.signer's \(key.publicKey): give the file "
                         + "of the right key, or the key that nodeos's signature-provider names")
             }
-            self = .here(found)
+            self = .local(found)
         }
     }
 }
@@ -97,7 +81,7 @@ enum AttachmentError: Error, CustomStringConvertible {
     var description: String {
         switch self {
         case .key(let text): text
-        case .cannotLock(let reason): "whether another prodha guards this nodeos cannot be found out: \(reason)"
+        case .cannotLock(let reason): "cannot check whether another prodha guards this nodeos: \(reason)"
         case .guardedAlready(let url):
             "another prodha of this machine guards the nodeos at \(url); two would give it two signatures. End that one, "
                 + "or give this peer its own nodeos.http"
@@ -155,13 +139,9 @@ struct DebugHalt {
         file = String(text[text.index(after: colon)...])
     }
 
-    fileprivate func reached(_ step: Step) {
+    func at(_ step: Step) {
         if step == self.step, unlink(file) == 0 { raise(SIGSTOP) }
     }
-}
-
-extension DebugHalt? {
-    func at(_ step: DebugHalt.Step) { self?.reached(step) }
 }
 
 extension HTTPURL {

@@ -7,15 +7,14 @@ import Vocabulary
 // The local nodeos in status, log and metrics.
 
 extension NodeosStatus.Condition {
-    static let divergedWord = "diverged"
-
-    var word: String {
+    /// The name in the status document.
+    fileprivate var name: String {
         switch self {
         case .unreachable: "unreachable"
         case .wrongChain: "wrong_chain"
         case .unsupported: "unsupported"
         case .behind: "behind"
-        case .diverged: Self.divergedWord
+        case .diverged: "diverged"
         case .well: "well"
         }
     }
@@ -46,9 +45,10 @@ extension NodeosStatus {
 extension NodeosAttachment {
     var document: StatusDocument.Nodeos {
         let status = driver.status
+        // If there are several problems, the last one below is reported.
         var document = StatusDocument.Nodeos(
             http: "\(settings.http.scheme.rawValue)://\(settings.http.hostAndPort)", reachable: status.isReachable,
-            condition: status.condition.word, production: status.production.rawValue)
+            condition: status.condition.name, production: status.production.rawValue)
         document.chainID = status.chainID.map { "\($0)" }
         document.head = status.head.map { BlockReference(blockNum: $0.blockNumber, blockID: $0.hex) }
         document.lastIrreversibleBlockNum = status.irreversible?.blockNumber
@@ -71,7 +71,7 @@ extension NodeosAttachment {
                 + "other; give each nodeos a key of its own"
         }
         if isOrphaned, let superseder = node.replica.state.region.superseded?.by {
-            document.condition = NodeosStatus.Condition.divergedWord
+            document.condition = "diverged"
             document.problem =
                 "\(superseder.name) went on without what is irreversible here, and nodeos never undoes that: stop it, remove "
                 + "its data, and start it from a snapshot of the chain or from the genesis"

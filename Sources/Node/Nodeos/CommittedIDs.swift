@@ -4,7 +4,7 @@ import Antelope
 import Gate
 import ProducerHA
 
-/// Ids of committed blocks by height; the oldest make room.
+/// The ids of the latest committed blocks by height, with which the p2p gate judges blocks without reading the log.
 struct CommittedIDs {
     static let most = 20_000
 

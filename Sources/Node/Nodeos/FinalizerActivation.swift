@@ -24,53 +24,32 @@ struct FinalizerSettings {
 /// counts one key of each producer, but each nodeos has a key of its own. So another key must become active after the
 /// leader has changed, but not for a short hand-over.
 final class FinalizerActivation {
-    enum State {
-        case idle
-        /// This peer leads in this term.
-        case leading(Term)
-        case sending(Term)
-        case done(Term)
-    }
-
-    typealias ActivationDocument = StatusDocument.FinalizerActivation
-
     /// Time before the next attempt, and limit for its result. A transaction is valid for a minute.
     static let retry = TimeAmount.minutes(1)
     static let timeout = Duration.seconds(60)
 
     private let settings: FinalizerSettings
-    private unowned let attachment: NodeosAttachment
-    private var node: Node { attachment.node }
-    private var state = State.idle
+    private unowned let node: Node
+    /// The term in which this peer leads; nil if it does not lead.
+    private var term: Term?
     private var timer: Scheduled<Void>?
-    private(set) var document: ActivationDocument
+    private(set) var document: StatusDocument.FinalizerActivation
 
-    private typealias Outcome = TransactionTracker.Answer
-
-    init(_ settings: FinalizerSettings, _ attachment: NodeosAttachment) {
+    init(_ settings: FinalizerSettings, node: Node) {
         self.settings = settings
-        self.attachment = attachment
-        document = ActivationDocument(finalizerKey: settings.finalizerKey, state: .waiting)
+        self.node = node
+        document = .init(finalizerKey: settings.finalizerKey, state: .waiting)
     }
 
     /// Must be called after anything that may have changed the leader.
     func follow() {
         let raft = node.replica.raft
         let term = raft.role == .leader ? raft.hardState.term : nil
-        switch state {
-        case .idle: break
-        case .leading(let since), .sending(let since), .done(let since):
-            if term == since { return }
-        }
+        if term == nil { document.state = .waiting }
+        guard term != self.term else { return }
+        self.term = term
         timer?.cancel()
-        timer = nil
-        guard let term else {
-            state = .idle
-            document.state = .waiting
-            return
-        }
-        state = .leading(term)
-        wait(TimeAmount.nanoseconds(settings.delay.inNanoseconds))
+        if term != nil { wait(TimeAmount(settings.delay)) }
     }
 
     func stop() { timer?.cancel() }
@@ -80,7 +59,7 @@ final class FinalizerActivation {
     }
 
     private func send() {
-        guard case .leading(let term) = state else { return }
+        guard let term else { return }
         guard node.obstacle(at: Clock.now()) == nil, let head = node.replica.state.head?.block,
             let chain = node.replica.state.chainID
         else { return wait(.seconds(1)) }
@@ -95,7 +74,6 @@ final class FinalizerActivation {
                 action: try Name("actfinkey"), actor: settings.account,
                 permission: settings.permission, data: data, chainID: chain, reference: head.id,
                 expiration: UInt32(clamping: now / 1000 + 60))
-            state = .sending(term)
             document.state = .sent
             node.transactions.handIn(
                 .sendTransaction, Array(transaction.utf8),
@@ -108,7 +86,7 @@ final class FinalizerActivation {
         }
     }
 
-    private func ended(_ answer: Outcome, _ term: Term) {
+    private func ended(_ answer: TransactionTracker.Answer, _ term: Term) {
         switch answer {
         case .committed(let transaction, _):
             document.transactionID = "\(transaction.receipt.id)"
@@ -117,7 +95,6 @@ final class FinalizerActivation {
             node.logger.notice(
                 "activated the finalizer key of this peer's nodeos",
                 metadata: ["finalizer_key": "\(settings.finalizerKey)", "transaction_id": "\(transaction.receipt.id)"])
-            if case .sending(term) = state { state = .done(term) }
         case .nodeos(let reply): failed(NodeosFailure.text(of: reply.body), term)
         // No block can contain it any more, and a minute has passed.
         case .expired: failed("the transaction expired before a block had it", term, retry: .seconds(1))
@@ -132,8 +109,6 @@ final class FinalizerActivation {
                 metadata: ["finalizer_key": "\(settings.finalizerKey)"])
         }
         (document.state, document.problem) = (.failed, why)
-        guard case .sending(term) = state else { return }
-        state = .leading(term)
-        wait(retry)
+        if term == self.term { wait(retry) }
     }
 }

@@ -5,13 +5,13 @@ import Gate
 import ProducerHA
 import Raft
 
-// The gates' questions, answered from memory.
+// Supplies the facts on which the signature gate and the p2p gate decide. All of them come from memory.
 
 extension NodeosAttachment: SignatureGateOwner {
     func obstacleToSigning() -> SigningObstacle? {
         node.obstacle(at: Clock.now()).map { obstacle in
-            // A lease that is late by some milliseconds. When it stays away the obstacle is another one.
-            if obstacle == .leaseExpired { return SigningObstacle("\(obstacle)", .passing) }
+            // The lease is some milliseconds late. If it does not return, another obstacle takes its place.
+            if obstacle == .leaseExpired { return SigningObstacle("\(obstacle)", .transient) }
             return SigningObstacle("\(obstacle)", obstacle.isOfNodeos ? .lasting : .standingBy)
         }
     }
@@ -23,7 +23,7 @@ extension NodeosAttachment: SignatureGateOwner {
         let now = Clock.now()
         overdue.sawSigningRequest(at: now)
         if signatures?.trouble == nil { troubleSeen = nil } else { troubleSeen = (troubleSeen?.first ?? now, now) }
-        if !isRefused { halt.at(.signed) }
+        if !isRefused { halt?.at(.signed) }
     }
 }
 
@@ -31,7 +31,7 @@ extension NodeosAttachment: P2PGateOwner {
     var chainID: Checksum256? { driver.status.chainID }
 
     var isNodeosReady: Bool {
-        (driver.isKnownPaused || driver.status.production == .resumed) && !publicBlocks.isUnderWay
+        (driver.isKnownPaused || driver.status.production == .resumed) && !publicBlocks.isSearching
     }
 
     private func height(of id: BlockID) -> P2PHeight {
@@ -78,7 +78,7 @@ extension NodeosAttachment: P2PGateOwner {
         let verdict = P2PGateRule.incoming(
             block.id, isGuarded: settings.producers.contains(block.header.producer), height: height(of: block.id),
             isActive: isActive, production: production, nodeosHasIt: nodeosHasIt)
-        if verdict == .pass, state.region.epoch > 0, state.region.activity == .standby { publicBlocks.cameIn(block) }
+        if verdict == .pass, state.region.epoch > 0, state.region.activity == .standby { publicBlocks.received(block) }
         return verdict
     }
 
@@ -92,7 +92,7 @@ extension NodeosAttachment: P2PGateOwner {
     }
 
     func held(block: SignedBlockView) {
-        halt.at(.held)
+        halt?.at(.held)
         // Blocks signed before this process started, or elsewhere, are proposed by the driver if they fit.
         guard node.replica.raft.role == .leader, let signature = block.signature, signatures?.gave(signature) ?? true
         else { return }

@@ -6,6 +6,8 @@ import NIOCore
 import ProducerHA
 import Raft
 
+// Finds the block at which a new group, or a region that becomes active, continues the chain.
+
 extension NodeosAttachment {
     /// The group or the region must start, but the first block is not known yet.
     var isBootstrapping: Bool { node.replica.need != nil || activation != nil }
@@ -68,25 +70,25 @@ extension NodeosAttachment {
         let others = node.nodeosReports.values.filter { $0.chainID == chainID }
         let irreversible = (others.map(\.irreversible) + [driver.status.irreversible?.blockNumber ?? 0]).max() ?? 0
         let heads = others.compactMap(\.places.first) + [driver.status.head].compactMap { $0 }
-        bootstrap.look(Set(heads), at: now)
+        bootstrap.observe(Set(heads), at: now)
         guard driver.isKnownPaused else { return }
         // All nodeos of the group are paused. If heads still move, somebody else makes blocks.
-        guard settings.producers != .all || activation?.isForced == true || bootstrap.hasStoodStill(now) else {
-            if bootstrap.isLate(now) {
+        guard settings.producers != .all || activation?.isForced == true || bootstrap.areHeadsStable(now) else {
+            if bootstrap.shouldWarn(now) {
                 node.logger.warning(
                     "the group cannot start while another nodeos makes blocks: pause that nodeos")
             }
             return
         }
-        guard others.count >= node.linkedPeers || activation?.isForced == true || bootstrap.isPatienceOver(now),
+        guard others.count >= node.linkedPeers || activation?.isForced == true || bootstrap.isReportWaitOver(now),
             others.count + 1 >= node.quorum
         else { return }
         let base = places.ids.filter { id in
             id.blockNumber >= irreversible
                 && others.count { $0.places.contains(id) } + 1 >= node.quorum
         }.max { $0.blockNumber < $1.blockNumber }
-        // The group never abandons its own committed blocks.
         guard let base else { return }
+        // The group never abandons its own committed blocks.
         if activation?.isForced != true {
             guard base.blockNumber >= state.head?.block.number ?? 0 else { return }
             if base.blockNumber == state.head?.block.number, base != state.head?.block.id { return }
@@ -128,29 +130,29 @@ struct Activation {
 /// What the leader has observed of the chain before the group starts.
 struct BootstrapProgress {
     /// How long all heads must stand still: four slots.
-    static let stillness = Duration.seconds(2)
+    static let stableTime = Duration.seconds(2)
     /// How long the leader waits for reports of connected peers.
-    static let patience = Duration.seconds(5)
+    static let reportWait = Duration.seconds(5)
 
     private var heads: Set<BlockID> = []
     private var since: Instant?
-    private var stoodSince: Instant?
-    private var lateness = OnceAMinute()
+    private var stableSince: Instant?
+    private var warnings = OnceAMinute()
 
-    mutating func look(_ new: Set<BlockID>, at now: Instant) {
+    mutating func observe(_ new: Set<BlockID>, at now: Instant) {
         since = since ?? now
-        guard new != heads || stoodSince == nil else { return }
+        guard new != heads || stableSince == nil else { return }
         heads = new
-        stoodSince = now
+        stableSince = now
     }
 
-    func hasStoodStill(_ now: Instant) -> Bool { stoodSince.map { now - $0 >= Self.stillness } ?? false }
-    func isPatienceOver(_ now: Instant) -> Bool { since.map { now - $0 >= Self.patience } ?? false }
+    func areHeadsStable(_ now: Instant) -> Bool { stableSince.map { now - $0 >= Self.stableTime } ?? false }
+    func isReportWaitOver(_ now: Instant) -> Bool { since.map { now - $0 >= Self.reportWait } ?? false }
 
     /// True once a minute if the start takes long.
-    mutating func isLate(_ now: Instant) -> Bool {
+    mutating func shouldWarn(_ now: Instant) -> Bool {
         guard let since, now - since >= .seconds(10) else { return false }
-        return lateness.isDue(now)
+        return warnings.isDue(now)
     }
 }
 

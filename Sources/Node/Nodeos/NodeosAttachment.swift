@@ -62,7 +62,7 @@ final class NodeosAttachment: NodeosDriverOwner {
     private(set) var finalizerActivation: FinalizerActivation?
     /// nodeos's block that was not proposed because of its time stamp.
     private(set) var stampedAhead: BlockID?
-    /// Logged only once, however often it is proposed.
+    /// The block that the group refused last. It is logged only once, however often it is proposed.
     private var lastRefused: BlockID?
 
     /// How long a signing request may wait for permission. nodeos waits for `keosd-provider-timeout`, for which the
@@ -71,7 +71,7 @@ final class NodeosAttachment: NodeosDriverOwner {
     /// How long a hand-over waits for the last signed block.
     static let drainTime = TimeAmount.milliseconds(300)
 
-    /// Fails if another process on this machine uses the same nodeos, or if the key cannot be used.
+    /// Fails if another process on this machine uses the same nodeos.
     init(_ settings: AttachmentSettings, node: Node, halt: DebugHalt?) throws {
         self.settings = settings
         self.node = node
@@ -84,13 +84,7 @@ final class NodeosAttachment: NodeosDriverOwner {
         client = NodeosClient(
             url: settings.http, producerURL: settings.producerHTTP, client: http, feed: feed)
         if let signer = settings.signer {
-            let signers = signer.keys.map { key -> any BlockSigner in
-                switch key {
-                case .here(let key): KeySigner(key, eventLoop: node.eventLoop)
-                case .keosd(let url, let publicKey):
-                    KeosdSigner(url: url, publicKey: publicKey, client: http, timeout: .milliseconds(250))
-                }
-            }
+            let signers = signer.keys.map { KeySigner($0, client: http) }
             signatures = SignatureGate(
                 eventLoop: node.eventLoop, signers: signers, longestWait: Self.signatureWait, owner: self)
         }
@@ -99,7 +93,7 @@ final class NodeosAttachment: NodeosDriverOwner {
                 eventLoop: node.eventLoop, settings: settings, owner: self, logger: node.logger,
                 wallClock: Clock.unixMilliseconds)
         }
-        finalizerActivation = settings.finalizer.map { FinalizerActivation($0, self) }
+        finalizerActivation = settings.finalizer.map { FinalizerActivation($0, node: node) }
     }
 
     // MARK: - Start and end
@@ -108,8 +102,7 @@ final class NodeosAttachment: NodeosDriverOwner {
     func start() -> EventLoopFuture<Void> {
         driver.start()
         follow(Clock.now())
-        var started = node.eventLoop.makeSucceededVoidFuture()
-        if let p2p { started = p2p.start() }
+        let started = p2p?.start() ?? node.eventLoop.makeSucceededVoidFuture()
         guard let signer = settings.signer else { return started }
         let server = makeSigningServer()
         signingServer = server
@@ -122,7 +115,7 @@ final class NodeosAttachment: NodeosDriverOwner {
         leaseCheck?.cancel()
         finalizerActivation?.stop()
         let loop = node.eventLoop
-        return pauseAtEnd().assumeIsolated().flatMap { [self] in
+        return waitUntilPaused().assumeIsolated().flatMap { [self] in
             driver.stop()
             feed.stop()
             return signingServer?.stop() ?? loop.makeSucceededVoidFuture()
@@ -130,17 +123,17 @@ final class NodeosAttachment: NodeosDriverOwner {
             .flatMap { [self] in http.close() }.nonisolated()
     }
 
-    private func pauseAtEnd() -> EventLoopFuture<Void> {
+    private func waitUntilPaused() -> EventLoopFuture<Void> {
         let loop = node.eventLoop
         let promise = loop.makePromise(of: Void.self)
         let deadline = NIODeadline.now() + .seconds(1)
-        func look() {
+        func poll() {
             guard !driver.isKnownPaused, driver.status.isReachable, NIODeadline.now() < deadline else {
                 return promise.succeed()
             }
-            loop.assumeIsolated().scheduleTask(in: .milliseconds(10)) { look() }
+            loop.assumeIsolated().scheduleTask(in: .milliseconds(10)) { poll() }
         }
-        look()
+        poll()
         return promise.futureResult
     }
 
@@ -217,7 +210,7 @@ final class NodeosAttachment: NodeosDriverOwner {
 
     /// A block was committed and applied. Must be called in the order of the log.
     func applied(_ bytes: [UInt8], _ block: BlockRef) {
-        halt.at(.committed)
+        halt?.at(.committed)
         committedIDs.insert(block.id)
         votes.sawBlock(lastVote: p2p?.lastVoteReceived, now: .now())
         handOvers.reset()
@@ -227,22 +220,20 @@ final class NodeosAttachment: NodeosDriverOwner {
             node.logger.critical("block \(block.number) was committed but cannot be sent: \(error)")
         }
         if let signatures, let signature = (try? FeedBlock(bytes))?.signature { signatures.committed(signature) }
-        halt.at(.released)
+        halt?.at(.released)
         lastBlockAt = node.replica.raft.role == .leader ? Clock.now() : nil
         endWaitForBlock()
         endDrain()
     }
 
-    /// The state came from a snapshot.
+    /// The state, whose head is `head`, was restored from a snapshot.
     func restored(_ head: Head?) {
         committedIDs.removeAll()
-        committedIDs.lostFrom = node.replica.state.region.superseded?.lostFrom
-        guard let head else { return }
-        committedIDs.insert(head.block.id)
-        if let signature = (try? FeedBlock(head.bytes))?.signature { signatures?.committed(signature) }
+        prepareCommittedIDs()
+        if let head, let signature = (try? FeedBlock(head.bytes))?.signature { signatures?.committed(signature) }
     }
 
-    /// What is known before the log has been read.
+    /// Records the committed ids that the state shows without the log.
     func prepareCommittedIDs() {
         committedIDs.lostFrom = node.replica.state.region.superseded?.lostFrom
         if let head = node.replica.state.head { committedIDs.insert(head.block.id) }
@@ -284,14 +275,12 @@ final class NodeosAttachment: NodeosDriverOwner {
             driver.handle(.notCommitted(block.id))
             guard lastRefused != block.id else { return }
             lastRefused = block.id
+            let message = "nodeos's block \(block.number) was not committed: \(refusal)"
             node.events.emit(
-                .nodeos, "nodeos's block \(block.number) was not committed: \(refusal)",
-                ["block_num": .integer(Int64(block.number)), "block_id": .string(block.id.hex)])
-            node.logger.warning(
-                "nodeos's block \(block.number) was not committed: \(refusal)",
-                metadata: ["id": "\(block.id.hex)"])
+                .nodeos, message, ["block_num": .integer(Int64(block.number)), "block_id": .string(block.id.hex)])
+            node.logger.warning("\(message)", metadata: ["id": "\(block.id.hex)"])
         }
-        halt.at(.proposed)
+        halt?.at(.proposed)
     }
 
     /// This gate made the block's signature, and the group has not committed the block yet.
@@ -365,12 +354,4 @@ final class NodeosAttachment: NodeosDriverOwner {
             return status.isWithoutVotes ? .nodeosWithoutVotes : nil
         }
     }
-}
-
-extension AttachmentSettings {
-    /// nodeos's default for `p2p-listen-endpoint`.
-    private static let defaultP2PPort = 9876
-
-    /// The p2p address at which nodeos receives the group's blocks.
-    var p2pAddress: HostPort { p2p?.node ?? HostPort(host: http.host, port: Self.defaultP2PPort) }
 }

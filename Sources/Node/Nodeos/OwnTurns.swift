@@ -5,11 +5,12 @@ import Gate
 import NIOCore
 import Raft
 
-/// When the guarded producers make blocks, on a chain with several producers. What can be planned happens between their turns.
+/// When the guarded producers make blocks, on a chain with several producers. Planned hand-overs happen between their
+/// turns.
 struct OwnTurns {
-    /// So much time before a turn nothing is begun any more, in milliseconds: whoever takes over is ready by then.
-    static let room: Int64 = 4_000
-    /// The schedule changes seldom.
+    /// No hand-over starts within this many milliseconds before a turn, so that the successor is ready in time.
+    static let margin: Int64 = 4_000
+    /// How long the schedule is cached. It rarely changes.
     static let validity = Duration.seconds(10)
 
     fileprivate(set) var schedule: ProducerSchedule?
@@ -17,7 +18,7 @@ struct OwnTurns {
 }
 
 extension NodeosAttachment {
-    /// To be called while nodeos answers.
+    /// Reads the producer schedule from nodeos, unless the cached one is recent.
     func readSchedule() {
         let now = Clock.now()
         guard settings.producers != .all, turns.askedAt.map({ now - $0 > OwnTurns.validity }) ?? true else { return }
@@ -37,7 +38,7 @@ extension Node {
             let schedule = attachment.turns.schedule
         else { return nil }
         return schedule.wait(
-            of: attachment.settings.producers.contains, at: Clock.unixMilliseconds(), room: OwnTurns.room
+            of: attachment.settings.producers.contains, at: Clock.unixMilliseconds(), room: OwnTurns.margin
         ).map { .milliseconds($0) }
     }
 }

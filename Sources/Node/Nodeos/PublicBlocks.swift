@@ -9,12 +9,12 @@ import NIOCore
 /// nodeos can undo them, nothing else distinguishes them from abandoned ones.
 struct PublicBlocks {
     /// nodeos stops 3600 blocks above its last irreversible one.
-    static let most = 8192
+    static let capacity = 8192
     /// Blocks whose parent is searched for at the same time. Only nodes that send one branch after the other cause
     /// more.
-    private static let mostOrphans = 16
+    private static let maxOrphans = 16
 
-    private var ids = RecentIDs<BlockID>(limit: most)
+    private var ids = RecentIDs<BlockID>(limit: capacity)
     /// The parents of these blocks are unknown.
     private(set) var orphans: [BlockID] = []
 
@@ -26,7 +26,7 @@ struct PublicBlocks {
         var id = id
         while id.blockNumber > floor, ids.insert(id) {
             guard let next = previous(id) else {
-                if orphans.count == Self.mostOrphans { orphans.removeFirst() }
+                if orphans.count == Self.maxOrphans { orphans.removeFirst() }
                 return orphans.append(id)
             }
             id = next
@@ -61,18 +61,18 @@ final class PublicBlockSearch {
 
     init(_ attachment: NodeosAttachment) { self.attachment = attachment }
 
-    /// The answer that is being waited for may release blocks that would be held back now.
-    var isUnderWay: Bool { isAsking && !isStuck }
+    /// A pending call may release blocks that would be held back now.
+    var isSearching: Bool { isAsking && !isStuck }
 
     func contains(_ id: BlockID) -> Bool { blocks.contains(id) }
 
     private var floor: UInt32? { attachment.driver.status.irreversible?.blockNumber }
 
     /// A block that arrived on standby. Another region made it and had published it before.
-    func cameIn(_ block: SignedBlockView) {
+    func received(_ block: SignedBlockView) {
         guard let floor else { return }
         blocks.insert(block.id, above: floor) { $0 == block.id ? block.header.previous : nil }
-        goOn()
+        requestNextParent()
     }
 
     /// Must be called after anything that may have changed the region, the group's head or nodeos's head.
@@ -86,7 +86,7 @@ final class PublicBlockSearch {
         if let head = state.head?.block, !new.isSuperseded, let floor {
             blocks.insert(head.id, above: floor) { $0 == head.id ? head.previous : logged(before: $0) }
         }
-        goOn()
+        requestNextParent()
     }
 
     private func logged(before id: BlockID) -> BlockID? {
@@ -99,7 +99,7 @@ final class PublicBlockSearch {
         follow()
     }
 
-    private func goOn() {
+    private func requestNextParent() {
         guard !isAsking, !isStuck, let floor, attachment.driver.status.isReachable else { return }
         blocks.drop(orphansUpTo: floor)
         guard let id = blocks.orphans.last else { return }
@@ -112,7 +112,7 @@ final class PublicBlockSearch {
             } else {
                 isStuck = true
             }
-            goOn()
+            requestNextParent()
         }
     }
 }
