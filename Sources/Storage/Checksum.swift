@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-/// Detects damage on the disk; SQLite itself checks only its write-ahead log. It is no protection against deliberate changes. Each step
-/// maps different words to different values, so damage to a single word is always detected.
+/// Detects damage on the disk; SQLite itself checks only its write-ahead log. It is no protection against deliberate
+/// changes. Each step maps different words to different values, so damage to a single word is always detected.
 struct Checksum {
     private var state: UInt64 = 0x7072_6f64_6861_2d31
 
@@ -19,17 +19,17 @@ struct Checksum {
         return sum.value
     }
 
-    mutating func add(_ word: UInt64) {
+    private mutating func add(_ word: UInt64) {
         state = (state ^ word) &* 0x9e37_79b9_7f4a_7c15
         state ^= state >> 32
     }
 
-    mutating func add(_ value: Int64?) {
+    private mutating func add(_ value: Int64?) {
         add(value == nil ? 0 : 1 as UInt64)
         add(UInt64(bitPattern: value ?? 0))
     }
 
-    mutating func add(_ bytes: [UInt8]) {
+    private mutating func add(_ bytes: [UInt8]) {
         add(UInt64(bytes.count))
         bytes.withUnsafeBytes { bytes in
             let whole = bytes.count & ~7

@@ -14,9 +14,9 @@ public final class DataDirectory {
         try Self.make(path)
         let file = path + "/lock"
         let descriptor = open(file, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
-        guard descriptor >= 0 else { throw Self.cannotOpen(file) }
+        guard descriptor >= 0 else { throw .fromErrno(file) }
         guard flock(descriptor, LOCK_EX | LOCK_NB) == 0 else {
-            let error = errno == EWOULDBLOCK ? .inUse(directory: path) : Self.cannotOpen(file)
+            let error: StoreError = errno == EWOULDBLOCK ? .inUse(directory: path) : .fromErrno(file)
             close(descriptor)
             throw error
         }
@@ -40,7 +40,7 @@ public final class DataDirectory {
             if mkdir(made, 0o750) == 0 {
                 try sync(parent)
             } else if errno != EEXIST {
-                throw cannotOpen(path)
+                throw .fromErrno(path)
             }
         }
     }
@@ -48,12 +48,8 @@ public final class DataDirectory {
     /// Makes the names in a directory durable. SQLite does this for its own files.
     private static func sync(_ directory: String) throws(StoreError) {
         let descriptor = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-        guard descriptor >= 0 else { throw cannotOpen(directory) }
+        guard descriptor >= 0 else { throw .fromErrno(directory) }
         defer { close(descriptor) }
-        guard fsync(descriptor) == 0 else { throw cannotOpen(directory) }
-    }
-
-    private static func cannotOpen(_ path: String) -> StoreError {
-        .cannotOpen(path: path, reason: String(cString: strerror(errno)))
+        guard fsync(descriptor) == 0 else { throw .fromErrno(directory) }
     }
 }

@@ -8,28 +8,18 @@ final class File {
     private let path: String
     private let file: UnsafeMutablePointer<sqlite3_file>
 
-    enum Access {
-        case read, write
-
-        fileprivate var flag: CInt {
-            switch self {
-            case .read: SQLITE_OPEN_READONLY
-            case .write: SQLITE_OPEN_READWRITE
-            }
-        }
-    }
-
     /// - Parameter vfs: the name of a registered VFS; nil for the system's files.
     /// - Returns: nil if the file is missing or empty.
-    init?(_ path: String, vfs: String?, _ access: Access) throws(StoreError) {
+    init?(_ path: String, vfs: String?, writable: Bool) throws(StoreError) {
+        let mode = writable ? SQLITE_OPEN_READWRITE : SQLITE_OPEN_READONLY
         guard let system = sqlite3_vfs_find(vfs) else { throw .cannotOpen(path: path, reason: "there is no such VFS") }
         // Opened as a log: closing a database's file would release the locks of other connections.
-        let room = UnsafeMutableRawPointer.allocate(byteCount: Int(system.pointee.szOsFile), alignment: 16)
-        let file = room.initializeMemory(as: sqlite3_file.self, to: sqlite3_file())
+        let memory = UnsafeMutableRawPointer.allocate(byteCount: Int(system.pointee.szOsFile), alignment: 16)
+        let file = memory.initializeMemory(as: sqlite3_file.self, to: sqlite3_file())
         var opened: CInt = 0
-        let code = system.pointee.xOpen?(system, path, file, access.flag | SQLITE_OPEN_WAL, &opened) ?? SQLITE_MISUSE
+        let code = system.pointee.xOpen?(system, path, file, mode | SQLITE_OPEN_WAL, &opened) ?? SQLITE_MISUSE
         guard code == SQLITE_OK else {
-            room.deallocate()
+            memory.deallocate()
             var exists: CInt = 0
             let known = system.pointee.xAccess?(system, path, SQLITE_ACCESS_EXISTS, &exists)
             if known == SQLITE_OK && exists == 0 { return nil }
@@ -38,7 +28,7 @@ final class File {
         self.path = path
         self.file = file
         // From here on, `deinit` closes the file. SQLite opens a file for reading if it may not be written.
-        guard opened & access.flag != 0 else { throw .cannotOpen(path: path, reason: "it may not be written") }
+        guard opened & mode != 0 else { throw .cannotOpen(path: path, reason: "it may not be written") }
         if try size() == 0 { return nil }
     }
 
@@ -54,8 +44,8 @@ final class File {
         return Int(size)
     }
 
-    /// Makes the present content durable. A sync alone is not enough: after a failed one, the system may take data for written that never
-    /// reached the disk. So everything is written again.
+    /// Makes the present content durable by writing it again. A sync alone is not enough: after a failed sync, the
+    /// kernel may consider pages clean that never reached the disk.
     func rewrite() throws(StoreError) {
         let size = try size()
         // SQLite's unix VFS takes no more than 128 kB at a time.

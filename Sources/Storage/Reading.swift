@@ -3,6 +3,7 @@
 import ProducerHA
 import Raft
 
+/// Reads the snapshot and the log, and verifies their checksums.
 extension Store {
     /// Everything in the store except the entries.
     public struct Contents: Sendable {
@@ -14,8 +15,8 @@ extension Store {
         public var flag: FlagRecord
     }
 
-    /// Reads everything once, and checks that it is consistent. After an error, the snapshot and entries that were passed on must not be
-    /// used.
+    /// Reads everything once, and checks that it is consistent. After an error, the snapshot and entries that were
+    /// passed on must not be used.
     /// - Parameters:
     ///   - restore: gets the snapshot, before any entry.
     ///   - visit: gets each entry above the snapshot, in order.
@@ -40,7 +41,7 @@ extension Store {
             note(outline.entry)
             return true
         }
-        try whole(from: snapshotIndex + 1, through: .max) { (entry) throws(StoreError) in
+        try verifiedEntries(from: snapshotIndex + 1, through: .max) { (entry) throws(StoreError) in
             note(entry)
             try visit(entry)
             return true
@@ -60,35 +61,29 @@ extension Store {
     }
 
     private func snapshot() throws(StoreError) -> Snapshot? {
-        var snapshot: Snapshot?
-        try database.query("SELECT i, term, state_sum, sum, state FROM snapshot") { (row) throws(StoreError) in
+        try database.firstRow("SELECT i, term, state_sum, sum, state FROM snapshot") { (row) throws(StoreError) in
             let found = Snapshot(index: row.number(0), term: row.number(1), state: row.blob(4))
             guard row.signed(3) == row.checksum(0..<3), row.signed(2) == Checksum.of(found.state) else {
                 throw damaged("the snapshot is not what was written")
             }
-            snapshot = found
-            return false
+            return found
         }
-        return snapshot
     }
 
     /// The hard state as it was last written.
     public var ownState: HardState { peer.state }
 
+    /// The indices of the log's entries; nil if it is empty.
     public func keptRange() throws(StoreError) -> ClosedRange<LogIndex>? {
-        var range: ClosedRange<LogIndex>?
-        try database.query("SELECT MIN(i), MAX(i) FROM entry WHERE i > \(Int64(clamping: peer.base.index))") { row in
-            if row.signed(0) != nil, row.number(0) <= row.number(1) { range = row.number(0)...row.number(1) }
-            return false
-        }
-        return range
+        let bounds = try database.entryBounds("WHERE i > \(Int64(clamping: peer.base.index))")
+        return bounds.flatMap { $0.first <= $0.last ? $0.first...$0.last : nil }
     }
 
     /// Consecutive entries with at most `bytes` of payload, but at least one. Empty if `first` was dropped.
     public func entries(from first: LogIndex, through last: LogIndex, bytes: Int = .max) throws(StoreError) -> [Entry] {
         var entries: [Entry] = []
         var size = 0
-        try whole(from: first, through: last) { (entry) throws(StoreError) in
+        try verifiedEntries(from: first, through: last) { (entry) throws(StoreError) in
             size += entry.payload.count
             if size > bytes && !entries.isEmpty { return false }
             entries.append(entry)
@@ -98,7 +93,7 @@ extension Store {
     }
 
     /// Passes on consecutive entries until `body` returns false.
-    private func whole(
+    private func verifiedEntries(
         from first: LogIndex, through last: LogIndex, _ body: (Entry) throws(StoreError) -> Bool
     ) throws(StoreError) {
         try read(select, from: first, through: last) { (outline, payloadSum) throws(StoreError) in
@@ -110,7 +105,8 @@ extension Store {
         }
     }
 
-    /// Consecutive entries with only the first `prefix` bytes of their payloads, which are not checked. Empty if `first` was dropped.
+    /// Consecutive entries with only the first `prefix` bytes of their payloads, which are not checked. Empty if
+    /// `first` was dropped.
     public func outlines(
         from first: LogIndex, through last: LogIndex, prefix: Int, _ body: (EntryOutline) -> Bool
     ) throws(StoreError) {

@@ -3,6 +3,7 @@
 import ProducerHA
 import Raft
 
+/// The state with which a peer restarts.
 public struct Recovery: Sendable {
     public var replica: Replica
 
@@ -13,7 +14,7 @@ public struct Recovery: Sendable {
         var state = GroupState()
         var blocks = BlockIndex()
         var tail: [Entry] = []
-        let own = store.ownState.commit
+        let commit = store.ownState.commit
         let contents = try store.contents { (snapshot) throws(StoreError) in
             guard let snapshot else { return }
             guard let kept = GroupState(snapshot) else {
@@ -22,13 +23,13 @@ public struct Recovery: Sendable {
             state = kept
             blocks = try Self.blocks(of: store, after: store.peer.base.index, through: state)
         } _: { (entry) throws(StoreError) in
-            if entry.index > own {
+            if entry.index > commit {
                 tail.append(entry)
             } else if state.apply(entry) == .accepted {
                 blocks.applied(entry, leaving: state.head)
             }
         }
-        // Since their first change the log has them.
+        // The configured members must match the stored ones only until the log defines the members.
         if let changed = store.changedShape, state.members == nil { throw changed }
         var hardState = contents.hardState
         hardState.commit = max(hardState.commit, state.index)
@@ -44,7 +45,7 @@ public struct Recovery: Sendable {
             flag: contents.flag)
     }
 
-    /// The blocks in the entries that the snapshot already includes.
+    /// Indexes the blocks of entries that are still in the log, although the snapshot includes them.
     private static func blocks(
         of store: Store, after base: LogIndex, through state: GroupState
     ) throws(StoreError) -> BlockIndex {

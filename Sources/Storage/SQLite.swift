@@ -3,23 +3,23 @@
 import CSQLite
 import Glibc
 
-/// One connection. Only one thread at a time may use it.
+/// A connection to an SQLite database. Only one thread at a time may use it.
 final class Database {
     let path: String
     private var handle: OpaquePointer?
     private var statements: [Statement] = []
     /// Pages in the write-ahead log after the last commit.
     private(set) var logPages = 0
-    /// After this error, nobody knows what is on the disk, so nothing more is written.
-    private var lost: StoreError?
+    /// After this error the state of the disk is unknown, so nothing more is written.
+    private var fatalFailure: StoreError?
     private var begin, commit: Statement?
 
     /// - Parameter vfs: the name of a registered VFS; nil for the system's files.
     init(path: String, vfs: String? = nil) throws(StoreError) {
         self.path = path
         // SQLite takes a file of at most one byte for a new database, and would delete its log.
-        if let log = try File(path + "-wal", vfs: vfs, .write) {
-            guard let database = try File(path, vfs: vfs, .read), try database.size() > 1 else {
+        if let log = try File(path + "-wal", vfs: vfs, writable: true) {
+            guard let database = try File(path, vfs: vfs, writable: false), try database.size() > 1 else {
                 throw .damaged(path: path, reason: "it is empty or missing, but \(path)-wal is not")
             }
             // A killed process may have left data in the system's cache that is not on the disk yet.
@@ -38,7 +38,7 @@ final class Database {
 
     deinit {
         // Closing a database makes a checkpoint with a sync. A failed sync must not be repeated.
-        if lost != nil { csqlite_close_without_checkpoint(handle) }
+        if fatalFailure != nil { csqlite_close_without_checkpoint(handle) }
         for statement in statements { statement.finalize() }
         sqlite3_close_v2(handle)
     }
@@ -61,6 +61,16 @@ final class Database {
         try statement.query([], body)
     }
 
+    /// Runs a statement once, and converts its first row. Nil if there is none.
+    func firstRow<Value>(_ sql: String, _ convert: (Row) throws(StoreError) -> Value?) throws(StoreError) -> Value? {
+        var value: Value?
+        try query(sql) { (row) throws(StoreError) in
+            value = try convert(row)
+            return false
+        }
+        return value
+    }
+
     private func compile(_ sql: String, _ flags: CInt) throws(StoreError) -> Statement {
         var pointer: OpaquePointer?
         let code = sqlite3_prepare_v3(handle, sql, -1, CUnsignedInt(flags), &pointer, nil)
@@ -74,7 +84,7 @@ final class Database {
 
     /// Runs `body` as one durable transaction. On an error, it has no effect.
     func transaction(_ body: () throws(StoreError) -> Void) throws(StoreError) {
-        if let lost { throw lost }
+        if let fatalFailure { throw fatalFailure }
         if begin == nil { begin = try prepare("BEGIN IMMEDIATE") }
         if commit == nil { commit = try prepare("COMMIT") }
         try begin?.run([])
@@ -100,13 +110,13 @@ final class Database {
 
     /// Copies the write-ahead log into the database. The next write starts the log from its beginning.
     func checkpoint() throws(StoreError) {
-        if let lost { throw lost }
+        if let fatalFailure { throw fatalFailure }
         let code = sqlite3_wal_checkpoint_v2(handle, nil, SQLITE_CHECKPOINT_PASSIVE, nil, nil)
         guard code == SQLITE_OK else { throw failure("checkpoint", writing: SQLITE_FCNTL_FILE_POINTER) }
         logPages = 0
     }
 
-    /// What the last error means. Except in checkpoints, all writes go to the write-ahead log, SQLite's "journal".
+    /// Translates SQLite's last error. Except in checkpoints, all writes go to the write-ahead log, SQLite's "journal".
     func failure(_ operation: String, writing file: CInt = SQLITE_FCNTL_JOURNAL_POINTER) -> StoreError {
         let reason = String(cString: sqlite3_errmsg(handle))
         let code = sqlite3_extended_errcode(handle)
@@ -120,7 +130,7 @@ final class Database {
             // SQLite does not treat an exhausted quota as a full disk. A failed sync is fatal, whatever its cause.
             if code == Self.failedWrite && (number == EDQUOT || number == ENOSPC) { return .full(path: path) }
             let error = StoreError.failed(operation: operation, reason: "\(reason) (SQLite \(code), errno \(number))")
-            lost = error
+            fatalFailure = error
             return error
         }
     }
@@ -152,7 +162,7 @@ final class Statement {
 
     fileprivate func finalize() { sqlite3_finalize(pointer) }
 
-    /// - Parameter blob: the last value.
+    /// - Parameter blob: bound to the parameter that follows `values`.
     func run(_ values: [Int64?], blob: [UInt8]? = nil) throws(StoreError) {
         defer {
             sqlite3_reset(pointer)
@@ -220,9 +230,5 @@ struct Row {
     }
 
     /// The checksum of these columns, all of them numbers.
-    func checksum(_ columns: Range<CInt>) -> Int64 {
-        var sum = Checksum()
-        for column in columns { sum.add(signed(column)) }
-        return sum.value
-    }
+    func checksum(_ columns: Range<CInt>) -> Int64 { Checksum.of(columns.map(signed)) }
 }

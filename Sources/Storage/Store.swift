@@ -25,11 +25,11 @@ public struct EntryOutline: Sendable {
 
 /// The durable data of one peer. Used from one thread at a time.
 public final class Store {
-    /// After so many pages of the write-ahead log, a checkpoint copies it into the database: in an idle moment, and at the latest.
-    /// These checkpoints take about 5 and 25 ms (Documentation/performance.md).
-    private static let leisurelyCheckpoint = 250
+    /// The sizes of the write-ahead log, in pages, at which a checkpoint is made: when idle, and at the latest before a
+    /// write. These checkpoints take about 5 and 25 ms (Documentation/performance.md).
+    private static let idleCheckpoint = 250
     private static let urgentCheckpoint = 1_000
-    /// Each write drops so many old entries and bytes more than it adds, so that a long log is dropped in pieces.
+    /// Each write deletes at most this many more entries and bytes than it adds, so that compaction is incremental.
     private static let droppedAtOnce = 256
     private static let droppedBytesAtOnce = 1 << 20
 
@@ -44,10 +44,10 @@ public final class Store {
     /// The oldest entry in the table. Entries up to the base are no longer part of the log.
     private var oldest: LogIndex
     private var newest: LogIndex
-    /// After a checkpoint that found the disk full, the next one is due at so many pages.
+    /// After a checkpoint that found the disk full, the next one is due at this many pages.
     private var postponedCheckpoint = 0
     private var wasFull = false
-    /// The configuration names other members than those that the group began with.
+    /// Set if the configured members differ from those that the group began with. `Recovery` decides if that matters.
     let changedShape: StoreError?
 
     /// Opens or creates the data in `directory`.
@@ -63,7 +63,8 @@ public final class Store {
         try self.init(try Database(path: path, vfs: vfs), nil, shape)
     }
 
-    /// Reads the data of a stopped peer from a copy, so that the data itself does not change. Damage is reported when it is read.
+    /// Reads the data of a stopped peer from a copy, so that the data itself does not change. Damage is reported when
+    /// it is read.
     public convenience init(copyOf directory: String) throws(StoreError) {
         let copy = try StoreCopy(of: directory)
         try self.init(try Database(path: copy.databasePath), nil, nil)
@@ -91,7 +92,6 @@ public final class Store {
         try database.execute(
             "PRAGMA synchronous=FULL; PRAGMA wal_autocheckpoint=0; PRAGMA journal_size_limit=-1;")
         try Self.makeTables(database, format: format)
-        let peer: PeerRow
         if let shape {
             peer = try PeerRow(database)
             changedShape = try Self.check(shape, database)
@@ -100,14 +100,7 @@ public final class Store {
             peer = (try? PeerRow(database)) ?? PeerRow()
             changedShape = nil
         }
-        var (oldest, newest) = (peer.base.index + 1, peer.base.index)
-        try database.query("SELECT MIN(i), MAX(i) FROM entry") { row in
-            if row.signed(0) != nil { (oldest, newest) = (row.number(0), row.number(1)) }
-            return false
-        }
-        self.peer = peer
-        self.oldest = oldest
-        self.newest = newest
+        (oldest, newest) = try database.entryBounds() ?? (peer.base.index + 1, peer.base.index)
         insert = try database.prepare("INSERT INTO entry VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10)")
         truncate = try database.prepare("DELETE FROM entry WHERE i >= ?1")
         drop = try database.prepare("DELETE FROM entry WHERE i <= ?1")
@@ -124,8 +117,8 @@ public final class Store {
             """)
         setSnapshot = try database.prepare("INSERT OR REPLACE INTO snapshot VALUES (1, ?1, ?2, ?3, ?4, ?5)")
         database.watchLog()
-        // The log may end with a part of a failed transaction. If the next one fails in the same place, the two parts could form a
-        // complete transaction. After a checkpoint, the log starts from its beginning.
+        // The log may end with a part of a failed transaction. If the next one fails in the same place, the two parts
+        // could form a complete transaction. After a checkpoint, the log starts from its beginning.
         try checkpoint(at: 0)
     }
 
@@ -156,7 +149,7 @@ public final class Store {
                     case .commit(let index): peer.state.commit = max(peer.state.commit, index)
                     }
                 }
-                if !peer.isTold(by: before.0, and: last) {
+                if !peer.isImplied(by: before.0, lastEntry: last) {
                     let values = peer.values
                     try setPeer.run(values + [Checksum.of(values)])
                 }
@@ -173,7 +166,7 @@ public final class Store {
 
     private func write(_ persist: Persist) throws(StoreError) {
         if let snapshot = persist.snapshot {
-            // Entries below it are dropped in pieces.
+            // `dropSome` deletes the entries below the snapshot.
             try cut(from: snapshot.index + 1)
             try save(snapshot)
             if GroupState(snapshot)?.members != nil { try lockOutOlderVersions() }
@@ -205,6 +198,7 @@ public final class Store {
         try setSnapshot.run(values + [Checksum.of(values)], blob: snapshot.state)
     }
 
+    /// Deletes some of the entries that are no longer part of the log.
     private func dropSome(atMost limit: Int, bytes: Int) throws(StoreError) {
         guard oldest <= peer.base.index else { return }
         var through = peer.base.index
@@ -223,12 +217,12 @@ public final class Store {
     }
 
     /// Makes a checkpoint if one is due. To be called in idle moments.
-    public func tidy() throws(StoreError) { try checkpoint(at: max(Self.leisurelyCheckpoint, postponedCheckpoint)) }
+    public func tidy() throws(StoreError) { try checkpoint(at: max(Self.idleCheckpoint, postponedCheckpoint)) }
 
-    var isTidy: Bool { database.logPages < max(Self.leisurelyCheckpoint, postponedCheckpoint) }
+    var isTidy: Bool { database.logPages < max(Self.idleCheckpoint, postponedCheckpoint) }
 
-    /// Copies the write-ahead log into the database if it has at least this many pages. If the disk is full, everything is still in the
-    /// log, which grows until a write finds no room either.
+    /// Copies the write-ahead log into the database if it has at least this many pages. If the disk is full, everything
+    /// is still in the log, which grows until a write finds no room either.
     private func checkpoint(at pages: Int) throws(StoreError) {
         guard database.logPages >= pages else { return }
         do {

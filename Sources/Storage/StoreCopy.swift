@@ -11,12 +11,12 @@ struct StoreCopy {
     /// No process may use the files meanwhile, or the copies would not fit together.
     init(of source: String) throws(StoreError) {
         let lock = open(source + "/lock", O_RDONLY | O_CLOEXEC)
-        guard lock >= 0 || errno == ENOENT else { throw Self.cannotOpen(source + "/lock") }
+        guard lock >= 0 || errno == ENOENT else { throw .fromErrno(source + "/lock") }
         defer { if lock >= 0 { close(lock) } }
         if lock >= 0, flock(lock, LOCK_SH | LOCK_NB) != 0 { throw .inUse(directory: source) }
         let place = getenv("TMPDIR").map { String(cString: $0) } ?? "/tmp"
         var template = Array("\(place)/prodha-log-XXXXXX".utf8CString)
-        guard mkdtemp(&template) != nil else { throw Self.cannotOpen(place) }
+        guard mkdtemp(&template) != nil else { throw .fromErrno(place) }
         directory = String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
         do {
             try Self.copy(source + "/prodha.db", to: databasePath, mustExist: true)
@@ -35,36 +35,17 @@ struct StoreCopy {
     private static func copy(_ source: String, to target: String, mustExist: Bool) throws(StoreError) {
         let from = open(source, O_RDONLY | O_CLOEXEC)
         if from < 0, errno == ENOENT, !mustExist { return }
-        guard from >= 0 else { throw cannotOpen(source) }
+        guard from >= 0 else { throw .fromErrno(source) }
         defer { close(from) }
         let to = open(target, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
-        guard to >= 0 else { throw cannotOpen(target) }
+        guard to >= 0 else { throw .fromErrno(target) }
         defer { close(to) }
-        let piece = 1 << 20
-        let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: piece, alignment: 16)
-        defer { buffer.deallocate() }
         while true {
-            let count = read(from, buffer.baseAddress, piece)
+            let count = sendfile(to, from, nil, 1 << 20)
             if count == 0 { return }
-            guard count > 0 else {
-                if errno == EINTR { continue }
-                throw .failed(operation: "reading \(source)", reason: String(cString: strerror(errno)))
-            }
-            var written = 0
-            while written < count {
-                let more = write(to, buffer.baseAddress?.advanced(by: written), count - written)
-                if more > 0 {
-                    written += more
-                } else if errno == ENOSPC || errno == EDQUOT {
-                    throw .full(path: target)
-                } else if errno != EINTR {
-                    throw cannotOpen(target)
-                }
-            }
+            if count > 0 || errno == EINTR { continue }
+            if errno == ENOSPC || errno == EDQUOT { throw .full(path: target) }
+            throw .failed(operation: "copying \(source)", reason: String(cString: strerror(errno)))
         }
-    }
-
-    private static func cannotOpen(_ path: String) -> StoreError {
-        .cannotOpen(path: path, reason: String(cString: strerror(errno)))
     }
 }

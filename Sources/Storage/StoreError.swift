@@ -1,8 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-// What a peer keeps on disk: one SQLite database with the log, the hard state and the last snapshot. One thread owns it, and each
-// batch of writes takes one sync. Documentation/performance.md shows why it is SQLite, and Documentation/design-lease.md has the rules
-// for syncs.
+// What a peer keeps on disk: one SQLite database with the log, the hard state and the last snapshot. One thread owns
+// it, and each batch of writes takes one sync. Documentation/performance.md shows why it is SQLite, and
+// Documentation/design-lease.md has the rules for syncs.
+
+import Glibc
 
 public enum StoreError: Error, Hashable, Sendable, CustomStringConvertible {
     case inUse(directory: String)
@@ -14,8 +16,13 @@ public enum StoreError: Error, Hashable, Sendable, CustomStringConvertible {
     case damaged(path: String, reason: String)
     /// Nothing was written. A later attempt may succeed.
     case full(path: String)
-    /// A read, write or sync failed. Nobody knows what reached the disk, so the peer must stop.
+    /// A read, write or sync failed. It is unknown what reached the disk, so the peer must stop.
     case failed(operation: String, reason: String)
+
+    /// `cannotOpen`, for the system call that has just failed.
+    static func fromErrno(_ path: String) -> StoreError {
+        .cannotOpen(path: path, reason: String(cString: strerror(errno)))
+    }
 
     public var description: String {
         switch self {

@@ -5,14 +5,15 @@ import NIOConcurrencyHelpers
 import ProducerHA
 import Raft
 
-/// The thread that owns the store. All writes that gather during one sync share the next one, and reads come after them. What is
-/// done is reported through `deliver`, on this thread.
+/// The thread that owns the store. Writes that arrive during one sync share the next one, and reads run after them.
+/// Progress is reported through `deliver`, on this thread.
 ///
-/// Every read is answered once: with what all earlier writes made of the log, or with an error. While the disk is full, that
-/// error is `full`, and writes are kept; they are few, because the core does not lead meanwhile. After the thread has ended, reads
-/// are refused on the caller's own thread, and writes are dropped.
+/// Every read is answered once, and sees all earlier writes. While the disk is full, reads fail with `full` and writes
+/// are kept; they are few, because the core does not lead meanwhile. After the thread has ended, reads fail on the
+/// caller's own thread, and writes are dropped.
 public final class StoreThread: Sendable {
-    /// Answers one read. The caller gets what it asked for, or why the store cannot be read. Returns what is wrong with the data.
+    /// Answers one read, given the store or the reason why it is unavailable. Returns an error if the read itself
+    /// failed, which ends the thread.
     private typealias Read = @Sendable (Result<Store, StoreError>) -> StoreError?
 
     /// Payload bytes in one answer of `outlines`; callers ask again for the rest.
@@ -24,12 +25,12 @@ public final class StoreThread: Sendable {
         /// The disk is full. The thread repeats the writes until there is room.
         case full(StoreError)
         case roomAgain
-        /// The last report: a write failed, a read found damaged data, or the disk was still full when the thread was stopped.
-        /// Writes that were not reported as persisted may be lost.
+        /// The last report: a write failed, a read found damaged data, or the disk was still full when the thread was
+        /// stopped. Writes that were not reported as persisted may be lost.
         case failed(StoreError)
     }
 
-    /// How long one transaction took, with its sync.
+    /// How long the transactions took, including their syncs.
     public struct Timings: Sendable {
         public var syncs: UInt64 = 0
         public var total: Duration = .zero
@@ -50,8 +51,8 @@ public final class StoreThread: Sendable {
     private let hasEnded = ConditionLock(value: false)
     private let deliver: @Sendable (Report) -> Void
 
-    /// After this time without work, the thread does what is not urgent.
-    private static let leisureSeconds = 0.02
+    /// After this time without work, the thread makes a checkpoint if one is due.
+    private static let idleSeconds = 0.02
 
     private static let retryInterval: Duration = .milliseconds(250)
 
@@ -81,6 +82,7 @@ public final class StoreThread: Sendable {
         close(file)
     }
 
+    /// Passes the store to the thread, which releases it before it signals its end.
     private final class HandOver {
         var store: Store?
         let owner: StoreThread
@@ -104,7 +106,7 @@ public final class StoreThread: Sendable {
         read(reply) { (store) throws(StoreError) in try store.entries(from: first, through: last, bytes: bytes) }
     }
 
-    /// Consecutive entries without most of their payloads; the first ones, if the payloads are large.
+    /// Consecutive entries with truncated payloads. Stops early after `outlineBytes` of full payloads.
     public func outlines(
         from first: LogIndex, through last: LogIndex, prefix: Int,
         _ reply: @escaping @Sendable (Result<[EntryOutline], StoreError>) -> Void
@@ -161,7 +163,7 @@ public final class StoreThread: Sendable {
         var reads: ArraySlice<Read> = []
         /// Set if the disk was full at the last attempt.
         var full: StoreError?
-        var retryAt: Duration = .zero
+        var retryAt = SuspendingClock.now
     }
 
     private func run(_ handOver: HandOver) {
@@ -190,12 +192,12 @@ public final class StoreThread: Sendable {
                 if let error = read(backlog.full.map { .failure($0) } ?? .success(store)) { throw error }
             }
         }
-        backlog.retryAt = .zero
+        backlog.retryAt = .now
         try write(&backlog, to: store)
         if let full = backlog.full { throw full }
     }
 
-    /// Waits for work, or until the next attempt on a full disk is due. False if the thread is to end.
+    /// Waits for work, or until the next attempt on a full disk is due. Returns false if the thread is to end.
     private func takeWork(_ store: Store, _ backlog: inout Backlog) throws(StoreError) -> Bool {
         while true {
             let (writes, reads, isAtEnd) = box.withLockedValue { shared in
@@ -209,11 +211,11 @@ public final class StoreThread: Sendable {
             backlog.reads = reads[...]
             if !writes.isEmpty || !reads.isEmpty { return true }
             if backlog.full != nil {
-                let wait = max(.zero, backlog.retryAt - monotonicNow())
+                let wait = max(.zero, backlog.retryAt - .now)
                 guard isAwake.lock(whenValue: true, timeoutSeconds: wait.inMilliseconds / 1000) else { return true }
             } else if store.isTidy {
                 isAwake.lock(whenValue: true)
-            } else if !isAwake.lock(whenValue: true, timeoutSeconds: Self.leisureSeconds) {
+            } else if !isAwake.lock(whenValue: true, timeoutSeconds: Self.idleSeconds) {
                 try store.tidy()
                 continue
             }
@@ -222,7 +224,7 @@ public final class StoreThread: Sendable {
     }
 
     private func write(_ backlog: inout Backlog, to store: Store) throws(StoreError) {
-        let start = monotonicNow()
+        let start = SuspendingClock.now
         guard !backlog.writes.isEmpty, start >= backlog.retryAt else { return }
         do {
             try store.write(backlog.writes)
@@ -230,29 +232,20 @@ public final class StoreThread: Sendable {
             guard case .full = error else { throw error }
             if backlog.full == nil { deliver(.full(error)) }
             backlog.full = error
-            backlog.retryAt = monotonicNow() + Self.retryInterval
+            backlog.retryAt = .now + Self.retryInterval
             return
         }
-        note(monotonicNow() - start)
+        let took = start.duration(to: .now)
+        box.withLockedValue {
+            $0.timings.syncs += 1
+            $0.timings.total += took
+            $0.timings.longest = max($0.timings.longest, took)
+        }
         if backlog.full != nil { deliver(.roomAgain) }
         backlog.full = nil
         var last: UInt64?
         for case .persist(let persist) in backlog.writes { last = persist.sequence }
         backlog.writes = []
         if let last { deliver(.persisted(through: last)) }
-    }
-
-    private func note(_ took: Duration) {
-        box.withLockedValue {
-            $0.timings.syncs += 1
-            $0.timings.total += took
-            $0.timings.longest = max($0.timings.longest, took)
-        }
-    }
-
-    private func monotonicNow() -> Duration {
-        var now = timespec()
-        clock_gettime(CLOCK_MONOTONIC, &now)
-        return .seconds(now.tv_sec) + .nanoseconds(now.tv_nsec)
     }
 }

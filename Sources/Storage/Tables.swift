@@ -3,24 +3,20 @@
 import ProducerHA
 import Raft
 
+/// The schema, its format version, and the check that the data belongs to this peer.
 extension Store {
     /// The newest format that this version knows. An older version refuses data of a newer format.
     public static let currentFormat = 4
-    /// Data has this format until the members change, so an upgrade can be taken back until then. Format 4 has the same tables.
+    /// Data has this format until the members change, so an upgrade can be rolled back until then. Format 4 has the
+    /// same tables.
     static let formatBeforeMemberChanges = 3
 
     /// A version that knows no changes of members would ignore them, and count quorums among the peers of its file.
     func lockOutOlderVersions() throws(StoreError) { try database.execute("PRAGMA user_version = \(format)") }
 
     static func makeTables(_ database: Database, format: Int = currentFormat) throws(StoreError) {
-        var found: Int64 = 0
-        var hasTables = false
-        try database.query("SELECT user_version, EXISTS (SELECT 1 FROM sqlite_schema) FROM pragma_user_version") {
-            row in
-            found = row.signed(0) ?? 0
-            hasTables = row.number(1) != 0
-            return false
-        }
+        let sql = "SELECT user_version, EXISTS (SELECT 1 FROM sqlite_schema) FROM pragma_user_version"
+        let (found, hasTables) = try database.firstRow(sql) { ($0.signed(0) ?? 0, $0.number(1) != 0) } ?? (0, false)
         guard found <= format else {
             throw .newerFormat(path: database.path, found: Int(found), known: format)
         }
@@ -32,11 +28,8 @@ extension Store {
             }
         }
         guard found == 0 && !hasTables else {
-            throw .damaged(
-                path: database.path,
-                reason:
-                    "it has format \(found); this version of prodha knows formats \(formatBeforeMemberChanges) to \(format)"
-            )
+            let known = "this version of prodha knows formats \(formatBeforeMemberChanges) to \(format)"
+            throw .damaged(path: database.path, reason: "it has format \(found); \(known)")
         }
         try database.transaction { () throws(StoreError) in
             // `sum` is a checksum of the columns before it. `payload` stands last because it may be large.
@@ -66,24 +59,21 @@ extension Store {
         }
     }
 
-    /// - Returns: in what the members differ from those that the group began with.
+    /// Stores the shape if the peer has never run, and otherwise compares it. Throws if the peer's id differs.
+    /// - Returns: an error if the members or the quorum differ from those that the group began with.
     static func check(_ shape: GroupShape, _ database: Database) throws(StoreError) -> StoreError? {
-        var stored: (id: Int, quorum: Int)?
-        try database.query("SELECT id, quorum FROM shape") { row in
-            stored = (Int(row.signed(0) ?? 0), Int(row.signed(1) ?? 0))
-            return false
+        let stored = try database.firstRow("SELECT id, quorum FROM shape") { row in
+            (id: Int(row.signed(0) ?? 0), quorum: Int(row.signed(1) ?? 0))
         }
         var members: [PeerID] = []
         try database.query("SELECT id FROM member ORDER BY id") { row in
             members.append(PeerID(Int(row.signed(0) ?? 0)))
             return true
         }
-        var hasRun = false
-        try database.query("SELECT term > 0 OR EXISTS (SELECT 1 FROM entry) FROM peer") { row in
-            hasRun = row.number(0) != 0
-            return false
+        let hasRun = try database.firstRow("SELECT term > 0 OR EXISTS (SELECT 1 FROM entry) FROM peer") {
+            $0.number(0) != 0
         }
-        guard !hasRun else {
+        if hasRun == true {
             guard let stored else { throw .damaged(path: database.path, reason: "it does not say whose it is") }
             func refuse(_ what: String, _ stored: String, _ configured: String) -> StoreError {
                 .otherGroup(path: database.path, what: what, stored: stored, configured: configured)
@@ -108,8 +98,17 @@ extension Store {
     }
 }
 
-/// The only row of the table `peer`. A write that adds entries need not update it if only the commit index and the count of writes have
-/// changed: each entry has both, and the higher values count.
+extension Database {
+    /// The lowest and the highest index in the table of entries; nil if there is none.
+    func entryBounds(_ condition: String = "") throws(StoreError) -> (first: LogIndex, last: LogIndex)? {
+        try firstRow("SELECT MIN(i), MAX(i) FROM entry \(condition)") { row in
+            row.signed(0) == nil ? nil : (row.number(0), row.number(1))
+        }
+    }
+}
+
+/// The only row of the table `peer`. A write that adds entries need not update it if only the commit index and the
+/// count of writes have changed: each entry has both, and the higher values count.
 struct PeerRow {
     var state = HardState()
     var base: (index: LogIndex, term: Term) = (0, 0)
@@ -125,20 +124,20 @@ struct PeerRow {
         ]
     }
 
-    /// The row on the disk, together with the last entry, says the same.
-    func isTold(by row: PeerRow, and last: HardState?) -> Bool {
+    /// Whether these values can be recovered from the stored row and the last entry, so that the row needs no update.
+    func isImplied(by row: PeerRow, lastEntry last: HardState?) -> Bool {
         guard let last, last.commit == state.commit, last.writes == state.writes else { return false }
-        var told = row
-        (told.state.commit, told.state.writes) = (state.commit, state.writes)
-        return told.values == values
+        var recovered = row
+        (recovered.state.commit, recovered.state.writes) = (state.commit, state.writes)
+        return recovered.values == values
     }
 
     init() {}
 
     init(_ database: Database) throws(StoreError) {
-        var isSound = false
+        var isIntact = false
         try database.query("SELECT * FROM peer") { row in
-            isSound = row.signed(11) == row.checksum(0..<11)
+            isIntact = row.signed(11) == row.checksum(0..<11)
             state.term = row.number(0)
             state.vote = row.signed(1).map { PeerID(Int($0)) }
             state.grant = .nanoseconds(row.signed(2) ?? 0)
@@ -152,13 +151,15 @@ struct PeerRow {
             state.writes = row.number(10)
             return false
         }
-        guard isSound else { throw .damaged(path: database.path, reason: "the peer's own row is not what was written") }
+        guard isIntact else {
+            throw .damaged(path: database.path, reason: "the peer's own row is not what was written")
+        }
         try database.query("SELECT \(Store.outlineColumns) FROM entry ORDER BY i DESC LIMIT 1") { row in
-            isSound = row.signed(8) == row.checksum(0..<8)
+            isIntact = row.signed(8) == row.checksum(0..<8)
             state.commit = max(state.commit, row.number(6))
             state.writes = max(state.writes, row.number(7))
             return false
         }
-        guard isSound else { throw .damaged(path: database.path, reason: "the last entry is not what was written") }
+        guard isIntact else { throw .damaged(path: database.path, reason: "the last entry is not what was written") }
     }
 }
