@@ -8,7 +8,7 @@ final class Exchange {
     let call: HTTPCall
     let deadline: NIODeadline
     let promise: EventLoopPromise<HTTPAnswer>
-    /// Something may have left this machine.
+    /// At least a part of the request may have been sent.
     var isSent = false
     /// Opens another connection for this call. Nil once the call has ended.
     var connectAgain: (() -> Void)?
@@ -31,22 +31,17 @@ final class Exchange {
         }
     }
 
-    func succeed(_ answer: HTTPAnswer) { end { promise.succeed(answer) } }
+    func succeed(_ answer: HTTPAnswer) { end(.success(answer)) }
 
-    func fail(_ error: HTTPClientError) {
-        end {
-            connection?.close()
-            promise.fail(error)
-        }
-    }
+    func fail(_ error: HTTPClientError) { end(.failure(error)) }
 
-    private func end(_ complete: () -> Void) {
+    private func end(_ result: Result<HTTPAnswer, any Error>) {
         guard !isOver else { return }
         isOver = true
-        timer?.cancel()
-        timer = nil
+        timer.take()?.cancel()
         connectAgain = nil
-        complete()
+        if case .failure = result { connection?.close() }
+        promise.completeWith(result)
     }
 }
 
@@ -55,7 +50,7 @@ final class ClientConnection: ChannelInboundHandler {
     typealias InboundIn = HTTPClientResponsePart
     typealias OutboundOut = HTTPClientRequestPart
 
-    /// Bytes of the response's head, and its header fields.
+    /// The limits of a response's head.
     static let maxHeaderBytes = 64 << 10
     static let maxHeaderFields = 256
 
@@ -78,14 +73,9 @@ final class ClientConnection: ChannelInboundHandler {
     }
 
     func addCodec(to pipeline: ChannelPipeline.SynchronousOperations) throws {
-        var decoding = NIOHTTPDecoderLimitConfiguration()
-        decoding.maxHeaderFieldSize = Self.maxHeaderBytes
-        decoding.maxHeaderListSize = Self.maxHeaderBytes
-        decoding.maxHeaderFieldCount = Self.maxHeaderFields
-        try pipeline.addHandler(HTTPRequestEncoder())
-        try pipeline.addHandler(ByteToMessageHandler(HTTPResponseDecoder(limitConfiguration: decoding)))
-        try pipeline.addHandler(NIOHTTPRequestHeadersValidator())
-        try pipeline.addHandler(self)
+        let limits = NIOHTTPDecoderLimitConfiguration(bytes: Self.maxHeaderBytes, fields: Self.maxHeaderFields)
+        let decoder = ByteToMessageHandler(HTTPResponseDecoder(limitConfiguration: limits))
+        try pipeline.addHandlers(HTTPRequestEncoder(), decoder, NIOHTTPRequestHeadersValidator(), self)
     }
 
     func handlerAdded(context: ChannelHandlerContext) { self.context = context }
@@ -96,21 +86,19 @@ final class ClientConnection: ChannelInboundHandler {
         pool.remove(self)
     }
 
+    func serves(_ other: HTTPURL) -> Bool { url.scheme == other.scheme && url.place == other.place }
+
     func close() { context?.close(promise: nil) }
 
     /// Sends the call, unless it has ended.
     func start(_ exchange: Exchange, isReused: Bool) {
-        idleTimer?.cancel()
-        idleTimer = nil
+        idleTimer.take()?.cancel()
         guard !exchange.isOver else { return close() }
+        guard let context else { return exchange.fail(.cannotConnect("\(url.place): the connection closed at once")) }
         self.exchange = exchange
         self.isReused = isReused
         head = nil
         body = ByteBuffer()
-        guard let context else {
-            self.exchange = nil
-            return exchange.fail(.cannotConnect("\(url.place): the connection closed at once"))
-        }
         exchange.connection = self
         // Nothing is sent before the server has proved its identity.
         if !isInHandshake { send(exchange, context) }
@@ -154,8 +142,7 @@ final class ClientConnection: ChannelInboundHandler {
                 return fail(.badAnswer(what: "it switches to another protocol"))
             }
             self.head = head
-            let declared = head.headers.first(name: "content-length").map { Int($0) ?? .max } ?? 0
-            if exchange.call.method != .HEAD, declared > exchange.call.maxAnswerBytes {
+            if exchange.call.method != .HEAD, head.headers.contentLength > exchange.call.maxAnswerBytes {
                 fail(.answerTooLarge(limitBytes: exchange.call.maxAnswerBytes))
             }
         case .body(let bytes):
@@ -218,8 +205,7 @@ final class ClientConnection: ChannelInboundHandler {
     }
 
     private func fail(_ error: HTTPClientError) {
-        guard let exchange else { return }
-        self.exchange = nil
+        guard let exchange = exchange.take() else { return }
         exchange.fail(error)
         close()
     }

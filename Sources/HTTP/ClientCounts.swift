@@ -29,12 +29,7 @@ public enum ClientOrigin: Hashable, Sendable {
     }
 
     /// The client is on this machine.
-    public var isLocal: Bool {
-        switch self {
-        case .unixSocket, .loopback: true
-        case .network, .unknown: false
-        }
-    }
+    public var isLocal: Bool { self == .unixSocket || self == .loopback }
 
     private static func of(v4 bytes: [UInt8]) -> ClientOrigin { bytes.first == 127 ? .loopback : .network(bytes) }
 
@@ -42,6 +37,7 @@ public enum ClientOrigin: Hashable, Sendable {
     private static let mappedPrefix: [UInt8] = Array(repeating: 0, count: 10) + [0xff, 0xff]
 }
 
+/// Counts a server's connections by origin, to enforce its connection limits.
 struct ClientCounts {
     private(set) var all = 0
     private var byNetwork: [ClientOrigin: Int] = [:]
@@ -75,10 +71,10 @@ struct Rate {
     private var second = NIODeadline.uptimeNanoseconds(0)
     private var count = 0
 
-    /// False: it has already happened this often in the current second.
-    mutating func admits(_ most: Int, at now: NIODeadline) -> Bool {
+    /// Counts an occurrence, and returns whether it is within the limit of the current second.
+    mutating func admits(_ limit: Int, at now: NIODeadline) -> Bool {
         if now - second >= .seconds(1) { (second, count) = (now, 0) }
         count += 1
-        return count <= most
+        return count <= limit
     }
 }

@@ -41,6 +41,7 @@ public struct HTTPURL: Hashable, Sendable, CustomStringConvertible {
     }
 
     public var hostAndPort: String { HTTP.hostAndPort(host, port) }
+    /// The server's socket or address, for messages.
     public var place: String { unixSocket.map { "unix:\($0)" } ?? hostAndPort }
     public var description: String { unixSocket == nil ? "\(scheme.rawValue)://\(place)\(target)" : place + target }
 }

@@ -3,6 +3,7 @@ import NIOCore
 import NIOHTTP1
 import NIOPosix
 
+/// TLS for `HTTPClient`. The caller supplies it, so that this module does not depend on a TLS library.
 public struct ClientSecurity: Sendable {
     /// Adds TLS to a new connection, on the loop.
     public var prepare: @Sendable (any Channel, HTTPURL) throws -> Void
@@ -11,7 +12,7 @@ public struct ClientSecurity: Sendable {
 
     /// The texts are for operators. The server has done nothing in either case.
     public enum Failure: Sendable {
-        /// There is no connection.
+        /// The handshake failed.
         case handshake(String)
         /// The server rejects our certificate. With TLS 1.3, this may arrive after the request was sent.
         case certificateRefused(String)
@@ -28,20 +29,17 @@ public struct ClientSecurity: Sendable {
 
 /// Makes short calls on one event loop. May be used from any thread.
 public final class HTTPClient: Sendable {
-    /// Open connections that are kept for each server, by default, for calls that may be repeated.
-    public static let maxIdleConnectionsPerHost = 2
-    /// Shorter than most servers' limit, so that this side closes the connection.
+    /// How long an unused connection stays open. Shorter than most servers' limit, so that this side closes it.
     public static let idleTime = TimeAmount.seconds(20)
 
     public let eventLoop: any EventLoop
     private let security: ClientSecurity?
     private let pool: NIOLoopBoundBox<ConnectionPool>
 
-    /// - Parameter security: for https URLs, which are refused without it.
-    public init(
-        eventLoop: any EventLoop, maxIdleConnectionsPerHost: Int = HTTPClient.maxIdleConnectionsPerHost,
-        security: ClientSecurity? = nil
-    ) {
+    /// - Parameters:
+    ///   - maxIdleConnectionsPerHost: how many connections stay open for calls that may be repeated.
+    ///   - security: for https URLs, which are refused without it.
+    public init(eventLoop: any EventLoop, maxIdleConnectionsPerHost: Int = 2, security: ClientSecurity? = nil) {
         self.eventLoop = eventLoop
         self.security = security
         pool = .makeBoxSendingValue(ConnectionPool(maxIdle: maxIdleConnectionsPerHost), eventLoop: eventLoop)
@@ -49,23 +47,21 @@ public final class HTTPClient: Sendable {
 
     /// Completes on the client's loop before the deadline. Fails only with `HTTPClientError`.
     public func send(_ call: HTTPCall) -> EventLoopFuture<HTTPAnswer> {
-        send(call, givenUp: nil)
+        send(call, cancellation: nil)
     }
 
     /// Cancelling the task ends the call with `.cancelled`.
     public func send(_ call: HTTPCall) async throws(HTTPClientError) -> HTTPAnswer {
-        let givenUp = eventLoop.makePromise(of: Void.self)
-        let answer = send(call, givenUp: givenUp.futureResult)
+        let cancellation = eventLoop.makePromise(of: Void.self)
+        defer { cancellation.succeed(()) }
+        let answer = send(call, cancellation: cancellation.futureResult)
         do {
-            let result = try await withTaskCancellationHandler {
+            return try await withTaskCancellationHandler {
                 try await answer.get()
             } onCancel: {
-                givenUp.succeed(())
+                cancellation.succeed(())
             }
-            givenUp.succeed(())
-            return result
         } catch {
-            givenUp.succeed(())
             throw error as? HTTPClientError ?? .cannotConnect("\(call.url.place): \(error)")
         }
     }
@@ -74,8 +70,8 @@ public final class HTTPClient: Sendable {
         eventLoop.submit { [pool] in pool.value.closeAll() }
     }
 
-    private func send(_ call: HTTPCall, givenUp: EventLoopFuture<Void>?) -> EventLoopFuture<HTTPAnswer> {
-        guard eventLoop.inEventLoop else { return eventLoop.flatSubmit { self.send(call, givenUp: givenUp) } }
+    private func send(_ call: HTTPCall, cancellation: EventLoopFuture<Void>?) -> EventLoopFuture<HTTPAnswer> {
+        guard eventLoop.inEventLoop else { return eventLoop.flatSubmit { self.send(call, cancellation: cancellation) } }
         if call.url.scheme == .https, security == nil {
             return eventLoop.makeFailedFuture(HTTPClientError.badURL("\(call.url): https is not available here"))
         }
@@ -84,7 +80,7 @@ public final class HTTPClient: Sendable {
         }
         let exchange = Exchange(call, eventLoop: eventLoop)
         exchange.connectAgain = { self.connect(for: exchange) }
-        givenUp?.assumeIsolated().whenComplete { _ in exchange.fail(.cancelled) }
+        cancellation?.assumeIsolated().whenComplete { _ in exchange.fail(.cancelled) }
         if call.repetition == .harmless, let connection = pool.value.take(call.url) {
             connection.start(exchange, isReused: true)
         } else {
@@ -128,36 +124,25 @@ public final class HTTPClient: Sendable {
     }
 }
 
+/// A client's idle connections.
 final class ConnectionPool {
     private let maxIdle: Int
-    private var idle: [String: [ClientConnection]] = [:]
+    private var idle: [ClientConnection] = []
 
     init(maxIdle: Int) { self.maxIdle = maxIdle }
 
-    private func key(_ url: HTTPURL) -> String { "\(url.scheme.rawValue)://\(url.place)" }
+    func take(_ url: HTTPURL) -> ClientConnection? { idle.lastIndex { $0.serves(url) }.map { idle.remove(at: $0) } }
 
-    func take(_ url: HTTPURL) -> ClientConnection? {
-        guard let connection = idle[key(url)]?.popLast() else { return nil }
-        if idle[key(url)]?.isEmpty == true { idle[key(url)] = nil }
-        return connection
-    }
-
-    /// False: there are already enough.
+    /// Returns false if enough connections to its server are idle already.
     func keep(_ connection: ClientConnection) -> Bool {
-        guard idle[key(connection.url), default: []].count < maxIdle else { return false }
-        idle[key(connection.url), default: []].append(connection)
+        guard idle.count(where: { $0.serves(connection.url) }) < maxIdle else { return false }
+        idle.append(connection)
         return true
     }
 
-    func remove(_ connection: ClientConnection) {
-        let key = key(connection.url)
-        idle[key]?.removeAll { $0 === connection }
-        if idle[key]?.isEmpty == true { idle[key] = nil }
-    }
+    func remove(_ connection: ClientConnection) { idle.removeAll { $0 === connection } }
 
     func closeAll() {
-        let all = idle.values.flatMap { $0 }
-        idle = [:]
-        for connection in all { connection.close() }
+        while let connection = idle.popLast() { connection.close() }
     }
 }

@@ -47,3 +47,17 @@ public struct HTTPLimits: Sendable {
 
     public init() {}
 }
+
+extension NIOHTTPDecoderLimitConfiguration {
+    init(bytes: Int, fields: Int) {
+        self.init()
+        maxHeaderFieldSize = bytes
+        maxHeaderListSize = bytes
+        maxHeaderFieldCount = fields
+    }
+}
+
+extension HTTPHeaders {
+    /// The declared length of the body. One that does not fit into an Int exceeds every limit.
+    var contentLength: Int { first(name: "content-length").map { Int($0) ?? .max } ?? 0 }
+}

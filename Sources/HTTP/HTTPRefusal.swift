@@ -16,30 +16,21 @@ public enum HTTPRefusal: Hashable, Sendable, CustomStringConvertible {
     /// The handler's future failed. The log has the cause, the response does not.
     case handlerFailed
 
-    public var status: HTTPResponseStatus {
-        switch self {
-        case .notFound: .notFound
-        case .methodNotAllowed: .methodNotAllowed
-        case .malformedRequest: .badRequest
-        case .requestTimeout: .requestTimeout
-        case .bodyTooLarge: .payloadTooLarge
-        case .headersTooLarge: .requestHeaderFieldsTooLarge
-        case .tooManyConnections, .tooManyOfOneAddress, .tooManyBodies, .tooManyAnswers: .serviceUnavailable
-        case .handlerFailed: .internalServerError
-        }
-    }
+    public var status: HTTPResponseStatus { kind.status }
+    /// The error's name in an error document.
+    public var name: String { kind.name }
 
-    public var name: String {
+    private var kind: (status: HTTPResponseStatus, name: String) {
         switch self {
-        case .notFound: "not_found"
-        case .methodNotAllowed: "method_not_allowed"
-        case .malformedRequest: "malformed_request"
-        case .requestTimeout: "request_timeout"
-        case .bodyTooLarge: "body_too_large"
-        case .headersTooLarge: "headers_too_large"
-        case .tooManyConnections, .tooManyOfOneAddress: "too_many_connections"
-        case .tooManyBodies, .tooManyAnswers: "overloaded"
-        case .handlerFailed: "internal_error"
+        case .notFound: (.notFound, "not_found")
+        case .methodNotAllowed: (.methodNotAllowed, "method_not_allowed")
+        case .malformedRequest: (.badRequest, "malformed_request")
+        case .requestTimeout: (.requestTimeout, "request_timeout")
+        case .bodyTooLarge: (.payloadTooLarge, "body_too_large")
+        case .headersTooLarge: (.requestHeaderFieldsTooLarge, "headers_too_large")
+        case .tooManyConnections, .tooManyOfOneAddress: (.serviceUnavailable, "too_many_connections")
+        case .tooManyBodies, .tooManyAnswers: (.serviceUnavailable, "overloaded")
+        case .handlerFailed: (.internalServerError, "internal_error")
         }
     }
 
@@ -71,20 +62,16 @@ public enum HTTPRefusal: Hashable, Sendable, CustomStringConvertible {
             "The request could not be served because of an error on this side; its log says which."
         }
     }
-}
 
-/// Turns a refusal into an error document. The status and the headers `Connection` and `Allow` are set afterwards.
-public typealias RefusalDocument = (HTTPRefusal) -> Response
-
-struct Refusals {
-    let document: RefusalDocument
-
-    func response(_ refusal: HTTPRefusal) -> Response {
-        var response = document(refusal)
-        response.status = refusal.status
-        if case .methodNotAllowed(_, _, let allowed) = refusal {
+    func response(_ document: RefusalDocument) -> Response {
+        var response = document(self)
+        response.status = status
+        if case .methodNotAllowed(_, _, let allowed) = self {
             response.headers.replaceOrAdd(name: "allow", value: allowed.joined(separator: ", "))
         }
         return response
     }
 }
+
+/// Turns a refusal into an error document. The status and the headers `Connection` and `Allow` are set afterwards.
+public typealias RefusalDocument = (HTTPRefusal) -> Response

@@ -1,7 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 //
-// A small HTTP/1.1 server for the daemon's event loop, and a client for short calls. NIO parses, frames and pipelines. This
-// module adds limits, routing and messages. It knows nothing of the product: no paths, no documents, no configuration.
+// A small HTTP/1.1 server for the daemon's event loop, and a client for short calls. NIO parses, frames and pipelines.
+// This module adds limits, routing and messages. It knows nothing of the product: no paths, no documents, no
+// configuration.
 //
 // Everything runs on one loop, without locks and thread switches.
 
@@ -11,6 +12,7 @@ import NIOCore
 import NIOHTTP1
 import NIOPosix
 
+/// TLS for `HTTPServer`. The caller supplies it, so that this module does not depend on a TLS library.
 public struct ChannelSecurity {
     /// Adds TLS to a new connection, on the loop.
     public var prepare: (any Channel) throws -> Void
@@ -34,7 +36,7 @@ public final class HTTPServer {
     public let eventLoop: any EventLoop
     let limits: HTTPLimits
     let logger: Logger
-    let refusals: Refusals
+    private let errorDocument: RefusalDocument
     let handler: Handler
     let failureDocument: (any Error) -> Response?
     let security: ChannelSecurity?
@@ -44,17 +46,15 @@ public final class HTTPServer {
     private var clients = ClientCounts()
     private var handshakes = Rate()
     private var served: UInt64 = 0
-    private(set) var isStopping = false
-    private var areListenersClosed = false
-    private var stopped: EventLoopPromise<Void>?
+    private var stopped: EventLoopFuture<Void>?
     /// Bytes of request bodies on all connections.
     public internal(set) var heldBodyBytes = 0
     /// Bytes of large responses that clients have not accepted yet, on all connections.
     var heldAnswerBytes = 0
 
     /// - Parameters:
-    ///   - failureDocument: the response when the handler fails. If it returns nil, the response is 500 and the error is
-    ///     logged.
+    ///   - failureDocument: the response when the handler fails. If it returns nil, the response is 500 and the error
+    ///     is logged.
     ///   - security: TLS for TCP connections.
     public init(
         eventLoop: any EventLoop, limits: HTTPLimits = HTTPLimits(), logger: Logger,
@@ -66,7 +66,7 @@ public final class HTTPServer {
         self.eventLoop = eventLoop
         self.limits = limits
         self.logger = logger
-        self.refusals = Refusals(document: errorDocument)
+        self.errorDocument = errorDocument
         self.failureDocument = failureDocument
         self.security = security
         self.handler = handler
@@ -76,46 +76,48 @@ public final class HTTPServer {
     public var port: Int? { listeners.lazy.compactMap { $0.localAddress?.port }.first }
 
     public var connectionCount: Int { clients.all }
+    var isStopping: Bool { stopped != nil }
     /// Clients that are being told that there are too many connections.
     private var turnedAway: Int { connections.count - clients.all }
+
+    func response(for refusal: HTTPRefusal) -> Response { refusal.response(errorDocument) }
 
     /// Starts to listen. Fails with `HTTPListenError`. With port 0 the system chooses a port, see `port`. A server may
     /// listen on several addresses.
     public func start(host: String, port: Int) -> EventLoopFuture<Void> {
-        listen(.tcp(host: host, port: port)) { $0.bind(host: host, port: port) }
+        listen(on: hostAndPort(host, port)) {
+            $0.serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
+                .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
+                .childChannelOption(.socketOption(.so_keepalive), value: 1)
+                .bind(host: host, port: port)
+        }
     }
 
     /// Starts to listen on a unix socket, whose file must not exist. Fails with `HTTPListenError`.
     public func start(unixSocket path: String) -> EventLoopFuture<Void> {
-        listen(.unixSocket(path)) { $0.bind(unixDomainSocketPath: path) }
+        listen(on: path) { $0.bind(unixDomainSocketPath: path) }
     }
 
     private func listen(
-        _ place: HTTPListenError.Place, _ bind: (ServerBootstrap) -> EventLoopFuture<any Channel>
+        on address: String, _ bind: (ServerBootstrap) -> EventLoopFuture<any Channel>
     ) -> EventLoopFuture<Void> {
         eventLoop.preconditionInEventLoop()
         precondition(!isStopping, "an HTTP server that stops does not listen")
         let bound = NIOLoopBound(self, eventLoop: eventLoop)
-        var bootstrap = ServerBootstrap(group: eventLoop)
+        let bootstrap = ServerBootstrap(group: eventLoop)
             .serverChannelOption(.backlog, value: 256)
             // At most 64 KiB of a connection are read before other work on the loop gets its turn.
             .childChannelOption(.maxMessagesPerRead, value: 1)
             .childChannelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture { try bound.value.accept(channel) }
             }
-        if case .tcp = place {
-            bootstrap =
-                bootstrap
-                .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
-                .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
-                .childChannelOption(.socketOption(.so_keepalive), value: 1)
-        }
         return bind(bootstrap)
             .map { channel in bound.value.listeners.append(channel) }
-            .flatMapErrorThrowing { error in throw HTTPListenError(place: place, cause: error) }
+            .flatMapErrorThrowing { error in throw HTTPListenError(address: address, cause: error) }
     }
 
-    /// Sets up a new connection. Throws if it is to be closed without a response. Not private, for tests without a socket.
+    /// Sets up a new connection. Throws if it is to be closed without a response. Not private, for tests without a
+    /// socket.
     func accept(_ channel: any Channel) throws {
         let origin = ClientOrigin(channel.remoteAddress)
         let usesTLS = security != nil && origin != .unixSocket
@@ -130,13 +132,11 @@ public final class HTTPServer {
             // A client that expects TLS could not read the response.
             guard turnedAway < limits.maxTurnedAway, !usesTLS else { throw ChannelError.ioOnClosedChannel }
             try pipeline.addHandler(HTTPResponseEncoder())
-            try pipeline.addHandler(RejectHandler(limits: limits, initial: refusals.response(refusal)))
+            try pipeline.addHandler(RejectHandler(limits: limits, initial: response(for: refusal)))
         } else {
             if usesTLS { try security?.prepare(channel) }
-            var decoding = NIOHTTPDecoderLimitConfiguration()
-            decoding.maxHeaderFieldSize = limits.maxHeaderBytes
-            decoding.maxHeaderListSize = limits.maxHeaderBytes
-            decoding.maxHeaderFieldCount = limits.maxHeaderFields
+            let decoding = NIOHTTPDecoderLimitConfiguration(
+                bytes: limits.maxHeaderBytes, fields: limits.maxHeaderFields)
             let parser = HTTPRequestDecoder(leftOverBytesStrategy: .dropBytes, limitConfiguration: decoding)
             let rejecter = RejectHandler(limits: limits)
             served += 1
@@ -153,9 +153,7 @@ public final class HTTPServer {
         let id = ObjectIdentifier(channel)
         connections[id] = (channel, connection)
         channel.closeFuture.assumeIsolated().whenComplete { [self] _ in
-            guard let gone = connections.removeValue(forKey: id) else { return }
-            if gone.connection != nil { clients.leave(origin) }
-            completeStop()
+            if connections.removeValue(forKey: id)?.connection != nil { clients.leave(origin) }
         }
     }
 
@@ -163,9 +161,9 @@ public final class HTTPServer {
     /// Completes when every connection is closed. May be called again.
     public func stop() -> EventLoopFuture<Void> {
         eventLoop.preconditionInEventLoop()
-        if let stopped { return stopped.futureResult }
-        isStopping = true
-        let stopped = eventLoop.makePromise(of: Void.self)
+        if let stopped { return stopped }
+        let ends = listeners.map { $0.close() } + connections.values.map(\.channel.closeFuture)
+        let stopped = EventLoopFuture.andAllComplete(ends, on: eventLoop)
         self.stopped = stopped
         for (channel, connection) in connections.values {
             if let connection { connection.stop() } else { channel.close(promise: nil) }
@@ -173,17 +171,7 @@ public final class HTTPServer {
         let force = eventLoop.assumeIsolated().scheduleTask(in: limits.stopTime) { [self] in
             for (channel, _) in connections.values { channel.close(promise: nil) }
         }
-        let closed = EventLoopFuture.andAllComplete(listeners.map { $0.close() }, on: eventLoop)
-        closed.assumeIsolated().whenComplete { [self] _ in
-            areListenersClosed = true
-            completeStop()
-        }
-        stopped.futureResult.whenComplete { _ in force.cancel() }
-        return stopped.futureResult
-    }
-
-    private func completeStop() {
-        if areListenersClosed, connections.isEmpty { stopped?.succeed(()) }
+        return stopped.always { _ in force.cancel() }
     }
 }
 
@@ -191,43 +179,16 @@ public final class HTTPServer {
 extension HTTPServer: Sendable {}
 
 /// Why a server could not listen.
-public struct HTTPListenError: Error, Hashable, Sendable, CustomStringConvertible {
-    public enum Reason: Hashable, Sendable {
-        case portInUse
-        case other(String)
-    }
-
-    public enum Place: Hashable, Sendable, CustomStringConvertible {
-        case tcp(host: String, port: Int)
-        case unixSocket(String)
-
-        public var description: String {
-            switch self {
-            case .tcp(let host, let port): hostAndPort(host, port)
-            case .unixSocket(let path): path
-            }
-        }
-    }
-
-    public var place: Place
-    public var reason: Reason
-
-    init(place: Place, cause: any Error) {
-        self.place = place
-        if let error = cause as? IOError, error.errnoCode == EADDRINUSE {
-            reason = .portInUse
-        } else {
-            reason = .other(plainReason(cause))
-        }
-    }
+public struct HTTPListenError: Error, CustomStringConvertible {
+    let address: String
+    let cause: any Error
 
     public var description: String {
-        switch reason {
-        case .portInUse:
-            "cannot listen on \(place): another process has this port; stop it or choose another port"
-        case .other(let text):
-            "cannot listen on \(place): \(text); check the address, and that this user may listen on it"
+        if (cause as? IOError)?.errnoCode == EADDRINUSE {
+            return "cannot listen on \(address): another process has this port; stop it or choose another port"
         }
+        return
+            "cannot listen on \(address): \(plainReason(cause)); check the address, and that this user may listen on it"
     }
 }
 

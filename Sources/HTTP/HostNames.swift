@@ -34,7 +34,7 @@ public struct HostNames: Sendable {
         return names.contains(key) || Self.isAddress(key[...])
     }
 
-    /// The same for all spellings of a name. A dot at the end marks a complete name.
+    /// Normalizes a name: lower case, and without the final dot of a fully qualified name.
     private static func key(_ name: Substring) -> String {
         (name.hasSuffix(".") ? name.dropLast() : name).lowercased()
     }
@@ -53,9 +53,5 @@ extension Request {
     }
 
     /// Any request from a browser.
-    public var isFromABrowser: Bool {
-        headers.contains { header in
-            header.name.utf8.prefix(10).elementsEqual("sec-fetch-".utf8) { $0 | 0x20 == $1 }
-        }
-    }
+    public var isFromABrowser: Bool { headers.contains { $0.name.lowercased().hasPrefix("sec-fetch-") } }
 }

@@ -2,10 +2,12 @@
 import NIOCore
 import NIOHTTP1
 
-/// Refuses a client: sends a response, closes our side, and discards what the client still sends, within bounds. Without
-/// the last step, the kernel would answer further bytes with a reset, and the reset could overtake the response.
+/// Refuses a client: sends a response, closes our side, and discards what the client still sends, within bounds.
+/// Without the last step, the kernel would answer further bytes with a reset, and the reset could overtake the
+/// response.
 ///
-/// It stands before the HTTP parser, which cannot go on after an error. It also reports when a request begins.
+/// It precedes the HTTP parser in the pipeline, because the parser cannot continue after an error. It also reports when
+/// a request begins.
 final class RejectHandler: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
     typealias InboundOut = ByteBuffer

@@ -15,13 +15,14 @@ public struct Request: Sendable {
     public var origin: ClientOrigin
     /// The subject of the client's verified certificate.
     public var clientSubject: String?
-    /// The number of the user at the other end of a unix socket; nil for TCP.
+    /// The user id of the process at the other end of a unix socket; nil for TCP.
     public var clientUser: UInt32?
-    /// What the caller's own code knows about the caller, for a request that did not come from a connection of a server.
+    /// The application's own proof of who the caller is, for a request that it created itself, such as a forwarded one.
     public var voucher: (any Sendable)?
     /// Numbers a server's connections from 1. 0 outside a server.
     public var connection: UInt64
-    /// Completes when the client has left or has its response, so that a long wait can be given up. Nil outside a server.
+    /// Completes when the client has left or has its response, so that a long wait can be given up. Nil outside a
+    /// server.
     public var over: EventLoopFuture<Void>?
 
     public init(
@@ -64,9 +65,9 @@ public struct Query: Hashable, Sendable {
     public init?(parsing text: some StringProtocol) {
         items = []
         for pair in text.utf8.split(separator: UInt8(ascii: "&")) {
-            let halves = pair.split(separator: UInt8(ascii: "="), maxSplits: 1, omittingEmptySubsequences: false)
-            guard let name = percentDecoded(halves[0], plus: .isSpace),
-                let value = halves.count == 2 ? percentDecoded(halves[1], plus: .isSpace) : ""
+            let halves = pair.map { $0 == UInt8(ascii: "+") ? UInt8(ascii: " ") : $0 }
+                .split(separator: UInt8(ascii: "="), maxSplits: 1, omittingEmptySubsequences: false)
+            guard let name = percentDecoded(halves[0]), let value = halves.count == 2 ? percentDecoded(halves[1]) : ""
             else { return nil }
             items.append(Item(name: name, value: value))
         }
@@ -91,20 +92,15 @@ public struct Query: Hashable, Sendable {
         let pairs = items.map { "\(encoded($0.name))=\(encoded($0.value))" }
         return pairs.isEmpty ? "" : "?" + pairs.joined(separator: "&")
     }
-
-    public func all(_ name: String) -> [String] { items.filter { $0.name == name }.map(\.value) }
 }
 
+/// The decoded path and query of a request line.
 struct RequestTarget {
     var path: String
     var query: Query
 
     /// Accepts `/path?query` and, as RFC 9112, 3.2.2 demands, `http://host/path?query`.
     init?(_ uri: String) {
-        if uri.utf8.first == UInt8(ascii: "/"), !uri.utf8.contains(where: Self.meansSomethingElse) {
-            (path, query) = (uri, Query())
-            return
-        }
         var rest = uri[...]
         for scheme in ["http://", "https://"] where rest.utf8.count >= scheme.utf8.count {
             guard rest.prefix(scheme.count).lowercased() == scheme else { continue }
@@ -113,52 +109,26 @@ struct RequestTarget {
         }
         if let fragment = rest.firstIndex(of: "#") { rest = rest[..<fragment] }
         let mark = rest.firstIndex(of: "?")
-        guard rest.hasPrefix("/"), let path = percentDecoded(rest[..<(mark ?? rest.endIndex)].utf8, plus: .isPlus)
-        else {
-            return nil
-        }
+        guard rest.hasPrefix("/"), let path = percentDecoded(rest[..<(mark ?? rest.endIndex)].utf8) else { return nil }
         guard let query = Query(parsing: mark.map { rest[rest.index(after: $0)...] } ?? "") else { return nil }
         self.path = path
         self.query = query
     }
-
-    private static func meansSomethingElse(_ byte: UInt8) -> Bool {
-        switch byte {
-        case 0, UInt8(ascii: "%"), UInt8(ascii: "?"), UInt8(ascii: "#"): true
-        default: false
-        }
-    }
 }
 
-private enum PlusSign { case isPlus, isSpace }
-
 /// Nil for a broken escape, a NUL, or bytes that are not UTF-8.
-private func percentDecoded(_ text: some Collection<UInt8>, plus: PlusSign) -> String? {
+private func percentDecoded(_ text: some Collection<UInt8>) -> String? {
     var bytes: [UInt8] = []
-    bytes.reserveCapacity(text.count)
     var iterator = text.makeIterator()
+    func nextDigit() -> Int? { iterator.next().flatMap { Character(Unicode.Scalar($0)).hexDigitValue } }
     while let byte = iterator.next() {
-        switch byte {
-        case UInt8(ascii: "%"):
-            guard let high = iterator.next().flatMap(hexDigit), let low = iterator.next().flatMap(hexDigit) else {
-                return nil
-            }
-            bytes.append(high << 4 | low)
-        case UInt8(ascii: "+") where plus == .isSpace:
-            bytes.append(UInt8(ascii: " "))
-        default:
+        if byte == UInt8(ascii: "%") {
+            guard let high = nextDigit(), let low = nextDigit() else { return nil }
+            bytes.append(UInt8(high << 4 | low))
+        } else {
             bytes.append(byte)
         }
     }
     guard !bytes.contains(0) else { return nil }
     return String(validating: bytes, as: UTF8.self)
-}
-
-private func hexDigit(_ character: UInt8) -> UInt8? {
-    switch character {
-    case UInt8(ascii: "0")...UInt8(ascii: "9"): character - UInt8(ascii: "0")
-    case UInt8(ascii: "a")...UInt8(ascii: "f"): character - UInt8(ascii: "a") + 10
-    case UInt8(ascii: "A")...UInt8(ascii: "F"): character - UInt8(ascii: "A") + 10
-    default: nil
-    }
 }

@@ -6,7 +6,7 @@ import NIOHTTP1
 public struct Response: Sendable {
     public enum Body: Sendable {
         case bytes(ByteBuffer)
-        /// The function is called on the server's loop once the head has been sent. It writes when it has something to write.
+        /// The function is called on the server's loop once the head has been sent, and may keep the writer.
         case stream(NIOLoopBound<(StreamWriter) -> Void>)
     }
 

@@ -11,10 +11,10 @@ private struct SocketCredentials {
     var group: UInt32
 }
 
-/// A client's connection behind the parser: assembles each request, passes it to the server's handler, writes the response
-/// and enforces the time limits.
+/// A client's connection behind the parser: assembles each request, passes it to the server's handler, writes the
+/// response and enforces the time limits.
 ///
-/// NIO's pipelining handler stands before it, so requests come one at a time. It buffers one read; the rest stays in the
+/// NIO's pipelining handler precedes it, so requests come one at a time. It buffers one read; the rest stays in the
 /// socket.
 final class ServerConnection: ChannelInboundHandler {
     typealias InboundIn = HTTPServerRequestPart
@@ -54,9 +54,10 @@ final class ServerConnection: ChannelInboundHandler {
     private var over: EventLoopPromise<Void>?
     /// This connection's share of `server.heldBodyBytes`.
     private var heldBytes = 0
+    /// Bytes of a streaming response that the socket has not accepted yet.
+    private var unsentStreamBytes = 0
 
-    private var deadline: NIODeadline?
-    private var timer: (due: NIODeadline, task: Scheduled<Void>)?
+    private var timer: Scheduled<Void>?
 
     // See the members of `Request` with these names.
     private let number: UInt64
@@ -78,7 +79,7 @@ final class ServerConnection: ChannelInboundHandler {
         self.context = context
         remoteAddress = context.remoteAddress
         rejecter.onBytes = { [weak self] in self?.bytesArrived() }
-        setDeadline(.now() + limits.openingTime)
+        setTimeout(limits.openingTime)
         if origin == .unixSocket { readClientUser(context.channel) }
     }
 
@@ -99,8 +100,7 @@ final class ServerConnection: ChannelInboundHandler {
     private func connectionClosed() {
         guard context != nil else { return }
         context = nil
-        timer?.task.cancel()
-        timer = nil
+        setTimeout(nil)
         releaseRequest()
         if case .streaming(let writer) = phase { writer.connectionClosed() }
         phase = .ending
@@ -121,7 +121,7 @@ final class ServerConnection: ChannelInboundHandler {
             return context.close(promise: nil)
         }
         switch phase {
-        // An error in a later request would wait until this one has its response. So it is about the response.
+        // Errors in later requests are held back until this one is answered, so this error is in the response.
         case .answering, .streaming:
             server.logger.error("an HTTP response has a header with a line break or another invalid character")
             phase = .ending
@@ -130,11 +130,11 @@ final class ServerConnection: ChannelInboundHandler {
             reject(
                 error == .headerOverflow
                     ? .headersTooLarge(limitBytes: limits.maxHeaderBytes)
-                    : .malformedRequest(what: Self.sentence(error)))
+                    : .malformedRequest(what: Self.explanation(error)))
         }
     }
 
-    private static func sentence(_ error: HTTPParserError) -> String {
+    private static func explanation(_ error: HTTPParserError) -> String {
         switch error {
         case .invalidVersion: "the version is not HTTP/1.0 or HTTP/1.1"
         case .invalidMethod: "the method is unknown"
@@ -152,32 +152,21 @@ final class ServerConnection: ChannelInboundHandler {
     private func bytesArrived() {
         guard case .idle = phase, !hasBegun else { return }
         hasBegun = true
-        setDeadline(.now() + limits.requestTime)
+        setTimeout(limits.requestTime)
     }
 
-    /// One timer serves all deadlines. It is set again only if it would fire too late.
-    private func setDeadline(_ new: NIODeadline?) {
-        deadline = new
-        guard let new, let eventLoop = context?.eventLoop else { return }
-        if let timer {
-            guard new < timer.due else { return }
-            timer.task.cancel()
-        }
-        let task: Scheduled<Void> = eventLoop.assumeIsolated().scheduleTask(deadline: new) { [weak self] in
-            self?.timerFired()
-        }
-        timer = (new, task)
+    /// Replaces the connection's one time limit.
+    private func setTimeout(_ delay: TimeAmount?) {
+        timer.take()?.cancel()
+        guard let delay, let eventLoop = context?.eventLoop else { return }
+        timer = eventLoop.assumeIsolated().scheduleTask(in: delay) { [weak self] in self?.timedOut() }
     }
 
-    private func timerFired() {
-        timer = nil
-        guard let deadline else { return }
-        guard deadline <= .now() else { return setDeadline(deadline) }
-        self.deadline = nil
-        switch phase {
-        case .receiving: reject(.requestTimeout(afterSeconds: limits.requestTime.wholeSeconds))
-        case .idle where hasBegun: reject(.requestTimeout(afterSeconds: limits.requestTime.wholeSeconds))
-        case .idle, .complete, .answering, .streaming, .ending: context?.close(promise: nil)
+    private func timedOut() {
+        switch (phase, hasBegun) {
+        case (.receiving, _), (.idle, true):
+            reject(.requestTimeout(afterSeconds: Duration(limits.requestTime).components.seconds))
+        default: context?.close(promise: nil)
         }
     }
 
@@ -190,9 +179,9 @@ final class ServerConnection: ChannelInboundHandler {
         case (.end, .receiving):
             phase = .complete
             hasBegun = false
-            setDeadline(nil)
-            // In another turn of the loop: a client may pipeline thousands of requests in one packet, and other connections
-            // have to get their turn.
+            setTimeout(nil)
+            // In another turn of the loop: a client may pipeline thousands of requests in one packet, and other
+            // connections have to get their turn.
             context.eventLoop.assumeIsolated().execute { [weak self] in self?.callHandler() }
         // The rest of a request that was rejected.
         default: break
@@ -200,9 +189,8 @@ final class ServerConnection: ChannelInboundHandler {
     }
 
     private func receive(_ head: HTTPRequestHead) {
+        bytesArrived()
         phase = .receiving
-        if !hasBegun { setDeadline(.now() + limits.requestTime) }
-        hasBegun = true
         self.head = head
         guard head.method != .CONNECT else {
             return reject(.malformedRequest(what: "CONNECT is for proxies, and this is none"))
@@ -212,9 +200,7 @@ final class ServerConnection: ChannelInboundHandler {
         }
         self.target = target
         bodyLimit = limits.maxBodyBytes(head.method, target.path)
-        // A length that does not fit into an Int is too large as well.
-        let declared = head.headers.first(name: "content-length").map { Int($0) ?? .max } ?? 0
-        guard declared <= bodyLimit else { return reject(.bodyTooLarge(limitBytes: bodyLimit)) }
+        guard head.headers.contentLength <= bodyLimit else { return reject(.bodyTooLarge(limitBytes: bodyLimit)) }
         let expectsContinue = head.headers[canonicalForm: "expect"].contains { $0.lowercased() == "100-continue" }
         if expectsContinue, head.version != .http1_0 {
             let response = HTTPResponseHead(version: .http1_1, status: .continue)
@@ -240,8 +226,7 @@ final class ServerConnection: ChannelInboundHandler {
         body = ByteBuffer()
         head = nil
         target = nil
-        over?.succeed(())
-        over = nil
+        over.take()?.succeed(())
     }
 
     func channelWritabilityChanged(context: ChannelHandlerContext) {
@@ -252,9 +237,9 @@ final class ServerConnection: ChannelInboundHandler {
     /// Passes a complete request to the handler, but only once the client has taken the responses before it.
     private func callHandler() {
         guard case .complete = phase, let context, let head, let target else { return }
-        guard context.channel.isWritable else { return setDeadline(.now() + limits.idleTime) }
+        guard context.channel.isWritable else { return setTimeout(limits.idleTime) }
         phase = .answering
-        setDeadline(nil)
+        setTimeout(nil)
         let eventLoop = context.eventLoop
         let over = eventLoop.makePromise(of: Void.self)
         self.over = over
@@ -271,7 +256,7 @@ final class ServerConnection: ChannelInboundHandler {
                 server.logger.error(
                     "HTTP request failed",
                     metadata: ["method": "\(head.method)", "path": "\(target.path)", "error": "\(error)"])
-                answer(server.refusals.response(.handlerFailed))
+                answer(server.response(for: .handlerFailed))
             }
         }
     }
@@ -292,7 +277,7 @@ final class ServerConnection: ChannelInboundHandler {
             if isSmall || server.heldAnswerBytes + bytes.readableBytes <= limits.maxAnswerBytesInAll {
                 write(response, to: request, keepAlive: keepAlive, context)
             } else {
-                let refusal = server.refusals.response(.tooManyAnswers(limitBytes: limits.maxAnswerBytesInAll))
+                let refusal = server.response(for: .tooManyAnswers(limitBytes: limits.maxAnswerBytesInAll))
                 write(refusal, to: request, keepAlive: keepAlive, context)
             }
         case .stream(let start): beginStream(response, to: request, start.value, context)
@@ -304,7 +289,7 @@ final class ServerConnection: ChannelInboundHandler {
     ) {
         let head = response.head(version: request.version, keepAlive: keepAlive)
         context.write(wrapOutboundOut(.head(head)), promise: nil)
-        // Else the head was not valid.
+        // An invalid head has ended the connection.
         guard case .answering = phase else { return }
         var held = 0
         if case .bytes(let bytes) = response.body, request.method != .HEAD, response.status.mayHaveResponseBody {
@@ -318,9 +303,9 @@ final class ServerConnection: ChannelInboundHandler {
             if case .success = result, keepAlive { return }
             self?.context?.close(promise: nil)
         }
-        // Before the end is written, because that lets the next request in.
+        // The phase must change first, because writing the end lets the next request in.
         phase = keepAlive ? .idle : .ending
-        setDeadline(.now() + limits.idleTime)
+        setTimeout(limits.idleTime)
         context.writeAndFlush(wrapOutboundOut(.end(nil)), promise: written)
     }
 
@@ -335,8 +320,8 @@ final class ServerConnection: ChannelInboundHandler {
         let method = head?.method
         releaseRequest()
         phase = .ending
-        setDeadline(nil)
-        rejecter.reject(server.refusals.response(refusal), to: method)
+        setTimeout(nil)
+        rejecter.reject(server.response(for: refusal), to: method)
     }
 
     // MARK: - Streams
@@ -346,44 +331,40 @@ final class ServerConnection: ChannelInboundHandler {
         _ context: ChannelHandlerContext
     ) {
         let head = response.head(version: request.version, keepAlive: false)
-        let written = context.eventLoop.makePromise(of: Void.self)
-        context.writeAndFlush(wrapOutboundOut(.head(head)), promise: written)
+        let written = context.writeAndFlush(wrapOutboundOut(.head(head)))
         guard case .answering = phase else { return }
         guard request.method != .HEAD else {
             phase = .ending
-            written.futureResult.assumeIsolated().whenComplete { [weak self] _ in self?.context?.close(promise: nil) }
-            return
+            return close(after: written)
         }
-        let writer = StreamWriter(
-            connection: self, eventLoop: context.eventLoop, maxWaitingBytes: limits.maxStreamBytes)
+        let writer = StreamWriter(connection: self, eventLoop: context.eventLoop)
         phase = .streaming(writer)
         start(writer)
     }
 
-    func writeToStream(_ bytes: ByteBuffer, taken: @escaping () -> Void) {
-        guard case .streaming = phase, let context else { return }
-        let written = context.eventLoop.makePromise(of: Void.self)
-        written.futureResult.assumeIsolated().whenComplete { _ in taken() }
-        context.writeAndFlush(wrapOutboundOut(.body(.byteBuffer(bytes))), promise: written)
+    func writeToStream(_ bytes: ByteBuffer) -> Bool {
+        guard case .streaming = phase, let context else { return false }
+        let count = bytes.readableBytes
+        guard unsentStreamBytes + count <= limits.maxStreamBytes else {
+            server.logger.debug("HTTP stream's client is too slow", metadata: ["waiting_bytes": "\(unsentStreamBytes)"])
+            context.close(promise: nil)
+            return false
+        }
+        unsentStreamBytes += count
+        let written = context.writeAndFlush(wrapOutboundOut(.body(.byteBuffer(bytes))))
+        written.assumeIsolated().whenComplete { _ in self.unsentStreamBytes -= count }
+        return true
     }
 
     func endStream() {
         guard case .streaming(let writer) = phase, let context else { return }
         phase = .ending
         writer.connectionClosed()
-        setDeadline(.now() + limits.idleTime)
-        let written = context.eventLoop.makePromise(of: Void.self)
-        written.futureResult.assumeIsolated().whenComplete { [weak self] _ in self?.context?.close(promise: nil) }
-        context.writeAndFlush(wrapOutboundOut(.end(nil)), promise: written)
+        setTimeout(limits.idleTime)
+        close(after: context.writeAndFlush(wrapOutboundOut(.end(nil))))
     }
 
-    func abortStream(waitingBytes: Int) {
-        guard case .streaming = phase else { return }
-        server.logger.debug("HTTP stream's client is too slow", metadata: ["waiting_bytes": "\(waitingBytes)"])
-        context?.close(promise: nil)
+    private func close(after written: EventLoopFuture<Void>) {
+        written.assumeIsolated().whenComplete { [weak self] _ in self?.context?.close(promise: nil) }
     }
-}
-
-extension TimeAmount {
-    var wholeSeconds: Int64 { nanoseconds / 1_000_000_000 }
 }

@@ -356,7 +356,9 @@ import Testing
                     .start(host: "127.0.0.1", port: port)
                 }.get()
             }
-            #expect(error?.reason == .portInUse && error?.description.contains("127.0.0.1:\(port)") == true)
+            #expect(
+                error?.description.contains("another process has this port") == true
+                    && error?.description.contains("127.0.0.1:\(port)") == true)
         }
     }
 
