@@ -81,7 +81,7 @@ let layers: [Target] = [
             product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"), product("NIOSSL", "swift-nio-ssl"),
             product("NIOConcurrencyHelpers", "swift-nio"),
         ]),
-    .target(name: "Failover", dependencies: ["Vocabulary"]),
+    .target(name: "Failover", dependencies: ["API", "Vocabulary"]),
     .target(
         name: "Operations",
         dependencies: [

@@ -46,7 +46,7 @@ let package = Package(
         layer("Transactions", ["Antelope", "CZlib", "Raft"]),
         layer("Queue", ["Antelope", "Keys", "Raft", "Transactions", "Vocabulary"]),
         layer("API", ["Vocabulary"]),
-        layer("Failover", ["Vocabulary"]),
+        layer("Failover", ["API", "Vocabulary"]),
         layer("Operations", ["Vocabulary", "API", "CZlib", "Configuration", "Failover", "HTTP"]),
         .executableTarget(
             name: "fuzz",

@@ -15,6 +15,9 @@ import FoundationEssentials
 /// Something that goes over the HTTP API as one JSON object. A property `uptimeMS` is the member `uptime_ms`.
 public protocol Document: Codable, Hashable, Sendable {}
 
+/// A value inside a document.
+public typealias DocumentPart = Codable & Hashable & Sendable
+
 /// How properties are called in JSON.
 public struct MemberName: CodingKey {
     public let stringValue: String

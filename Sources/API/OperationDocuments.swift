@@ -15,10 +15,13 @@ public struct RequestMetadata: Codable, Hashable, Sendable {
         self.who = who
         self.reason = reason
     }
+
+    /// The JSON body that requests `change` with this metadata.
+    public func body(requesting change: some DocumentPart) -> [UInt8] { OperatorRequest(change, self).json() }
 }
 
 /// The body of every call that changes something: the members of the change and those of the metadata, side by side.
-public struct OperatorRequest<Change: Codable & Hashable & Sendable>: Document {
+public struct OperatorRequest<Change: DocumentPart>: Document {
     public var change: Change
     public var metadata: RequestMetadata
 

@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Vocabulary
+
 extension RegionSwitch {
     /// How far the old region is, from its state alone.
     enum Place { case running, stopped, handedOver, restarted, foreign }
@@ -20,7 +22,7 @@ extension RegionSwitch {
             switch said {
             case .done?: return .end(.done(witnessed: false, gapMS: nil, words: "\(record.to) was active"))
             case .rolledBack?: return .end(.rolledBack(why: reason ?? ""))
-            case nil: return overtaken()
+            default: return overtaken()
             }
         }
         if let to, to.activatedEpoch > record.toExpects, to.standing == .active {
@@ -28,7 +30,11 @@ extension RegionSwitch {
             if wasOpen.isEmpty, !isOpen(to) {
                 return isBegun ? overtaken() : .end(.refused(why: "\(to.sentence): somebody else has switched"))
             }
-            if !isOver { (goal, isOver, phaseSince) = (.forward, true, nil) }
+            if !isOver {
+                goal = .forward
+                isOver = true
+                phaseSince = nil
+            }
             return settle(to)
         }
         if let from, place(of: from) == .restarted { return settleBack(from) }
@@ -48,7 +54,7 @@ extension RegionSwitch {
         }
         if to.standing != .standby { return .turnBack("\(to.sentence), not standby") }
         if isTaken(to) { return .turnBack("another switch runs in \(to.name): \(to.openSwitch?.id ?? "")") }
-        if let theirs = to.head?.number, let ours = from.head?.number, theirs > ours {
+        if let theirs = to.head?.blockNum, let ours = from.head?.blockNum, theirs > ours {
             return .turnBack("\(to.name) has block \(theirs), and \(from.name) has \(ours) only")
         }
         switch place(of: from) {
@@ -58,16 +64,12 @@ extension RegionSwitch {
             }
             if !isOpen(from) { return send(.begin, .from, .begin(record)) }
             if !isOpen(to) { return send(.begin, .to, .begin(record)) }
-            guard silence[.to] == nil, isNear(to) else { return .wait(.catchUp) }
-            return send(
-                .stop, .from,
-                .deactivate(.standby, expects: from.epoch, epoch: Self.after(from.epoch), switchID: record.id))
+            guard silence[.to] == nil, to.chain.isNear else { return .wait(.catchUp) }
+            return deactivate(from, to: .standby, step: .stop)
         case .stopped:
             guard isOpen(from) else { return overtaken() }
-            guard silence[.to] == nil, holds(to, from.head) else { return .wait(.hold) }
-            return send(
-                .handOver, .from,
-                .deactivate(.activating, expects: from.epoch, epoch: Self.after(from.epoch), switchID: record.id))
+            guard silence[.to] == nil, from.head.map(to.chain.holds) ?? true else { return .wait(.hold) }
+            return deactivate(from, to: .activating, step: .handOver)
         case .handedOver:
             return send(
                 .activate, .to,
@@ -116,9 +118,7 @@ extension RegionSwitch {
             // It stops by itself once it hears of the new region, or the new one does.
             case .active: return .wait(.standDown)
             case .activating where isOpen(from):
-                return send(
-                    .standDown, .from,
-                    .deactivate(.standby, expects: from.epoch, epoch: Self.after(from.epoch), switchID: record.id))
+                return deactivate(from, to: .standby, step: .standDown)
             case .activating, .unknown: return overtaken()
             // As it stood before it handed over; or it never did, and must not now.
             case .standby where place(of: from) == .stopped && isOpen(from):
@@ -126,18 +126,12 @@ extension RegionSwitch {
             case .standby: break
             }
         }
-        let isWitnessed = to.witnessed.map { $0.number > to.base?.number ?? 0 } ?? false
+        let isWitnessed = to.witnessed.map { $0.blockNum > to.base?.blockNum ?? 0 } ?? false
         if isOpen(to), !isWitnessed, !isUnproved, !to.isPaused { return .wait(.prove) }
-        var gap: Int64?
-        if let base = to.base, let ended = base.timeMS ?? lastTime(base), let first = to.witnessed,
-            first.number == base.number + 1
-        {
-            gap = first.timeMS.map { $0 - ended }
-        }
         let words = isWitnessed ? "\(to.name) produces" : "\(to.name) is active; that it produces was not seen"
-        if !fromIsLost, let from, isOpen(from) { return end(.close, .from, words, gapMS: gap) }
-        if isOpen(to) { return end(.close, .to, words, gapMS: gap) }
-        return .end(.done(witnessed: isWitnessed, gapMS: gap, words: words))
+        if !fromIsLost, let from, isOpen(from) { return end(.close, .from, words, gapMS: to.gapMS) }
+        if isOpen(to) { return end(.close, .to, words, gapMS: to.gapMS) }
+        return .end(.done(witnessed: isWitnessed, gapMS: to.gapMS, words: words))
     }
 
     /// The old region cannot be reached.
@@ -169,6 +163,11 @@ extension RegionSwitch {
                     why: why, stands: "\(to.sentence) and sealed; \(record.from) was not asked",
                     todo: "once it can be asked: failover --rollback"))
         }
+    }
+
+    private func deactivate(_ from: RegionFacts, to activity: RegionActivity, step: Step) -> Move {
+        send(
+            step, .from, .deactivate(activity, expects: from.epoch, epoch: Self.after(from.epoch), switchID: record.id))
     }
 
     private func restart(_ from: RegionFacts) -> Move {
@@ -236,28 +235,6 @@ extension RegionSwitch {
 
     /// Another switch runs there.
     private func isTaken(_ region: RegionFacts) -> Bool { region.openSwitch != nil && !isOpen(region) }
-
-    private func isNear(_ to: RegionFacts) -> Bool {
-        switch to.chain {
-        case .none: true
-        case .unknown: false
-        case .nodeos(let behind, _, _, _): behind <= Limits.nearBlocks
-        }
-    }
-
-    private func holds(_ to: RegionFacts, _ block: Block?) -> Bool {
-        guard let block else { return true }
-        switch to.chain {
-        case .none: return true
-        case .unknown: return false
-        case .nodeos(_, let holders, let held, let needed):
-            return held?.number == block.number && held?.id == block.id && holders >= needed
-        }
-    }
-
-    private func lastTime(_ base: Block) -> Int64? {
-        from?.head?.id == base.id ? from?.head?.timeMS : nil
-    }
 
     /// Stays the same at the top, where the region refuses it.
     static func after(_ epoch: UInt64) -> UInt64 { epoch == .max ? epoch : epoch + 1 }

@@ -20,7 +20,7 @@ public struct RegionSwitch: Sendable {
     public internal(set) var goal: Goal
     /// What is being done, and since when; nil before the first `next`.
     public private(set) var step: Step?
-    public private(set) var since: Int64 = 0
+    private var since: Int64 = 0
     /// Why it goes back.
     public private(set) var reason: String?
     /// As they were seen last, each at its highest epoch.
@@ -29,7 +29,7 @@ public struct RegionSwitch: Sendable {
 
     /// The block that a lost region is taken over from; nil: its last one if it is known to have stopped, else the new
     /// region's head.
-    let forcedBase: Block?
+    let forcedBase: BlockReference?
     /// The highest epoch known of any region.
     var highest: UInt64
     /// Of a side that is silent, or says what was overtaken already: why it cannot be asked now.
@@ -37,7 +37,7 @@ public struct RegionSwitch: Sendable {
     /// Where the switch was seen open.
     var wasOpen: Set<Side> = []
     /// What this engine has told the logs of the end.
-    var said: Outcome?
+    var said: SwitchResult?
     var hasSent = false
     /// The new region has been active: there is no way back.
     var isOver = false
@@ -63,7 +63,7 @@ public struct RegionSwitch: Sendable {
     /// gone on with as a forced one. `known`: the highest epoch heard of, of any region.
     public init(
         _ record: SwitchRecord, goal: Goal = .forward, fromIsLost: Bool = false, known: UInt64 = 0,
-        forcedBase: Block? = nil
+        forcedBase: BlockReference? = nil
     ) {
         self.record = record
         self.goal = goal
@@ -74,13 +74,10 @@ public struct RegionSwitch: Sendable {
     }
 
     /// The last block of the old region, once it has stopped: the new region's nodeos must hold it.
-    public var lastBlock: Block? {
+    public var lastBlock: BlockReference? {
         guard let from, place(of: from) == .stopped || place(of: from) == .handedOver else { return nil }
         return from.head
     }
-
-    /// By when the present step is given up.
-    public var deadline: Int64? { step.map { since + $0.limitMS } }
 
     /// The operator wants the old region back. Once the new one is active this has no effect.
     public mutating func rollBack(because why: String = "the operator asked for it") {

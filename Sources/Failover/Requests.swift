@@ -1,17 +1,12 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import Vocabulary
+import API
 
 public enum Goal: Hashable, Sendable {
     /// The new region becomes active.
     case forward
     /// The old region goes on.
     case back
-}
-
-public enum Outcome: String, Hashable, Sendable {
-    case done
-    case rolledBack = "rolled_back"
 }
 
 /// A request to the leader of a region. All that change a region's state do so only at the epoch that they expect.
@@ -25,17 +20,36 @@ public struct SwitchRequest: Hashable, Sendable {
 
     /// `switchID`: the switch that the change is a step of; nothing is done unless it is open in that region.
     public enum Change: Hashable, Sendable {
-        /// `region/switch/begin`
         case begin(SwitchRecord)
-        /// `region/deactivate`
         case deactivate(RegionActivity, expects: UInt64, epoch: UInt64, switchID: String)
         /// `region/deactivate` to standby with `renew`: only the epoch grows, so that what expects the one before is
         /// refused.
         case seal(expects: UInt64, switchID: String)
         /// `region/activate` with `renew`. `base`: the block to go on from; nil: the region's own head.
-        case activate(expects: UInt64, epoch: UInt64, base: Block?, force: Bool, switchID: String)
-        /// `region/switch/end`
-        case end(id: String, Outcome, words: String, gapMS: Int64?)
+        case activate(expects: UInt64, epoch: UInt64, base: BlockReference?, force: Bool, switchID: String)
+        case end(id: String, SwitchResult, words: String, gapMS: Int64?)
+    }
+
+    /// The block from which an activation continues. The caller fetches its bytes for `call`.
+    public var base: BlockReference? { if case .activate(_, _, let base, _, _) = change { base } else { nil } }
+
+    /// The route below `/v1/prodha/region/` and the body that carry the request out.
+    public func call(packedBase: [UInt8]?, givenUp: GivenUpRegion?) -> (route: String, body: any DocumentPart) {
+        switch change {
+        case .begin(let record): return ("switch/begin", record)
+        case .deactivate(let activity, let expects, let epoch, let id):
+            return ("deactivate", RegionRequest(expects: expects, epoch: epoch, state: activity, switch: id))
+        case .seal(let expects, let id):
+            return ("deactivate", RegionRequest(expects: expects, state: .standby, switch: id, renew: true))
+        case .activate(let expects, let epoch, _, let isForced, let id):
+            let body = RegionRequest(
+                expects: expects, epoch: epoch, base: packedBase.map { Hex.encode($0) }, switch: id, renew: true,
+                force: isForced ? true : nil, givenUp: isForced ? givenUp : nil)
+            return ("activate", body)
+        case .end(let id, let result, let words, let gapMS):
+            let line = printable(words, limit: 500).cut(toBytes: OperatorAct.longestReason)
+            return ("switch/end", SwitchEndRequest(id: id, result: result, words: line, gapMS: gapMS))
+        }
     }
 }
 

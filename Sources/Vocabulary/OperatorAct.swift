@@ -32,7 +32,7 @@ public struct OperatorAct: Codable, Hashable, Sendable {
 
 extension String {
     /// The longest beginning of whole characters that fits.
-    fileprivate func cut(toBytes limit: Int) -> String {
+    public func cut(toBytes limit: Int) -> String {
         guard utf8.count > limit else { return self }
         var end = startIndex
         while end < endIndex, case let next = index(after: end), self[..<next].utf8.count <= limit { end = next }

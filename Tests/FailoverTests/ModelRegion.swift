@@ -32,8 +32,8 @@ struct ModelRegion: Hashable {
     var standing: RegionActivity
     var activatedEpoch: UInt64
     var isPaused = false
-    var head: Block
-    var base: Block?
+    var head: BlockReference
+    var base: BlockReference?
     var openSwitch: SwitchRecord?
     var isForced = false
 
@@ -57,7 +57,7 @@ struct ModelRegion: Hashable {
             (standing, epoch) = (.standby, epoch + 1)
         case .activate(let expects, let epoch, let base, let force, let record):
             if let refusal = refusal(record, expects, epoch, rules, .changesCompareEpochs) { return refusal }
-            if let base, base.number < head.number, !force { return .refused("base_refused") }
+            if let base, base.blockNum < head.blockNum, !force { return .refused("base_refused") }
             self.epoch = max(epoch, self.epoch + 1)
             (standing, activatedEpoch, isForced) = (.active, self.epoch, force)
             self.base = base

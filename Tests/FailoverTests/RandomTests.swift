@@ -212,7 +212,7 @@ struct RandomRun {
             let to = from == "east" ? "west" : "east"
             for attempt in 1...3 {
                 // After a forced switch the lost region may be ahead still; then nothing is begun.
-                let isAhead = world[to].head.number > world[from].head.number
+                let isAhead = world[to].head.blockNum > world[from].head.blockNum
                 start(world.newRecord("new\(turn).\(attempt)", from: from, to: to), .forward)
                 for _ in 0..<3_000 where !commands.isEmpty && world.broken == nil { step() }
                 if isAhead { return }

@@ -152,7 +152,8 @@ struct SwitchTests {
             var facts = $0
             if case .nodeos(let behind, let holders, let block?, let needed) = facts.chain {
                 facts.chain = .nodeos(
-                    behind: behind, holders: holders, of: Block(number: block.number, id: "fork"), needed: needed)
+                    behind: behind, holders: holders, of: BlockReference(blockNum: block.blockNum, blockID: "fork"),
+                    needed: needed)
             }
             return .facts(facts)
         }
@@ -225,7 +226,7 @@ struct SwitchTests {
         var other = Stage()
         other.world.east.openSwitch = other.world.newRecord("other", from: "east", to: "north")
         var ahead = Stage()
-        ahead.world.west.head = Block(number: 101, id: "101")
+        ahead.world.west.head = BlockReference(blockNum: 101, blockID: "101")
         var active = Stage()
         active.world.west.standing = .active
         var changed = Stage()
@@ -267,7 +268,7 @@ struct SwitchTests {
         stage.to = {
             var facts = $0
             if case .nodeos(let behind, _, let block, let needed) = facts.chain, readings < 90 {
-                readings += block?.number == 100 ? 1 : 0
+                readings += block?.blockNum == 100 ? 1 : 0
                 facts.chain = .nodeos(behind: behind, holders: 1, of: block, needed: needed)
             }
             return .facts(facts)

@@ -6,9 +6,11 @@ import Vocabulary
 /// Two regions, what is on its way to them, and what must hold after everything that reaches them.
 struct World {
     var east = ModelRegion(
-        name: "east", epoch: 5, standing: .active, activatedEpoch: 4, head: Block(number: 100, id: "100", timeMS: 0))
+        name: "east", epoch: 5, standing: .active, activatedEpoch: 4,
+        head: BlockReference(blockNum: 100, blockID: "100"))
     var west = ModelRegion(
-        name: "west", epoch: 3, standing: .standby, activatedEpoch: 1, head: Block(number: 40, id: "40"))
+        name: "west", epoch: 3, standing: .standby, activatedEpoch: 1, head: BlockReference(blockNum: 40, blockID: "40")
+    )
     var rules = Rules.all
     var now: Int64 = 0
     /// The regions' nodeos have the other one's blocks so long after it made them.
@@ -21,10 +23,12 @@ struct World {
     private var trace: [(at: Int64, Event)] = []
     /// As they were, the oldest first.
     private(set) var past: [(east: ModelRegion, west: ModelRegion)] = []
+    /// When each block was made.
+    private var times: [UInt32: Int64] = [100: 0]
     private var headSince: Int64 = 0
     /// Switches of which nothing may change anything any more.
     private var settled: Set<String> = []
-    private var ends: [String: Outcome] = [:]
+    private var ends: [String: SwitchResult] = [:]
 
     enum Event {
         case came(SwitchRequest, by: String, ModelRegion.Answer, ModelRegion)
@@ -59,8 +63,9 @@ struct World {
         guard now - headSince >= 100 else { return }
         for name in ["east", "west"] where self[name].standing == .active && !self[name].isPaused {
             headSince = now
-            let number = self[name].head.number + 1
-            self[name].head = Block(number: number, id: "\(number)", timeMS: now)
+            let number = self[name].head.blockNum + 1
+            self[name].head = BlockReference(blockNum: number, blockID: "\(number)")
+            times[number] = now
         }
     }
 
@@ -92,8 +97,8 @@ struct World {
     private mutating func activated(_ new: ModelRegion, _ other: ModelRegion) {
         if allowsTwoActive { return }
         if other.standing == .active { breaks("both regions are active") }
-        if other.head.number > new.head.number {
-            breaks("\(new.name) goes on from \(new.head.number), and \(other.name) has \(other.head.number)")
+        if other.head.blockNum > new.head.blockNum {
+            breaks("\(new.name) goes on from \(new.head.blockNum), and \(other.name) has \(other.head.blockNum)")
         }
         if let base = new.base, base != other.head { breaks("\(new.name) goes on from a block that is not the last") }
         if new.activatedEpoch <= other.activatedEpoch {
@@ -126,23 +131,28 @@ struct World {
         let region = name == "east" ? world.0 : world.1
         let other = name == "east" ? world.1 : world.0
         let has = now - headSince >= lagMS
-        let witnessed = region.head.number > (region.base?.number ?? .max) ? (region.base?.number ?? 0) + 1 : nil
-        return RegionFacts(
+        let witnessed = region.head.blockNum > (region.base?.blockNum ?? .max) ? (region.base?.blockNum ?? 0) + 1 : nil
+        let act = OperatorAct(operation: "", who: "", from: "", reason: "", at: 0)
+        var facts = RegionFacts(
             name: name, epoch: region.epoch, standing: region.standing, isPaused: region.isPaused,
-            activatedEpoch: region.activatedEpoch, head: region.head, base: region.base, openSwitch: region.openSwitch,
-            chain: .nodeos(behind: has ? 0 : 1, holders: has ? 2 : 1, of: other.head, needed: 2),
-            witnessed: witnessed.map { Block(number: $0, id: "\($0)", timeMS: region.head.timeMS) })
+            activatedEpoch: region.activatedEpoch, head: region.head,
+            openSwitch: region.openSwitch.map { OpenSwitch($0, act: act) })
+        facts.base = region.base
+        facts.chain = .nodeos(behind: has ? 0 : 1, holders: has ? 2 : 1, of: other.head, needed: 2)
+        facts.witnessed = witnessed.map { BlockReference(blockNum: $0, blockID: "\($0)") }
+        if let witnessed, let first = times[witnessed], let last = times[witnessed - 1] { facts.gapMS = first - last }
+        return facts
     }
 
     /// What a log says of a switch's end must be so then, and the other log must not say otherwise.
-    private mutating func judge(_ outcome: Outcome, of record: SwitchRecord) {
+    private mutating func judge(_ outcome: SwitchResult, of record: SwitchRecord) {
         // Where somebody forces, what was true when it was read need not be any more.
         if allowsTwoActive { return }
         let (from, to) = (self[record.from].standing, self[record.to].standing)
         let isTrue =
             switch outcome {
             case .done: to == .active && from != .active
-            case .rolledBack: to != .active && from == .active
+            default: to != .active && from == .active
             }
         if !isTrue { breaks("the log says \(outcome) of \(record.id): \(from), \(to)") }
         if ends[record.id, default: outcome] != outcome { breaks("the logs do not say the same of \(record.id)") }
@@ -153,7 +163,7 @@ struct World {
     mutating func judge(_ ending: Ending, of engine: RegionSwitch, by name: String) {
         note(.ended(name, ending))
         let record = engine.record
-        let outcome: Outcome
+        let outcome: SwitchResult
         switch ending {
         case .done: outcome = .done
         case .rolledBack: outcome = .rolledBack

@@ -113,7 +113,7 @@ import Testing
     }
 
     @Test func everyOutcomeHasItsExitCode() {
-        let codes: [(FailoverOutcome.Kind, Int32)] = [
+        let codes: [(OutcomeKind, Int32)] = [
             (.done, 0), (.unchanged, 0), (.wouldBegin, 0), (.failed, 1), (.refused, 3), (.rolledBack, 4),
             (.unknown, 5),
             (.halfway, 6), (.usage, 64), (.unreachable, 69), (.denied, 77),

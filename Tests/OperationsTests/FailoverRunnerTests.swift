@@ -27,10 +27,11 @@ struct Operator: Sendable {
                 var answers = typed ?? []
                 let runner = FailoverRunner(
                     fakes.net.inspector(source), who: who, reason: "drill of the test",
-                    limits: .init(lookMS: 2_000, answerMS: 60),
-                    timing: Timing(now: { time }, pause: { time += 5 * $0 }), interruptions: interruptions,
+                    interruptions: interruptions,
                     tell: { line in told.withLockedValue { $0.append(line) } },
                     ask: typed == nil ? nil : { _ in answers.isEmpty ? nil : answers.removeFirst() })
+                runner.limits = .init(lookMS: 2_000, answerMS: 60)
+                runner.timing = Timing(now: { time }, pause: { time += 5 * $0 })
                 continuation.resume(returning: runner.run(request))
             }
         }
@@ -236,7 +237,7 @@ extension CommittedBlock {
     }
 
     @Test func oneInterruptionRollsBackWhileThatIsPossible() async throws {
-        var kinds: [FailoverOutcome.Kind] = []
+        var kinds: [OutcomeKind] = []
         for number in 0..<8 {
             let fakes = try await FakeRegions()
             let pressed = NIOLockedValueBox(0)

@@ -270,8 +270,9 @@ let flaws: [Flaw] = [
         #expect(preflight.findings.map(\.name) == ["no_nodeos"], "\(preflight.findings)")
         #expect(preflight.passes)
         #expect(
-            preflight.from?.region == "east" && preflight.from?.epoch == 3 && preflight.from?.head?.blockNum == 1034)
-        #expect(preflight.to?.region == "west" && preflight.to?.epoch == 2)
+            preflight.from?.name == "east" && preflight.record(id: "").fromExpects == 3
+                && preflight.from?.head?.blockNum == 1034)
+        #expect(preflight.to?.name == "west" && preflight.to?.epoch == 2)
         var withNodeos = TwoRegions()
         attach(&withNodeos)
         let second = Preflight(withNodeos.view.regions, to: "west", kind: .planned)
@@ -335,7 +336,7 @@ let flaws: [Flaw] = [
 
     @Test func anUnknownRegionIsNamedWithThoseThatThereAre() {
         let preflight = Preflight(TwoRegions().view.regions, to: "south", kind: .planned)
-        #expect(preflight.isUnknown && preflight.refusals[0].what == "there is no region south; there is east and west")
+        #expect(preflight.to == nil && preflight.refusals[0].what == "there is no region south; there is east and west")
         let one = view(said(.follower(1), .leader(), .follower(3)))
         let alone = Preflight(one.regions, to: "east", kind: .forced)
         #expect(alone.isActiveAlready)
@@ -357,8 +358,8 @@ let flaws: [Flaw] = [
         }
         let preflight = Preflight(regions.view.regions, to: "west", kind: .forced)
         #expect(preflight.passes, "\(preflight.findings)")
-        #expect(preflight.from?.region == "east" && preflight.from?.epoch == 7)
-        #expect(preflight.from?.head?.blockNum == 1050)
+        #expect(preflight.from?.name == "east" && preflight.record(id: "").fromExpects == 7)
+        #expect(preflight.givenUp?.known?.block.blockNum == 1050)
         #expect(preflight.givenUp?.region == "east" && preflight.givenUp?.epoch == 7)
         let known = try #require(preflight.givenUp?.known)
         #expect(known.toldBy == 1 && known.source == .beacon && known.ageMS == 7000)

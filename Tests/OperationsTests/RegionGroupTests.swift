@@ -53,7 +53,7 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
         #expect(found.leader?.target.id == 2)
         #expect(found.statuses.count == 2)
         #expect(ContinuousClock.now - started < .seconds(20))
-        #expect(group.peers(found).map(\.id) == [3, 2], "the leader is asked last")
+        #expect(found.peers.map(\.id) == [3, 2], "the leader is asked last")
     }
 
     /// A leader and a quorum are enough, unless a block is waited for that too few of them hold.
@@ -61,7 +61,7 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
         let loop = Loopback().loop
         let (held, behind) = (nodeos(1034, "aa"), nodeos(1030, "bb"))
         let leader = PeerFixture.leader(1) { $0.nodeos = behind }.report
-        func round(_ block: Block?, _ reports: [PeerReport]) -> [Bool] {
+        func round(_ block: BlockReference?, _ reports: [PeerReport]) -> [Bool] {
             let promise = loop.makePromise(of: RegionGroup.Look.self)
             let round = RegionGroup.Round(promise, expected: 3, block)
             defer { promise.fail(CancellationError()) }
@@ -70,7 +70,7 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
                 return round.isOver
             }
         }
-        let block = Block(number: 1034, id: "aa")
+        let block = BlockReference(blockNum: 1034, blockID: "aa")
         let holder = PeerFixture(id: 2, leader: 1, nodeos: held).report
         let third = PeerFixture(id: 3, leader: 1, nodeos: held).report
         #expect(round(nil, [leader, holder]) == [false, true])
@@ -91,7 +91,8 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
         return nodeos
     }
 
-    private func chain(_ nodeos: [StatusDocument.Nodeos?], last: Block?, head: Block? = nil) -> Chain {
+    private func chain(_ nodeos: [StatusDocument.Nodeos?], last: BlockReference?, head: BlockReference? = nil) -> Chain
+    {
         let reports = nodeos.enumerated().map { index, nodeos in
             PeerFixture(id: index + 1, region: "west", nodeos: nodeos).report
         }
@@ -99,7 +100,7 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
     }
 
     @Test func aQuorumOfNodeosHoldsTheLastBlockByItsID() {
-        let last = Block(number: 1034, id: "aa")
+        let last = BlockReference(blockNum: 1034, blockID: "aa")
         #expect(chain([nil, nil, nil], last: last) == .none)
         #expect(
             chain([nodeos(1034, "aa"), nodeos(1034, "aa"), nodeos(9, "bb")], last: last)
@@ -137,7 +138,7 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
         let parent = String(repeating: "ab", count: 32)
         let block = FakeRegions.Block(number: 7, slot: 1_000_001, by: "west", previous: parent)
         let read = try #require(CommittedBlock(block))
-        #expect(read.previous == parent && read.number == 7 && read.id == block.id)
+        #expect(read.previous == parent && read.reference.blockNum == 7 && read.reference.blockID == block.id)
         #expect(UTCInstant(unixMilliseconds: read.time) == UTCInstant("2000-01-06T18:53:20.500Z"))
         #expect(CommittedBlock(BlockDocument(blockNum: 7, blockID: "", block: HexBytes([1, 2, 3]))) == nil)
     }

@@ -25,7 +25,7 @@ extension TwoRegions {
     private static let recoveryBound: Int64 = 30_000_000_000
 
     func start(
-        _ record: SwitchRecord, _ goal: Goal, fromIsLost: Bool = false, lives: Int = .max, base: Failover.Block? = nil
+        _ record: SwitchRecord, _ goal: Goal, fromIsLost: Bool = false, lives: Int = .max, base: BlockReference? = nil
     ) {
         started += 1
         report.count("commands")
@@ -136,16 +136,17 @@ extension TwoRegions {
             return !world.hosts[host].isStopped && world.hosts[host].replica?.isCurrent(at: now) ?? false
         }
         guard let leader, let state = world.hosts[leader].replica?.state, state.region.epoch > 0 else { return nil }
-        let base = state.region.base.map { Failover.Block(number: $0.blockNumber, id: $0.hex) }
+        let base = state.region.base.map { BlockReference($0) }
         var facts = RegionFacts(
             name: RegionsPlan.names[region], epoch: state.region.epoch, standing: state.region.activity,
             isPaused: state.region.isPaused, activatedEpoch: state.region.activatedEpoch,
-            head: state.head.map { Failover.Block($0.block) }, base: base,
-            openSwitch: state.region.openSwitch.map(\.record), chain: chain(region))
+            head: state.head.map { BlockReference($0.block.id) }, openSwitch: state.region.openSwitch)
+        facts.base = base
+        facts.chain = chain(region)
         let seen = world.hosts.indices.filter { $0 != leader }
             .compactMap { world.hosts[$0].replica?.state.head?.block.number }.max()
-        if let seen, seen > base?.number ?? 0 {
-            facts.witnessed = Failover.Block(number: base.map { $0.number + 1 } ?? seen, id: "")
+        if let seen, seen > base?.blockNum ?? 0 {
+            facts.witnessed = BlockReference(blockNum: base.map { $0.blockNum + 1 } ?? seen, blockID: "")
         }
         return facts
     }
@@ -155,7 +156,7 @@ extension TwoRegions {
         guard let lag = plan.nodeosLag else { return .none }
         guard let (head, at) = checkers.latest[1 - region] else { return .none }
         let has = time - at >= lag
-        return .nodeos(behind: has ? 0 : 1, holders: has ? 2 : 1, of: Failover.Block(head), needed: 2)
+        return .nodeos(behind: has ? 0 : 1, holders: has ? 2 : 1, of: BlockReference(head.id), needed: 2)
     }
 
     // MARK: - Who begins what
@@ -171,7 +172,7 @@ extension TwoRegions {
         guard commands.isEmpty || commands.count < 3 && random.chance(1, in: 3) else { return }
         let lives = random.chance(1, in: 2) ? .max : Int.random(in: 1...9, using: &random)
         let known = [facts(0), facts(1)]
-        let open = known.compactMap { $0?.openSwitch }
+        let open = known.compactMap { $0?.openSwitch?.record }
         let mayForce = plan.kind != .planned
         if !open.isEmpty, random.chance(4, in: 5) {
             let isLost = mayForce && random.chance(1, in: 3)
@@ -192,7 +193,7 @@ extension TwoRegions {
         let base = isForced ? heard(from, by: 1 - from)?.head : nil
         start(
             record, .forward, lives: lives,
-            base: random.chance(1, in: 2) ? base.map { Failover.Block(number: $0.blockNumber, id: $0.hex) } : nil)
+            base: random.chance(1, in: 2) ? base.map { BlockReference($0) } : nil)
     }
 
     private func heard(_ region: Int, by other: Int) -> RegionReport? {
@@ -213,7 +214,7 @@ extension TwoRegions {
         if plan.kind == .files { return finishFiles() }
         guard commands.isEmpty, let east = facts(0), let west = facts(1) else { return }
         let both = [east, west]
-        let open = both.compactMap(\.openSwitch)
+        let open = both.compactMap(\.openSwitch?.record)
         if !open.isEmpty {
             tries += 1
             if tries > 6 {

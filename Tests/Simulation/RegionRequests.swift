@@ -112,9 +112,9 @@ extension TwoRegions {
                 expects: expects, epoch: epoch, activity: .active, isPaused: state.isPaused, act: act,
                 switchID: record, renews: true, isForced: force)
             if let base {
-                guard let bytes = checkers.bytes[base.id] else { return .refused("malformed: no such base") }
+                guard let bytes = checkers.bytes[base.blockID] else { return .refused("malformed: no such base") }
                 if let head = replica.state.head?.block, !force,
-                    base.number < head.number || base.number == head.number && base.id != head.id.hex
+                    base.blockNum < head.number || base.blockNum == head.number && base.blockID != head.id.hex
                 {
                     return .refused("base_refused")
                 }
@@ -137,11 +137,5 @@ extension TwoRegions {
     func changed(_ region: Int, _ ticket: Ticket, _ answer: ChangeAnswer) {
         guard let (command, turn) = waiting[region].removeValue(forKey: ticket) else { return }
         reached(Reply(answer), region, command, turn)
-    }
-}
-
-extension Failover.Block {
-    init(_ block: BlockRef) {
-        self.init(number: block.number, id: block.id.hex, timeMS: block.slot.unixMilliseconds)
     }
 }

@@ -24,7 +24,7 @@ extension NodeAPI {
     typealias Answer = EventLoopFuture<Response>
 
     /// Makes the handler of a route that needs an operator's permission and takes an `OperatorRequest<Body>`.
-    func operation<Body: Codable & Hashable & Sendable>(
+    func operation<Body: DocumentPart>(
         _ handler: @escaping (Body, OperatorAct) throws -> Answer
     ) -> Router.Handler {
         guarded(.operating) { request, caller in

@@ -37,39 +37,7 @@ public struct PeerName: Hashable, Sendable {
 
 /// What became of an act.
 public struct ActOutcome: Hashable, Sendable {
-    public enum Kind: String, Hashable, Sendable {
-        case done
-        /// It was so already.
-        case unchanged
-        /// Nothing was done.
-        case refused
-        /// It was tried, and things are as before.
-        case failed
-        case unknown
-        /// The operator did not wait for it; nothing was done.
-        case interrupted
-        /// Nobody could be asked; nothing was done.
-        case unreachable
-        /// The command itself makes no sense here.
-        case usage
-        /// The peer wants another token, or one at all.
-        case denied
-
-        public var exitCode: Int32 {
-            switch self {
-            case .done, .unchanged: 0
-            case .failed: 1
-            case .refused: 3
-            case .unknown: 5
-            case .usage: 64
-            case .unreachable: 69
-            case .denied: 77
-            case .interrupted: 130
-            }
-        }
-    }
-
-    public var kind: Kind
+    public var kind: OutcomeKind
     /// The error's name; nil when all is well.
     public var reason: String?
     /// One or two sentences.
@@ -80,28 +48,13 @@ public struct ActOutcome: Hashable, Sendable {
     /// The region that was active before; nil: none is known to have been.
     public var activeRegion: String?
     /// Facts for scripts.
-    public var facts: [Tree.Field]
-
-    init(
-        _ kind: Kind, reason: String? = nil, _ message: String, operation: String, region: String? = nil,
-        activeRegion: String? = nil, facts: [Tree.Field] = []
-    ) {
-        self.activeRegion = activeRegion
-        self.kind = kind
-        self.reason = reason
-        self.message = message
-        self.operation = operation
-        self.region = region
-        self.facts = facts
-    }
+    public var facts: Tree
 
     public var document: Tree {
-        .map([
-            .init("schema_version", .integer(1)), .init("outcome", .string(kind.rawValue)),
-            .init("reason", Tree(reason)), .init("message", .string(message)), .init("operation", .string(operation)),
-            .init("region", Tree(region)), .init("active_region", Tree(activeRegion)),
-            .init("exit_code", .integer(Int64(kind.exitCode))), .init("facts", .map(facts)),
-        ])
+        [
+            "schema_version": 1, "outcome": kind.rawValue, "reason": reason, "message": message, "operation": operation,
+            "region": region, "active_region": activeRegion, "exit_code": kind.exitCode, "facts": facts,
+        ]
     }
 }
 
@@ -111,5 +64,15 @@ extension ActDocument {
         let name = who.isEmpty ? from : who
         return "by \(printable(name.isEmpty ? "somebody" : name))" + (isDated ? " at \(at)" : "")
             + (reason.isEmpty ? "" : " (\(printable(reason)))")
+    }
+}
+
+extension Tree {
+    /// The members of an object.
+    var fields: [Field] { if case .map(let fields) = self { fields } else { [] } }
+
+    /// Appends the members of `other` to this object, replacing those with the same key.
+    func updated(with other: Tree) -> Tree {
+        .map(fields.filter { field in !other.fields.contains { $0.key == field.key } } + other.fields)
     }
 }

@@ -8,7 +8,7 @@ import Vocabulary
 
 extension ActRunner {
     func done(
-        _ bytes: ByteBufferView, from target: PeerTarget, _ region: RegionView, _ run: Run
+        _ bytes: ByteBufferView, _ region: RegionView, _ run: Run
     ) throws(MalformedDocument) -> ActOutcome {
         switch run.act {
         case .pause, .resume:
@@ -16,10 +16,10 @@ extension ActRunner {
             let state =
                 document.paused ? "is paused" : document.regionActive ? "may produce" : "is standby, and not paused"
             let head = document.head.map { ", block \($0.blockNum) is the last" } ?? ""
-            let facts: [Tree.Field] = [
-                .init("epoch", Tree(document.epoch)), .init("paused", .bool(document.paused)),
-                .init("region_active", .bool(document.regionActive)), .init("index", Tree(document.index)),
-                .init("head_block_num", Tree(document.head.map { UInt64($0.blockNum) })),
+            let facts: Tree = [
+                "epoch": document.epoch, "paused": document.paused,
+                "region_active": document.regionActive, "index": document.index,
+                "head_block_num": document.head?.blockNum,
             ]
             guard document.changed else {
                 let pause = region.pause.map { "; \($0.words())" } ?? ""
@@ -33,9 +33,9 @@ extension ActRunner {
                 facts)
         case .confirm:
             let document = try RegionDocument(json: bytes)
-            let facts: [Tree.Field] = [
-                .init("epoch", Tree(document.epoch)), .init("region_active", .bool(document.regionActive)),
-                .init("index", Tree(document.index)),
+            let facts: Tree = [
+                "epoch": document.epoch, "region_active": document.regionActive,
+                "index": document.index,
             ]
             guard document.changed else {
                 return run.outcome(
@@ -48,9 +48,9 @@ extension ActRunner {
                 facts)
         case .maintenance:
             let document = try MaintenanceDocument(json: bytes)
-            let facts: [Tree.Field] = [
-                .init("peer", Tree(document.peer)), .init("on", .bool(document.on)),
-                .init("index", Tree(document.index)), .init("leader_id", Tree(document.leaderID)),
+            let facts: Tree = [
+                "peer": document.peer, "on": document.on,
+                "index": document.index, "leader_id": document.leaderID,
             ]
             let state = document.on ? "is in maintenance" : "takes part as before"
             guard document.changed else {
@@ -74,42 +74,32 @@ extension ActRunner {
     }
 
     private func handedOver(to leader: Int, term: UInt64, _ region: RegionView, _ run: Run) -> ActOutcome {
-        let facts: [Tree.Field] = [
-            .init("leader_id", Tree(leader)), .init("term", Tree(term)),
-            .init("previous_leader_id", Tree(run.before?.leader?.id)),
+        let facts: Tree = [
+            "leader_id": leader, "term": term,
+            "previous_leader_id": run.before?.leader?.id,
         ]
         guard let before = run.before, before.leader?.id != leader else {
             return run.outcome(
                 .unchanged, "peer \(leader) leads \(region.label) already; nothing was done", facts)
         }
         let was = before.leader.map { " (it was peer \($0.id))" } ?? ""
+        let message = "peer \(leader) leads \(region.label) now\(was)"
         // Between two turns no block is due, and the slots until the next one belong to other producers.
         let isBetweenTurns = before.leaderStatus?.production.turnEndsInMS?.value == 0
-        let gap =
-            isBetweenTurns ? Gap(slots: 0) : before.isSeenProducing ? gap(leader: leader, term: term, region) : nil
-        return run.outcome(
-            .done, "peer \(leader) leads \(region.label) now\(was)\(gap.map { "; \($0.words)" } ?? "")",
-            facts + (gap?.facts ?? []))
-    }
-
-    /// What the change of leader cost the chain: the time slots without a block between the last block of the old leader
-    /// and the first of the new one.
-    private struct Gap {
-        var slots: Int64?
-
-        var words: String {
+        guard isBetweenTurns || before.isSeenProducing else { return run.outcome(.done, message, facts) }
+        let slots = isBetweenTurns ? 0 : missedSlots(leader: leader, term: term, region)
+        let cost =
             switch slots {
             case nil: "no block was committed since: see prodha status"
             case 0?: "no time slot was missed"
             case let slots?: "\(counted(Int(slots), "time slot")) went without a block"
             }
-        }
-
-        var facts: [Tree.Field] { [.init("missed_slots", slots.map { .integer($0) } ?? .null)] }
+        return run.outcome(.done, "\(message); \(cost)", facts.updated(with: ["missed_slots": slots]))
     }
 
-    private func gap(leader: Int, term: UInt64, _ region: RegionView) -> Gap {
-        guard let target = region.target(of: leader) else { return Gap() }
+    /// Counts the empty slots between the old leader's last block and the new leader's first. Nil if no block arrives.
+    private func missedSlots(leader: Int, term: UInt64, _ region: RegionView) -> Int64? {
+        guard let target = region.target(of: leader) else { return nil }
         let deadline = clock.now + .milliseconds(3000)
         repeat {
             if let log = try? inspector.document(LogDocument.self, "/v1/prodha/log?limit=200", of: target) {
@@ -117,12 +107,12 @@ extension ActRunner {
                 if let first = blocks.firstIndex(where: { $0.0 >= term }), first > 0 {
                     let time =
                         blocks[first].1.timestamp.unixMilliseconds - blocks[first - 1].1.timestamp.unixMilliseconds
-                    return Gap(slots: max(0, time / Incident.slot - 1))
+                    return max(0, time / Incident.slot - 1)
                 }
             }
             Pause.until(clock.now + .milliseconds(Self.pauseMS), clock)
         } while clock.now < deadline && !Invocation.current.isStopped
-        return Gap()
+        return nil
     }
 
     func history(of peer: PeerView) -> HistoryDocument? {
@@ -135,7 +125,7 @@ extension ActRunner {
             guard let history = history(of: peer),
                 let entry = history.entries.last(where: { $0.act?.operation == run.metadata.operation })
             else { continue }
-            let facts: [Tree.Field] = [.init("index", Tree(entry.index)), .init("epoch", Tree(entry.epoch))]
+            let facts: Tree = ["index": entry.index, "epoch": entry.epoch]
             let words = "its answer was lost, and the history has it as entry \(entry.index)"
             switch entry.result {
             case .done:

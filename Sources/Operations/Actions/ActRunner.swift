@@ -54,9 +54,8 @@ public final class ActRunner: Sendable {
             if Invocation.current.isStopped { return run.stopped() }
             // Waiting gives nobody a token.
             if view.isDenied { return run.giveUp(view) }
-            let step = look(at: view, regionName, &run)
-            if case .end(let outcome) = step { return outcome }
-            guard case .again = step, clock.now < run.deadline else { return run.giveUp(view) }
+            if case .end(let outcome) = look(at: view, regionName, &run) { return outcome }
+            guard clock.now < run.deadline else { return run.giveUp(view) }
             progress(run.isOut ? "finding out whether it was done" : "waiting: \(run.obstacle?.words ?? view.headline)")
             Pause.until(clock.now + .milliseconds(Self.pauseMS), clock)
         }
@@ -91,16 +90,16 @@ public final class ActRunner: Sendable {
         /// Who led when it was sent.
         var before: RegionView?
 
-        func end(_ kind: ActOutcome.Kind, reason: String? = nil, _ message: String, _ facts: [Tree.Field] = []) -> Step
-        {
+        func end(_ kind: OutcomeKind, reason: String? = nil, _ message: String, _ facts: Tree = [:]) -> Step {
             .end(outcome(kind, reason: reason, message, facts))
         }
 
         func outcome(
-            _ kind: ActOutcome.Kind, reason: String? = nil, _ message: String, _ facts: [Tree.Field] = []
+            _ kind: OutcomeKind, reason: String? = nil, _ message: String, _ facts: Tree = [:]
         ) -> ActOutcome {
             ActOutcome(
-                kind, reason: reason, message + (remark.map { ". \($0)" } ?? ""), operation: metadata.operation ?? "",
+                kind: kind, reason: reason, message: message + (remark.map { ". \($0)" } ?? ""),
+                operation: metadata.operation ?? "",
                 region: region?.name, activeRegion: activeRegion, facts: facts)
         }
 
@@ -153,12 +152,10 @@ public final class ActRunner: Sendable {
         }
         if run.isOut, let found = findInHistory(region, run) { return found }
         if let settled = settled(region, run) { return settled }
-        let body: [UInt8]
-        switch request(run.act, region, run) {
-        case .success(let bytes): body = bytes
-        // It may be gone because of this very request.
-        case .failure where run.isOut: return .again
-        case .failure(let problem): return run.end(.usage, reason: "unknown_peer", problem.message)
+        let request: Call
+        do { request = try call(for: run.act, in: region) } catch {
+            // This very request may have removed the peer.
+            return run.isOut ? .again : run.end(.usage, reason: "unknown_peer", error.message)
         }
         if !run.isConfirmed, region.up > 0 { return confirm(region, &run) }
         // One that does not answer now would only be waited for.
@@ -171,7 +168,7 @@ public final class ActRunner: Sendable {
         }
         if waitForTurn(region, leader.id, &run) { return .again }
         if run.before == nil { run.before = region }
-        return send(body, to: target, region, &run)
+        return send(request, to: target, region, &run)
     }
 
     /// Afterwards the region is looked at again: a question may stand open for long.
@@ -201,79 +198,54 @@ public final class ActRunner: Sendable {
         return true
     }
 
-    private struct Problem: Error { var message: String }
+    /// The act names a peer or a site that the region does not have.
+    private struct UnknownName: Error { var message: String }
 
-    private func request(_ act: Act, _ region: RegionView, _ run: Run) -> Result<[UInt8], Problem> {
-        let metadata = run.metadata
-        func id(_ name: PeerName) -> Result<Int, Problem> {
-            region.peer(named: name).map { .success($0) }
-                ?? .failure(
-                    Problem(
-                        message: "there is no peer \(printable(name.text)) in \(region.label); there is "
-                            + enumeration(region.peers.compactMap(\.id).map(String.init))))
+    /// A route below `/v1/prodha/`, and the change to request there.
+    private typealias Call = (route: String, change: any DocumentPart)
+
+    private func call(for act: Act, in region: RegionView) throws(UnknownName) -> Call {
+        func id(_ name: PeerName) throws(UnknownName) -> Int {
+            if let id = region.peer(named: name) { return id }
+            let ids = enumeration(region.peers.compactMap(\.id).map(String.init))
+            throw UnknownName(message: "there is no peer \(printable(name.text)) in \(region.label); there is \(ids)")
         }
         switch act {
-        case .confirm:
-            return .success(
-                OperatorRequest(RegionRequest(expects: region.epoch), metadata).json())
-        case .pause, .resume:
-            return .success(
-                OperatorRequest(RegionRequest(), metadata).json())
-        case .transfer(nil, let site):
-            guard let site else { return .success(OperatorRequest(TransferRequest(), metadata).json()) }
-            guard let known = region.site(named: site) else {
-                let names = enumeration(region.sites.map { printable($0.name) })
-                return .failure(
-                    Problem(
-                        message:
-                            "there is no site \(printable(site)) in \(region.label)\(names.isEmpty ? "" : "; there is \(names)")"
-                    ))
-            }
-            if let leader = region.peers.first(where: \.isLeader), let status = leader.status,
-                status.peer.witness == nil
-            {
-                return .failure(
-                    Problem(
-                        message: "\(leader.name) leads and runs a version that knows no sites: give --to, or update it")
-                )
-            }
-            return .success(OperatorRequest(TransferRequest(site: known.name), metadata).json())
-        case .transfer(let name?, _):
-            return id(name).map {
-                OperatorRequest(TransferRequest(to: $0), metadata).json()
-            }
-        case .maintenance(let name, let isOn):
-            return id(name).map {
-                OperatorRequest(MaintenanceRequest(peer: $0, on: isOn), metadata).json()
-            }
-        case .addMember(let member, let old):
-            let request = OperatorRequest(member, metadata).json()
-            return old.map { id($0).map { _ in request } } ?? .success(request)
+        case .pause: return ("region/pause", RegionRequest())
+        case .resume: return ("region/resume", RegionRequest())
+        case .confirm: return ("region/confirm", RegionRequest(expects: region.epoch))
+        case .transfer(nil, let site?): return ("transfer", TransferRequest(site: try fullName(ofSite: site, region)))
+        case .transfer(let name, _): return ("transfer", TransferRequest(to: try name.map(id)))
+        case .maintenance(let name, let isOn): return ("maintenance", MaintenanceRequest(peer: try id(name), on: isOn))
+        case .addMember(let member, let replaced):
+            if let replaced { _ = try id(replaced) }
+            return ("member/add", member)
         case .removeMember(let name, let isForced):
-            return id(name).map {
-                OperatorRequest(MemberRemoveRequest(id: $0, force: isForced ? true : nil), metadata).json()
-            }
+            return ("member/remove", MemberRemoveRequest(id: try id(name), force: isForced ? true : nil))
         }
     }
 
-    private func send(_ body: [UInt8], to target: PeerTarget, _ region: RegionView, _ run: inout Run) -> Step {
-        let path =
-            switch run.act {
-            case .pause: "/v1/prodha/region/pause"
-            case .resume: "/v1/prodha/region/resume"
-            case .transfer: "/v1/prodha/transfer"
-            case .maintenance: "/v1/prodha/maintenance"
-            case .confirm: "/v1/prodha/region/confirm"
-            case .addMember: "/v1/prodha/member/add"
-            case .removeMember: "/v1/prodha/member/remove"
-            }
+    private func fullName(ofSite site: String, _ region: RegionView) throws(UnknownName) -> String {
+        guard let known = region.site(named: site) else {
+            let hint = region.sites.isEmpty ? "" : "; there is \(enumeration(region.sites.map { printable($0.name) }))"
+            throw UnknownName(message: "there is no site \(printable(site)) in \(region.label)\(hint)")
+        }
+        if let leader = region.peers.first(where: \.isLeader), let status = leader.status, status.peer.witness == nil {
+            throw UnknownName(
+                message: "\(leader.name) leads and runs a version that knows no sites: give --to, or update it")
+        }
+        return known.name
+    }
+
+    private func send(_ call: Call, to target: PeerTarget, _ region: RegionView, _ run: inout Run) -> Step {
+        let body = run.metadata.body(requesting: call.change)
         progress("\(target.name) leads: waiting for its answer to \(run.act.name)")
         let rest = min(Self.answerMS, Int64(Milliseconds(run.deadline - clock.now).value))
         // What is sent in the last moment has no time for an answer, and would leave the outcome unknown.
         guard rest >= Self.leastMS else { return .again }
         do {
             let answer = try inspector.wait(
-                for: inspector.send(.POST, path, to: target, body: body, timeoutMS: rest))
+                for: inspector.send(.POST, "/v1/prodha/" + call.route, to: target, body: body, timeoutMS: rest))
             return take(answer, from: target, region, &run)
         } catch is Inspector.Stopped {
             run.isOut = true
@@ -319,12 +291,11 @@ public final class ActRunner: Sendable {
             }
         }
         do {
-            return .end(try done(bytes, from: target, region, run))
+            return .end(try done(bytes, region, run))
         } catch {
             return run.end(
                 .unknown, reason: "garbage",
                 "\(target.name) says that it was done, and nothing that can be read: \(error)")
         }
     }
-
 }

@@ -5,40 +5,6 @@ import Configuration
 // Adding, removing and replacing members. A new one gets its vote from the leader once it has caught up, so these commands wait for
 // longer than others, and can be given again: what is done already is not done twice.
 
-/// How a new member stands.
-enum Joining: Hashable, Sendable {
-    case votes(MembersDocument)
-    /// Why it has no vote yet, in a few words.
-    case waits(String)
-    /// It is not a member, as its leader says.
-    case unknown
-
-    init(_ id: Int, in region: RegionView) {
-        guard let status = region.leaderStatus else {
-            self = .waits(region.headline)
-            return
-        }
-        let members = MembersDocument(status)
-        guard let member = members.members.first(where: { $0.id == id }) else {
-            self = .unknown
-            return
-        }
-        if member.voter {
-            self = .votes(members)
-            return
-        }
-        let link = status.peers.first { $0.id == id }
-        let missing = status.raft.commitIndex - min(status.raft.commitIndex, link?.matchIndex ?? 0)
-        if link?.connected != true {
-            self = .waits("peer \(id) does not run yet, or has no link to peer \(status.peer.id)")
-        } else if link?.state == .snapshot || missing > 0 {
-            self = .waits("peer \(id) is catching up, \(counted(Int(clamping: missing), "entry", "entries")) to go")
-        } else {
-            self = .waits("peer \(id) has caught up and is about to get its vote")
-        }
-    }
-}
-
 extension ActRunner {
     /// How long a new member is waited for, in milliseconds.
     public static let joiningMS: Int64 = 300_000
@@ -56,43 +22,43 @@ extension ActRunner {
         var outcome = carryOut(.addMember(member, replacing: old), region: region, metadata)
         guard outcome.kind.exitCode == 0 else { return outcome }
         let deadline = clock.now + .milliseconds(waitMS)
-        var (isTold, unknown) = (false, 0)
+        var hasShownLines = false
+        var unknown = 0
         while true {
             let region = ClusterView(inspector.inspectAndWait()).region(named: region)
-            if let region, !isTold, let status = region.leaderStatus {
+            var words = region?.headline ?? "no peer answers"
+            if let region, let status = region.leaderStatus {
                 let members = MembersDocument(status)
-                if members.members.contains(where: { $0.id == member.id && !$0.voter }) {
-                    isTold = true
-                    tell(MemberLines(members, new: (region.label, member.id)))
-                }
-            }
-            var words = "no peer answers"
-            switch region.map({ Joining(member.id, in: $0) }) {
-            case .votes(let members)?:
-                // It had its vote before.
-                if outcome.kind == .unchanged, outcome.hasVote { return outcome }
-                outcome.kind = .done
-                outcome.message =
-                    "peer \(member.id) of \(outcome.region ?? "the group") has its vote; \(members.words). "
-                    + "The files of the other peers can follow later: prodha validate --live prints the lines"
-                outcome.set("voter", .bool(true))
-                return outcome
-            case .waits(let why)?: (words, unknown) = (why, 0)
-            case .unknown?:
-                unknown += 1
-                if unknown > Self.mostUnknown {
+                switch members.members.first(where: { $0.id == member.id })?.voter {
+                case true?:
+                    // The peer had its vote before this command.
+                    if outcome.kind == .unchanged, outcome.hasVote { return outcome }
+                    outcome.kind = .done
+                    outcome.message =
+                        "peer \(member.id) of \(outcome.region ?? "the group") has its vote; \(members.words). "
+                        + "The files of the other peers can follow later: prodha validate --live prints the lines"
+                    outcome.hasVote = true
+                    return outcome
+                case false?:
+                    if !hasShownLines { tell(MemberLines(members, new: (region.label, member.id))) }
+                    hasShownLines = true
+                    words = status.progress(ofLearner: member.id)
+                    unknown = 0
+                case nil where unknown < Self.mostUnknown: unknown += 1
+                case nil:
                     outcome.kind = .failed
                     outcome.reason = "member_removed"
                     outcome.message = "peer \(member.id) was removed from the group meanwhile"
                     return outcome
                 }
-            case nil: break
+            } else {
+                unknown = 0
             }
             guard clock.now < deadline, !Invocation.current.isStopped else {
                 outcome.message =
                     "peer \(member.id) is a member of \(outcome.region ?? "the group"), and gets its vote by itself once it runs and has caught up. "
                     + "It has none yet: \(words)"
-                outcome.set("voter", .bool(false))
+                outcome.hasVote = false
                 return outcome
             }
             progress("waiting: \(words)")
@@ -181,13 +147,13 @@ extension ActRunner {
 }
 
 extension ActRunner.Run {
-    func added(_ id: Int, _ members: MembersDocument, _ kind: ActOutcome.Kind) -> ActOutcome {
+    func added(_ id: Int, _ members: MembersDocument, _ kind: OutcomeKind) -> ActOutcome {
         let votes = members.members.contains { $0.id == id && $0.voter }
         let state = votes ? "has its vote" : "has no vote yet"
         let already = kind == .done ? "" : " already"
         return outcome(
             kind, "peer \(id) is a member of \(region?.label ?? "the group")\(already), and \(state)",
-            members.facts + [.init("peer", Tree(id)), .init("voter", .bool(votes))])
+            members.facts.updated(with: ["peer": id, "voter": votes]))
     }
 
     func removed(_ peer: PeerName, _ members: MembersDocument) -> ActOutcome {
@@ -200,11 +166,9 @@ extension ActRunner.Run {
 }
 
 extension ActOutcome {
-    fileprivate var hasVote: Bool { facts.contains(.init("voter", .bool(true))) }
-
-    fileprivate mutating func set(_ key: String, _ value: Tree) {
-        facts.removeAll { $0.key == key }
-        facts.append(.init(key, value))
+    fileprivate var hasVote: Bool {
+        get { facts.fields.contains(.init("voter", .bool(true))) }
+        set { facts = facts.updated(with: ["voter": newValue]) }
     }
 }
 
@@ -221,10 +185,23 @@ extension MembersDocument {
     /// "the group has peers 1, 2 and 3, and 2 of them are a quorum".
     var words: String { "the group has \(peerNames(members.map(\.id))), and \(quorumSize) are a quorum" }
 
-    fileprivate var facts: [Tree.Field] {
+    fileprivate var facts: Tree {
         [
-            .init("index", Tree(index)), .init("quorum_size", Tree(quorumSize)),
-            .init("members", .list(members.map { Tree($0.id) })),
+            "index": index, "quorum_size": quorumSize,
+            "members": members.map(\.id),
         ]
+    }
+}
+
+extension StatusDocument {
+    /// Explains, from the leader's status, why a new member has no vote yet.
+    fileprivate func progress(ofLearner id: Int) -> String {
+        guard let link = peers.first(where: { $0.id == id }), link.connected else {
+            return "peer \(id) does not run yet, or has no link to peer \(peer.id)"
+        }
+        let missing = raft.commitIndex - min(raft.commitIndex, link.matchIndex ?? 0)
+        return link.state == .snapshot || missing > 0
+            ? "peer \(id) is catching up, \(counted(Int(clamping: missing), "entry", "entries")) to go"
+            : "peer \(id) has caught up and is about to get its vote"
     }
 }

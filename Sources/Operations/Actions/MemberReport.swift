@@ -36,20 +36,13 @@ extension Report<RegionMembers> {
     }
 
     private func document(_ groups: [RegionMembers]) -> Tree {
-        .map([
-            .init("schema_version", .integer(1)),
-            .init(
-                "regions",
-                .list(
-                    groups.map { group in
-                        .map([
-                            .init("name", Tree(group.region.name)), .init("index", Tree(group.members?.index)),
-                            .init("quorum_size", Tree(group.members?.quorumSize)),
-                            .init("leader_id", Tree(group.members?.leaderID)),
-                            .init("members", .list((group.members?.members ?? []).map { Tree(encoding: $0) })),
-                        ])
-                    })),
-        ])
+        let regions: [Tree] = groups.map { group in
+            [
+                "name": group.region.name, "index": group.members?.index, "quorum_size": group.members?.quorumSize,
+                "leader_id": group.members?.leaderID, "members": Tree(encoding: group.members?.members ?? []),
+            ]
+        }
+        return ["schema_version": 1, "regions": regions]
     }
 
     private func tsv(_ groups: [RegionMembers]) -> String {

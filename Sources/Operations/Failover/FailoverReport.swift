@@ -3,41 +3,6 @@ import API
 
 /// What became of a switch, or of the wish for one.
 public struct FailoverOutcome: Hashable, Sendable {
-    public enum Kind: String, Hashable, Sendable {
-        /// The region is active, and the old one is not.
-        case done
-        /// It was so already, or there is nothing to go on with.
-        case unchanged
-        /// A dry run that would begin.
-        case wouldBegin = "would_begin"
-        case failed
-        /// Nothing was done.
-        case refused
-        /// The old region was made active again; of a forced switch: nothing was activated.
-        case rolledBack = "rolled_back"
-        /// Whether anything was done cannot be told.
-        case unknown
-        /// It has begun and not ended.
-        case halfway
-        case usage
-        case unreachable
-        case denied
-
-        public var exitCode: Int32 {
-            switch self {
-            case .done, .unchanged, .wouldBegin: 0
-            case .failed: 1
-            case .refused: 3
-            case .rolledBack: 4
-            case .unknown: 5
-            case .halfway: 6
-            case .usage: 64
-            case .unreachable: 69
-            case .denied: 77
-            }
-        }
-    }
-
     /// One step that was taken.
     public struct Taken: Hashable, Sendable {
         /// As the plan names it.
@@ -68,7 +33,7 @@ public struct FailoverOutcome: Hashable, Sendable {
         }
     }
 
-    public var kind: Kind
+    public var kind: OutcomeKind
     /// A name for scripts; nil when all is well.
     public var reason: String?
     /// One to three sentences.
@@ -83,7 +48,7 @@ public struct FailoverOutcome: Hashable, Sendable {
     /// Of a drill: the way back.
     public var proofOfReturn: Proof?
 
-    init(_ kind: Kind, reason: String? = nil, _ message: String, region: String? = nil) {
+    init(_ kind: OutcomeKind, reason: String? = nil, _ message: String, region: String? = nil) {
         self.kind = kind
         self.reason = reason
         self.message = message
@@ -91,24 +56,19 @@ public struct FailoverOutcome: Hashable, Sendable {
     }
 
     public var document: Tree {
-        let taken = steps.map { taken -> Tree in
-            .map([
-                .init("step", .string(taken.step)), .init("region", .string(taken.region)),
-                .init("took_ms", .integer(taken.tookMS)),
-            ])
-        }
-        let result: [Tree.Field] = [
-            .init("schema_version", .integer(1)), .init("outcome", .string(kind.rawValue)),
-            .init("reason", Tree(reason)), .init("message", .string(message)),
-            .init("exit_code", .integer(Int64(kind.exitCode))), .init("region", Tree(region)),
-            .init("switch", Tree(id)),
+        let steps: [Tree] = steps.map { ["step": $0.step, "region": $0.region, "took_ms": $0.tookMS] }
+        return [
+            "schema_version": 1, "outcome": kind.rawValue, "reason": reason, "message": message,
+            "exit_code": kind.exitCode, "region": region, "switch": id, "findings": findings.map(\.document),
+            "plan": plan?.document, "steps": steps, "proof": proof?.document,
+            "proof_of_return": proofOfReturn?.document,
         ]
-        let details: [Tree.Field] = [
-            .init("findings", .list(findings.map(\.document))), .init("plan", plan?.document ?? .null),
-            .init("steps", .list(taken)), .init("proof", proof?.document ?? .null),
-            .init("proof_of_return", proofOfReturn?.document ?? .null),
-        ]
-        return .map(result + details)
+    }
+
+    static func tokenRefused(_ why: String) -> FailoverOutcome {
+        FailoverOutcome(
+            .denied, reason: "unauthorized",
+            "nothing was done: the token was refused: \(why); \(CredentialChoice.whatIsShown)")
     }
 }
 
@@ -123,37 +83,29 @@ extension Preflight.Finding {
     }
 
     var document: Tree {
-        .map([
-            .init("severity", .string(severity.rawValue)), .init("name", .string(name)), .init("region", Tree(region)),
-            .init("what", .string(what)), .init("remedy", .string(remedy)),
-        ])
+        ["severity": severity.rawValue, "name": name, "region": region, "what": what, "remedy": remedy]
     }
 }
 
 extension FailoverOutcome.Proof {
     var document: Tree {
-        .map([
-            .init("last_block_num", Tree(UInt64(last.blockNum))), .init("last_block_id", .string(last.blockID)),
-            .init("first_block_num", Tree(UInt64(first.blockNum))), .init("first_block_id", .string(first.blockID)),
-            .init("gap_ms", .integer(gapMS)), .init("missed_slots", .integer(missedSlots)),
-            .init("seen_at", .string(teller)), .init("independent", .bool(isIndependent)),
-        ])
+        [
+            "last_block_num": last.blockNum, "last_block_id": last.blockID, "first_block_num": first.blockNum,
+            "first_block_id": first.blockID, "gap_ms": gapMS, "missed_slots": missedSlots, "seen_at": teller,
+            "independent": isIndependent,
+        ]
     }
 }
 
 extension FailoverPlan {
     var document: Tree {
-        let steps = lines.map { line -> Tree in
-            .map([
-                .init("step", .string(line.step)), .init("what", .string(line.what)),
-                .init("deadline_ms", .integer(line.deadlineMS)), .init("way_back", .string(line.wayBack)),
-            ])
+        let steps: [Tree] = lines.map {
+            ["step": $0.step, "what": $0.what, "deadline_ms": $0.deadlineMS, "way_back": $0.wayBack]
         }
-        return .map([
-            .init("kind", .string(kind.rawValue)), .init("from", .string(from)), .init("to", .string(to)),
-            .init("missed_slots", Tree(missedSlots)), .init("loss", .string(loss)),
-            .init("tried", .list(tried.map { .string($0) })), .init("steps", .list(steps)),
-        ])
+        return [
+            "kind": kind.rawValue, "from": from, "to": to, "missed_slots": missedSlots, "loss": loss, "tried": tried,
+            "steps": steps,
+        ]
     }
 
     /// For people.
@@ -162,9 +114,7 @@ extension FailoverPlan {
         for (place, line) in self.lines.enumerated() {
             let head = "\(place + 1). \(line.step): \(line.what) (within \(span(Double(line.deadlineMS))))"
             lines += wrapped(head, width: width, indent: 3)
-            if !line.wayBack.isEmpty {
-                lines += wrapped("or else: \(line.wayBack)", width: max(20, width - 3)).map { "   " + $0 }
-            }
+            lines += wrapped("or else: \(line.wayBack)", width: max(20, width - 3)).map { "   " + $0 }
         }
         let missed = missedSlots.map { "About \(counted($0, "time slot")) will go without a block" }
         lines += wrapped("\(missed ?? "How many time slots will go without a block is not known").", width: width)
@@ -188,21 +138,63 @@ extension Report<FailoverOutcome> {
             let verdict = outcome.kind == .wouldBegin ? style.bold(outcome.message) + "\n" : ""
             return plan + findings.map { $0 + "\n" }.joined() + verdict
         case .done, .unchanged: return wrapped(outcome.message, width: width).map { $0 + "\n" }.joined()
-        case .failed, .rolledBack, .unknown, .halfway, .usage, .unreachable, .denied: return ""
+        default: return ""
         }
     }
 
     private func tsv(_ outcome: FailoverOutcome) -> String {
-        let names = [
-            "outcome", "exit_code", "reason", "region", "switch", "gap_ms", "last_block_num", "first_block_num",
-            "message",
+        let proof = outcome.proof
+        let fields: KeyValuePairs<String, String?> = [
+            "outcome": outcome.kind.rawValue, "exit_code": String(outcome.kind.exitCode), "reason": outcome.reason,
+            "region": outcome.region, "switch": outcome.id, "gap_ms": proof?.gapMS.description,
+            "last_block_num": proof?.last.blockNum.description, "first_block_num": proof?.first.blockNum.description,
+            "message": outcome.message,
         ]
-        let row = [
-            outcome.kind.rawValue, String(outcome.kind.exitCode), outcome.reason ?? "", outcome.region ?? "",
-            outcome.id ?? "", outcome.proof.map { String($0.gapMS) } ?? "",
-            outcome.proof.map { String($0.last.blockNum) } ?? "", outcome.proof.map { String($0.first.blockNum) } ?? "",
-            outcome.message,
-        ]
-        return tsvRow(names) + tsvRow(row)
+        return tsvRow(fields.map(\.key)) + tsvRow(fields.map { $0.value ?? "" })
+    }
+}
+
+extension SwitchDocument {
+    /// "a planned switch from east to west, by alice@ops at 12:00:00Z (drill)".
+    public var words: String {
+        let sort =
+            switch self.kind {
+            case .planned: "a planned switch"
+            case .forced: "a forced switch"
+            case .drill: "a drill"
+            default: "a switch (\(printable(self.kind.rawValue, limit: 20)))"
+            }
+        let origin = self.from.isEmpty ? "" : " from \(printable(self.from, limit: 64))"
+        return "\(sort)\(origin) to \(printable(self.to, limit: 64)) \(act.words())"
+    }
+
+    var unended: String { "\(words) has not ended: prodha failover --resume goes on, --rollback undoes it" }
+}
+
+extension GivenUpDocument {
+    /// "east was given up; its last known block was 123 (0000007bab12cd34), told by its peer 2; the region was heard last 1.2 s
+    /// before"
+    var words: String {
+        guard !region.isEmpty else { return "which region was active was not known" }
+        let name = printable(region, limit: 64)
+        guard let known else { return "\(name) was given up; no block of it was known" }
+        return "\(name) was given up; its last known block was \(known.words)"
+    }
+}
+
+extension GivenUpRegion.Known {
+    private var peer: String { toldBy.map { "its peer \($0)" } ?? "one of its peers" }
+
+    /// For the plan: "told by its peer 2 (the region was heard last 1.2 s ago)", or "as its peer 2 answers now".
+    var origin: String {
+        if source == .command { return "as \(peer) answers now" }
+        return "told by \(peer) (the region was heard last \(span(ageMS.value)) ago)"
+    }
+
+    /// For the history: "123 (0000007bab12cd34), told by its peer 2; the region was heard last 1.2 s before".
+    var words: String {
+        let id = printable(String(block.blockID.prefix(16)), limit: 16)
+        let origin = source == .command ? "as \(peer) answered" : "told by \(peer); the region was heard last"
+        return "\(block.blockNum) (\(id)), \(origin) \(span(ageMS.value)) before"
     }
 }

@@ -14,54 +14,35 @@ public final class FailoverRunner {
     let inspector: Inspector
     let who: String
     let reason: String?
-    let timing: Timing
-    let limits: RegionGroup.Limits
-    private let interruptions: () -> Int
+    let interruptions: () -> Int
     let tell: (String) -> Void
     private let ask: ((String) -> String?)?
     let begins: () -> Void
-    let newID: () -> String
+    /// Tests replace these two.
+    var timing = Timing.real
+    var limits = RegionGroup.Limits()
 
     /// - Parameters:
     ///   - interruptions: how often the operator has pressed ^C since `begins` was called.
     ///   - tell: is given the plan and the progress, line by line.
     ///   - ask: puts a question to a person; nil where there is nobody.
     ///   - begins: is called before the first request.
-    public convenience init(
-        _ inspector: Inspector, who: String, reason: String?,
-        interruptions: @escaping () -> Int = { 0 },
-        tell: @escaping (String) -> Void = { _ in }, ask: ((String) -> String?)? = nil,
-        begins: @escaping () -> Void = {}
-    ) {
-        self.init(
-            inspector, who: who, reason: reason, limits: .init(), interruptions: interruptions,
-            tell: tell, ask: ask,
-            begins: begins)
-    }
-
-    init(
-        _ inspector: Inspector, who: String, reason: String?, limits: RegionGroup.Limits,
-        timing: Timing = .real, interruptions: @escaping () -> Int = { 0 },
-        tell: @escaping (String) -> Void = { _ in },
-        ask: ((String) -> String?)? = nil, begins: @escaping () -> Void = {},
-        newID: @escaping () -> String = FailoverRunner.randomID
+    public init(
+        _ inspector: Inspector, who: String, reason: String?, interruptions: @escaping () -> Int,
+        tell: @escaping (String) -> Void, ask: ((String) -> String?)?, begins: @escaping () -> Void = {}
     ) {
         self.inspector = inspector
         self.who = who
         self.reason = reason
-        self.limits = limits
-        self.timing = timing
         self.interruptions = interruptions
         self.tell = tell
         self.ask = ask
         self.begins = begins
-        self.newID = newID
     }
 
-    static func randomID() -> String {
-        var random = SystemRandomNumberGenerator()
-        return "failover-\(String(random.next(), radix: 36))"
-    }
+    func newID() -> String { "failover-\(String(UInt64.random(in: .min ... .max), radix: 36))" }
+    func metadata(_ operation: String) -> RequestMetadata { .init(operation: operation, who: who, reason: reason) }
+    func group(_ region: RegionView) -> RegionGroup { RegionGroup(region, inspector, limits) }
 
     // MARK: - What is asked for
 
@@ -77,12 +58,11 @@ public final class FailoverRunner {
             return FailoverOutcome(
                 .unreachable, reason: "unreachable", "nothing was done: \(view.headline)")
         }
+        var request = request
         if let name = request.region, let (group, site) = view.group(withSite: name) {
-            var request = request
             request.confirmation = request.confirmation.map { group.site(named: $0)?.name ?? $0 }
             return handOver(to: site, of: group, request)
         }
-        var request = request
         func fullName(_ region: String) -> String { view.region(named: region)?.name ?? region }
         request.region = request.region.map(fullName)
         request.confirmation = request.confirmation.map(fullName)
@@ -102,23 +82,22 @@ public final class FailoverRunner {
             request.purpose = .forced
             preflight = Preflight(view.regions, to: region, kind: request.kind)
         }
-        if preflight.isUnknown {
+        guard let to = preflight.to else {
             return FailoverOutcome(
                 .usage, reason: "unknown_region", preflight.refusals.map(\.what).joined())
         }
         if preflight.isActiveAlready {
-            let open = view.region(named: region)?.openSwitch
-            let rest = open.map { "; \($0.words) has not ended: prodha failover --resume ends it" } ?? ""
+            let rest = to.openSwitch.map { "; \($0.words) has not ended: prodha failover --resume ends it" } ?? ""
             return FailoverOutcome(
                 .unchanged,
-                "\(region) is active already (epoch \(preflight.to?.epoch ?? 0)); nothing was done\(rest)",
+                "\(region) is active already (epoch \(to.epoch ?? 0)); nothing was done\(rest)",
                 region: region)
         }
         var outcome = FailoverOutcome(
             .wouldBegin, "This would begin; so far nothing was done.", region: region)
         outcome.findings = preflight.findings
         outcome.plan = FailoverPlan(preflight, view.regions)
-        guard preflight.passes, let to = preflight.to else {
+        guard preflight.passes else {
             outcome.kind = preflight.refusals.contains { $0.name == "denied" } ? .denied : .refused
             outcome.reason = preflight.refusals.first?.name
             outcome.message =
@@ -132,18 +111,12 @@ public final class FailoverRunner {
         for line in outcome.findings.flatMap(\.lines) { tell(line) }
         if let objection = confirm(request, region) { return objection }
         begins()
-        if request.purpose != .forced, !request.isNow, let from = preflight.from?.region { waitForTurn(of: from) }
-        let job = Job(
-            record: record(preflight, to, request), goal: .forward,
-            fromIsLost: request.purpose == .forced,
-            known: Self.highestEpoch(view.regions), regions: view.regions)
-        let ended: FailoverOutcome
-        if request.purpose == .forced {
-            ended = force(job, preflight)
-        } else {
-            ended = carryOut(job, on: outcome)
-        }
-        return request.purpose == .drill && ended.kind == .done ? goBack(request, ended) : ended
+        if request.purpose != .forced, !request.isNow, let from = preflight.from?.label { waitForTurn(of: from) }
+        let job = SwitchJob(record: preflight.record(id: newID()), regions: view.regions, givenUp: preflight.givenUp)
+        var ended = request.purpose == .forced ? force(job, to: to) : carryOut(job)
+        ended.findings = outcome.findings
+        if request.purpose != .forced { ended.plan = outcome.plan }
+        return request.purpose == .drill && ended.kind == .done ? goBack(ended) : ended
     }
 
     /// The old region's. ^C ends it, and then rolls back what follows.
@@ -157,16 +130,6 @@ public final class FailoverRunner {
             let end = timing.now() + wait.milliseconds
             while timing.now() < end, interruptions() == 0 { timing.pause(min(50, end - timing.now())) }
         }
-    }
-
-    private func record(_ preflight: Preflight, _ to: Preflight.Side, _ request: FailoverRequest)
-        -> SwitchRecord
-    {
-        SwitchRecord(
-            id: newID(),
-            kind: request.purpose == .forced ? .forced : request.purpose == .drill ? .drill : .planned,
-            from: preflight.from?.region ?? "", to: to.region, fromExpects: preflight.from?.epoch ?? 0,
-            toExpects: to.epoch)
     }
 
     /// Nil: it may begin.
@@ -189,13 +152,6 @@ public final class FailoverRunner {
             }
         }
         return nil
-    }
-
-    /// The highest that anybody knows of.
-    static func highestEpoch(_ regions: [RegionView]) -> UInt64 {
-        let own = regions.flatMap { $0.peers.compactMap(\.status?.production.epoch) }
-        let heard = regions.flatMap { $0.heardEverywhere.compactMap(\.report?.epoch) }
-        return (own + heard).max() ?? 0
     }
 
     // MARK: - A switch that has begun
@@ -223,12 +179,7 @@ public final class FailoverRunner {
         }
         begins()
         tell("\(document.words): \(goal == .forward ? "going on with it" : "undoing it")")
-        let job = Job(
-            record: record, goal: goal, fromIsLost: record.kind == .forced,
-            known: Self.highestEpoch(view.regions),
-            regions: view.regions, isSeen: true)
-        let outcome = FailoverOutcome(.failed, "", region: record.to)
-        return carryOut(job, on: outcome)
+        return carryOut(SwitchJob(record: record, regions: view.regions, goal: goal, isSeen: true))
     }
 
     private func nothingOpen(_ request: FailoverRequest, _ view: ClusterView, _ goal: Goal)
@@ -257,40 +208,11 @@ public final class FailoverRunner {
                 .refused, reason: "no_such_switch", "nothing was done: \(words)", region: request.region)
     }
 
-    // MARK: - Carrying it out
-
-    /// What is to be carried out.
-    struct Job {
-        var record: SwitchRecord
-        var goal: Goal
-        var fromIsLost: Bool
-        var known: UInt64
-        var regions: [RegionView]
-        /// It is in a log.
-        var isSeen = false
-        var base: CommittedBlock?
-        /// Of a forced one: what is known of the region that is given up.
-        var givenUp: GivenUpDocument?
-
-        func group(_ side: Failover.Side, _ inspector: Inspector, _ limits: RegionGroup.Limits)
-            -> RegionGroup?
-        {
-            let name = side == .from ? record.from : record.to
-            if side == .from, fromIsLost { return nil }
-            return regions.first { $0.name == name }.map { RegionGroup($0, inspector, limits) }
-        }
-    }
-
-    func carryOut(_ job: Job, on outcome: FailoverOutcome) -> FailoverOutcome {
-        var run = SwitchRun(
-            job, inspector, limits, timing, who: who, reason: reason,
-            interruptions: interruptions, tell: tell)
-        return run.finish(outcome)
-    }
+    func carryOut(_ job: SwitchJob) -> FailoverOutcome { SwitchRun(job, by: self).run() }
 
     // MARK: - The way back of a drill
 
-    private func goBack(_ request: FailoverRequest, _ there: FailoverOutcome) -> FailoverOutcome {
+    private func goBack(_ there: FailoverOutcome) -> FailoverOutcome {
         guard let old = there.plan?.from else { return there }
         let deadline = timing.now() + Self.readyMS
         tell("the way back: waiting until \(old) is ready")
@@ -300,11 +222,9 @@ public final class FailoverRunner {
                 return notBack(there, to: old, view, "not_back", "interrupted before the way back began")
             }
             let preflight = Preflight(view.regions, to: old, kind: .drill)
-            if preflight.passes, let to = preflight.to {
-                let job = Job(
-                    record: record(preflight, to, request), goal: .forward, fromIsLost: false,
-                    known: Self.highestEpoch(view.regions), regions: view.regions)
-                return cameBack(there, carryOut(job, on: FailoverOutcome(.failed, "", region: old)), to: old)
+            if preflight.passes {
+                let back = carryOut(SwitchJob(record: preflight.record(id: newID()), regions: view.regions))
+                return cameBack(there, back, to: old)
             }
             guard timing.now() < deadline else {
                 let why =
@@ -325,7 +245,7 @@ public final class FailoverRunner {
         switch back.kind {
         case .refused, .denied, .rolledBack:
             return notBack(result, to: old, ClusterView(inspector.inspectAndWait()), "not_back", back.message)
-        case .done, .unchanged, .wouldBegin, .failed, .unknown, .halfway, .usage, .unreachable:
+        default:
             result.kind = back.kind
             result.reason = back.reason
             result.message = "there: \(there.message). Back: \(back.message)"
@@ -347,29 +267,5 @@ public final class FailoverRunner {
             "there: \(there.message). Not back: \(clause(why)). \(now); "
             + "prodha failover --region \(old) brings it back"
         return result
-    }
-}
-
-extension RegionView {
-    /// The other regions as each of its peers heard them.
-    var heardEverywhere: [HeardRegion] {
-        peers.compactMap(\.status).flatMap { status in
-            (status.regions ?? []).prefix(ClusterView.maxHearsay).map { other in
-                HeardRegion(other, by: status.peer.id)
-            }
-        }
-    }
-
-    /// The last blocks of another region that its peers hold, the highest first, and who holds each. None that is above the last
-    /// one of which the newest word of that region says, or another one of its height: that was of before it gave way.
-    func held(of region: String) -> [(block: BlockReference, peer: Int)] {
-        let heard = heardEverywhere.filter { $0.name == region }
-        let newest = heard.compactMap(\.report?.epoch).max()
-        let head = heard.compactMap(\.report).filter { $0.epoch == newest }.compactMap(\.head)
-            .max { $0.blockNum < $1.blockNum }
-        guard let head else { return [] }
-        return heard.compactMap { heard in heard.held.map { ($0, heard.by) } }
-            .filter { $0.0.blockNum < head.blockNum || $0.0 == head }
-            .sorted { $0.0.blockNum > $1.0.blockNum }
     }
 }

@@ -7,94 +7,66 @@ import Vocabulary
 
 extension FailoverRunner {
     /// An open switch to this region goes on as a forced one; an open one from it is closed first.
-    func force(_ job: Job, _ preflight: Preflight) -> FailoverOutcome {
+    func force(_ job: SwitchJob, to new: RegionView) -> FailoverOutcome {
+        if new.isActive == true { return claim(job, new) }
         var job = job
-        var outcome = FailoverOutcome(.failed, "", region: job.record.to)
-        outcome.findings = preflight.findings
-        job.givenUp = preflight.givenUp
-        if let new = job.regions.first(where: { $0.name == job.record.to }) {
-            if new.isActive == true { return claim(job, new) }
-            job.base = forcedBase(new, of: job.regions.first { $0.name == job.record.from })
-            if let open = new.openSwitch?.record {
-                if open.to == job.record.to {
-                    var taken = job
-                    taken.record = open
-                    taken.isSeen = true
-                    let ended = carryOut(taken, on: outcome)
-                    // It may have been sealed against its activation; then it is closed now, and a new one can begin.
-                    let view = ClusterView(inspector.inspectAndWait())
-                    let now = view.region(named: job.record.to)
-                    guard ended.kind == .rolledBack || ended.kind == .halfway, now?.leaderStatus != nil,
-                        now?.isActive == false, now?.openSwitch == nil
-                    else { return ended }
-                    job.regions = view.regions
-                    job.record.toExpects = now?.epoch ?? job.record.toExpects
-                    job.known = Self.highestEpoch(view.regions)
-                } else if let trouble = close(open, in: new) {
-                    return trouble
-                }
-            }
-        }
-        return carryOut(job, on: outcome)
+        job.fromIsLost = true
+        job.base = forcedBase(new, of: job.regions.first { $0.name == job.record.from })
+        guard let open = new.openSwitch?.record else { return carryOut(job) }
+        guard open.to == job.record.to else { return close(open, in: new) ?? carryOut(job) }
+        var resumed = job
+        resumed.record = open
+        resumed.isSeen = true
+        let ended = carryOut(resumed)
+        // A rollback may have sealed the region against that switch. Then it is closed now, and a new one can begin.
+        let view = ClusterView(inspector.inspectAndWait())
+        guard ended.kind == .rolledBack || ended.kind == .halfway, let now = view.region(named: job.record.to),
+            now.leaderStatus != nil, now.isActive == false, now.openSwitch == nil
+        else { return ended }
+        job.regions = view.regions
+        job.record.toExpects = now.epoch ?? job.record.toExpects
+        return carryOut(job)
     }
 
     /// Of two regions that are active since the same epoch: this one is right from now on, and the other one stops when it
     /// hears of it. The entry itself is the record.
-    private func claim(_ job: Job, _ region: RegionView) -> FailoverOutcome {
+    private func claim(_ job: SwitchJob, _ region: RegionView) -> FailoverOutcome {
+        let epoch = Limits.forcedEpoch(above: job.highestEpoch)
         let ended = insist(
-            on: "/v1/prodha/region/activate", in: region, within: Step.activate.limitMS,
-            isDone: { $0.state == .active && $0.activatedEpoch ?? 0 > job.known },
-            body: { production in
-                OperatorRequest(
-                    RegionRequest(
-                        expects: production.epoch, epoch: Limits.forcedEpoch(above: job.known), renew: true,
-                        force: true,
-                        givenUp: job.givenUp),
-                    RequestMetadata(operation: "\(job.record.id)/activate", who: who, reason: reason)
-                ).json()
-            })
-        var outcome = FailoverOutcome(.failed, reason: "not_activated", "", region: region.label)
+            on: "activate", as: "\(job.record.id)/activate", in: region, within: Step.activate.limitMS,
+            isDone: { $0.state == .active && $0.activatedEpoch ?? 0 > job.highestEpoch },
+            change: { RegionRequest(expects: $0.epoch, epoch: epoch, renew: true, force: true, givenUp: job.givenUp) })
         switch ended {
         case .done(let production):
-            outcome.kind = .done
-            outcome.reason = nil
-            outcome.message =
+            return FailoverOutcome(
+                .done,
                 "\(region.label) is right from now on (active since epoch \(production.activatedEpoch ?? 0)); the other "
-                + "region stops when it hears of it: see prodha status"
-        case .denied(let why): return denied(why)
+                    + "region stops when it hears of it: see prodha status", region: region.label)
+        case .denied(let why): return .tokenRefused(why)
         case .late(let last, let hasSent):
-            outcome.kind = hasSent ? .unknown : .failed
-            outcome.message =
+            return FailoverOutcome(
+                hasSent ? .unknown : .failed, reason: "not_activated",
                 "\(region.label) does not say that it was activated anew (\(last)); prodha status tells, and prodha "
-                + "history"
+                    + "history", region: region.label)
         }
-        return outcome
     }
 
     /// Nil: it is closed.
     private func close(_ record: SwitchRecord, in region: RegionView) -> FailoverOutcome? {
-        let body = OperatorRequest(
-            SwitchEndRequest(
-                id: record.id, result: .rolledBack, words: "given up for a forced switch to \(region.label)"),
-            RequestMetadata(operation: "\(record.id)/given up", who: who, reason: reason))
+        let words = "given up for a forced switch to \(region.label)"
         let ended = insist(
-            on: "/v1/prodha/region/switch/end", in: region, within: Step.closeBack.limitMS,
-            isDone: { $0.switch?.id != record.id }, body: { _ in body.json() })
+            on: "switch/end", as: "\(record.id)/given up", in: region, within: Step.closeBack.limitMS,
+            isDone: { $0.switch?.id != record.id },
+            change: { _ in SwitchEndRequest(id: record.id, result: .rolledBack, words: words) })
         switch ended {
         case .done: return nil
-        case .denied(let why): return denied(why)
+        case .denied(let why): return .tokenRefused(why)
         case .late(let last, _):
             return FailoverOutcome(
                 .failed, reason: "switch_running",
                 "\(region.label) is as it was: the switch that is open there could not be closed (\(last)); try again",
                 region: region.label)
         }
-    }
-
-    private func denied(_ why: String) -> FailoverOutcome {
-        FailoverOutcome(
-            .denied, reason: "unauthorized",
-            "nothing was done: the token was refused: \(why); \(CredentialChoice.whatIsShown)")
     }
 
     private enum Insistence {
@@ -107,10 +79,10 @@ extension FailoverRunner {
 
     /// Sends a request until its leader shows that it is carried out, whatever is answered.
     private func insist(
-        on path: String, in region: RegionView, within limitMS: Int64,
-        isDone: (StatusDocument.Production) -> Bool, body: (StatusDocument.Production) -> [UInt8]
+        on route: String, as operation: String, in region: RegionView, within limitMS: Int64,
+        isDone: (StatusDocument.Production) -> Bool, change: (StatusDocument.Production) -> some DocumentPart
     ) -> Insistence {
-        let group = RegionGroup(region, inspector, limits)
+        let group = group(region)
         let deadline = timing.now() + limitMS
         var hasSent = false
         var last = "nobody leads"
@@ -118,7 +90,8 @@ extension FailoverRunner {
             let look = group.look()
             if let (target, status) = look.leader {
                 if isDone(status.production) { return .done(status.production) }
-                let reply = group.send(path, body(status.production), to: target, timeoutMS: limits.answerMS)
+                let body = metadata(operation).body(requesting: change(status.production))
+                let reply = group.send(route, body, to: target)
                 switch reply {
                 case .denied(let why) where !hasSent: return .denied(why)
                 case .done, .refused, .unknown: hasSent = true
@@ -139,16 +112,10 @@ extension FailoverRunner {
         guard new.peers.allSatisfy({ $0.status?.nodeos == nil }), let old else { return nil }
         let own = new.head?.blockNum ?? 0
         // A region that answers gives its last block itself, and nothing is lost.
-        if let head = old.head, head.blockNum > own {
-            let found = RegionGroup(old, inspector, limits).block("id=\(head.blockID)")?.block
-            if let found, found.reference == head { return found }
-        }
-        let group = RegionGroup(new, inspector, limits)
+        if let head = old.head, head.blockNum > own, let found = group(old).block(head) { return found }
         for (head, peer) in new.held(of: old.label).prefix(ClusterView.maxHearsay) where head.blockNum > own {
             guard let target = new.target(of: peer) else { continue }
-            if let found = group.block("id=\(head.blockID)", from: [target])?.block, found.reference == head {
-                return found
-            }
+            if let found = group(new).block(head, from: [target]) { return found }
             tell("\(target.name) of \(new.label) no longer gives block \(head.blockNum)")
         }
         return nil

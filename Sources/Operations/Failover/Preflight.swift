@@ -4,7 +4,7 @@ import Vocabulary
 
 /// Whether a region could take over now, judged from one round of answers. A pure value, of which `prodha status` says
 /// whether a standby region is ready and `prodha failover` whether it begins.
-public struct Preflight: Hashable, Sendable {
+public struct Preflight: Sendable {
     /// By how many blocks a nodeos of the new region may be behind the old region's head: ten seconds of blocks, which it
     /// makes up for in less than one.
     public static let reach: Int64 = 20
@@ -33,30 +33,17 @@ public struct Preflight: Hashable, Sendable {
         public var remedy: String
     }
 
-    /// A region's part in the switch.
-    public struct Side: Hashable, Sendable {
-        public var region: String
-        public var epoch: UInt64
-        public var activatedEpoch: UInt64
-        public var head: BlockReference?
-        public var hasNodeos: Bool
-    }
-
     /// The region that takes over, as it was asked for.
     public let target: String
     public let kind: SwitchKind
     public private(set) var findings: [Finding] = []
     /// The region that is active; of a forced switch that which was active last. Nil when it is not known.
-    public private(set) var from: Side?
-    public private(set) var to: Side?
+    public private(set) var from: RegionView?
+    public private(set) var to: RegionView?
     /// Of a forced switch: the region that is given up, and what is known of it.
     public private(set) var givenUp: GivenUpDocument?
     /// The target is active, and no other region is.
     public private(set) var isActiveAlready = false
-    /// There is no such region.
-    public private(set) var isUnknown = false
-    /// A switch that has begun and not ended.
-    public private(set) var openSwitch: SwitchDocument?
 
     public var refusals: [Finding] { findings.filter { $0.severity == .refusal } }
     public var passes: Bool { refusals.isEmpty && !isActiveAlready }
@@ -70,12 +57,11 @@ public struct Preflight: Hashable, Sendable {
         self.target = target
         self.kind = kind
         guard let new = regions.first(where: { $0.name == target }) else {
-            isUnknown = true
             let error = CommandError.unknownRegion(target, known: regions.compactMap(\.name))
             refuse(error.name, nil, "\(error)", "name one that is there")
             return
         }
-        to = Side(new)
+        to = new
         let others = regions.filter { $0.name != target }
         let active = others.filter { $0.isActive == true }
         let isActive = new.isActive == true && new.standing != .activating
@@ -88,58 +74,56 @@ public struct Preflight: Hashable, Sendable {
             return
         }
         findRunningSwitch(regions, new)
-        switch kind {
-        case .forced: from = checkForced(new, others, active)
-        default: from = checkPlanned(new, others, active, isActive)
-        }
+        from = kind == .forced ? checkForced(new, others, active) : checkPlanned(new, others, active, isActive)
         if isActiveAlready { return }
         checkGroup(new)
         checkTarget(new)
         compare(new, others)
     }
 
+    /// The record with which this switch begins.
+    func record(id: String) -> SwitchRecord {
+        // A lost region cannot report its epoch, but the new region may have heard it.
+        let heard = kind == .forced ? from.flatMap { to?.lastHeard(of: $0) }?.report?.epoch : nil
+        return SwitchRecord(
+            id: id, kind: kind, from: from?.label ?? "", to: target, fromExpects: max(from?.epoch ?? 0, heard ?? 0),
+            toExpects: to?.epoch ?? 0)
+    }
+
+    private mutating func add(
+        _ severity: Severity, _ name: String, _ region: RegionView?, _ what: String, _ remedy: String
+    ) {
+        findings.append(Finding(severity: severity, name: name, region: region?.name, what: what, remedy: remedy))
+    }
+
     private mutating func refuse(_ name: String, _ region: RegionView?, _ what: String, _ remedy: String) {
-        findings.append(Finding(severity: .refusal, name: name, region: region?.name, what: what, remedy: remedy))
+        add(.refusal, name, region, what, remedy)
     }
 
     private mutating func warn(_ name: String, _ region: RegionView?, _ what: String, _ remedy: String) {
-        findings.append(Finding(severity: .warning, name: name, region: region?.name, what: what, remedy: remedy))
-    }
-
-    private mutating func note(_ name: String, _ region: RegionView?, _ what: String) {
-        findings.append(Finding(severity: .note, name: name, region: region?.name, what: what, remedy: ""))
+        add(.warning, name, region, what, remedy)
     }
 
     // MARK: - Who is active
 
     private mutating func findRunningSwitch(_ regions: [RegionView], _ new: RegionView) {
-        if kind == .forced {
-            // What the lost region's log has is closed when it returns.
-            guard let running = new.openSwitch else { return }
-            openSwitch = running
-            guard running.to == target || running.from == target else {
-                refuse(
-                    "switch_running", new, "\(running.words) has begun and not ended, and does not concern \(target)",
-                    "see it through with prodha failover --resume, or undo it with --rollback")
-                return
-            }
-            warn(
-                "switch_taken_over", new, "\(running.words) has begun and not ended",
-                "it is taken over, or closed, by this one")
-            return
+        // A switch that is open in the lost region's log is closed when that region returns.
+        let region = kind == .forced ? new : regions.first { $0.openSwitch != nil }
+        guard let region, let running = region.openSwitch else { return }
+        let what = "\(running.words) has begun and not ended"
+        let remedy = "see it through with prodha failover --resume, or undo it with --rollback"
+        if kind != .forced {
+            refuse("switch_running", region, "\(what), as the log of \(region.label) has it", remedy)
+        } else if running.to == target || running.from == target {
+            warn("switch_taken_over", region, what, "it is taken over, or closed, by this one")
+        } else {
+            refuse("switch_running", region, "\(what), and does not concern \(target)", remedy)
         }
-        guard let region = regions.first(where: { $0.openSwitch != nil }), let running = region.openSwitch else {
-            return
-        }
-        openSwitch = running
-        refuse(
-            "switch_running", region, "\(running.words) has begun and not ended, as the log of \(region.label) has it",
-            "see it through with prodha failover --resume, or undo it with --rollback")
     }
 
     private mutating func checkPlanned(
         _ new: RegionView, _ others: [RegionView], _ active: [RegionView], _ isActive: Bool
-    ) -> Side? {
+    ) -> RegionView? {
         if isActiveAlready { return nil }
         let all = active + (isActive ? [new] : [])
         if all.count > 1 {
@@ -150,8 +134,7 @@ public struct Preflight: Hashable, Sendable {
             return nil
         }
         guard let old = active.first else {
-            let lost = others.filter { $0.isActive == nil }
-            if let lost = lost.first {
+            if let lost = others.first(where: { $0.isActive == nil }) {
                 checkReach(lost, heardBy: new)
             } else {
                 refuse(
@@ -175,11 +158,12 @@ public struct Preflight: Hashable, Sendable {
         checkHearing(new, of: old)
         checkHearing(old, of: new)
         checkNodeos(new, old)
-        return Side(old)
+        return old
     }
 
     /// The old region is asked for nothing, so all that counts is that it cannot be.
-    private mutating func checkForced(_ new: RegionView, _ others: [RegionView], _ active: [RegionView]) -> Side? {
+    private mutating func checkForced(_ new: RegionView, _ others: [RegionView], _ active: [RegionView]) -> RegionView?
+    {
         for region in others where region.isDenied { refuseToken(region) }
         let isEqual = { (region: RegionView) in
             new.isActive == true && new.activatedEpoch != nil && region.activatedEpoch == new.activatedEpoch
@@ -190,22 +174,12 @@ public struct Preflight: Hashable, Sendable {
                 "use a planned switch, which loses nothing: prodha failover --region \(target); where that is refused "
                     + "too, put right what it names, or stop the daemons of \(region.label) first")
         }
-        let last = others.max { ($0.lastActivated(new) ?? 0) < ($1.lastActivated(new) ?? 0) }
         checkNodeos(new, nil)
-        return last.map { region in
-            var side = Side(region)
-            // What it cannot say itself, others heard.
-            if let heard = new.heard?.first(where: { $0.name == region.name })?.report {
-                side.epoch = max(side.epoch, heard.epoch)
-                side.activatedEpoch = max(side.activatedEpoch, heard.activatedEpoch)
-            }
-            let known = region.lastKnown(heardBy: others + [new])
-            let heard = (others + [new]).flatMap(\.heardEverywhere).filter { $0.name == region.name }
-            let epochs = heard.compactMap(\.report?.epoch) + [side.epoch]
-            givenUp = GivenUpDocument(region: region.label, epoch: epochs.max() ?? 0, known: known)
-            side.head = known?.block
-            return side
-        }
+        guard let old = others.max(by: { $0.lastActivated(new) < $1.lastActivated(new) }) else { return nil }
+        let heard = (others + [new]).flatMap(\.heardEverywhere).filter { $0.name == old.name }
+        let epoch = heard.compactMap(\.report?.epoch).reduce(old.epoch ?? 0, max)
+        givenUp = GivenUpRegion(region: old.label, epoch: epoch, known: old.lastKnown(heard))
+        return old
     }
 
     // MARK: - One group
@@ -259,17 +233,12 @@ public struct Preflight: Hashable, Sendable {
     }
 
     private mutating func checkLeader(_ region: RegionView) {
+        let remedy = "see which of its peers are down or cannot reach each other: prodha status"
         guard let leader = region.leader, leader.isSelfDeclared else {
-            refuse(
-                "no_leader", region, "no peer of \(region.label) says that it leads",
-                "see which of its peers are down or cannot reach each other: prodha status")
-            return
+            return refuse("no_leader", region, "no peer of \(region.label) says that it leads", remedy)
         }
         guard region.hasLiveLeader else {
-            refuse(
-                "no_quorum", region, "peer \(leader.id) leads \(region.label) and holds no lease",
-                "see which of its peers are down or cannot reach each other: prodha status")
-            return
+            return refuse("no_quorum", region, "peer \(leader.id) leads \(region.label) and holds no lease", remedy)
         }
         if let quorum = region.quorum, region.up < quorum {
             refuse(
@@ -311,7 +280,7 @@ public struct Preflight: Hashable, Sendable {
         let olds = (old?.peers ?? []).compactMap { peer in peer.status?.nodeos }
         guard !beside.isEmpty else {
             if olds.isEmpty {
-                note("no_nodeos", new, "no nodeos is attached to \(new.label), so no chain is compared")
+                add(.note, "no_nodeos", new, "no nodeos is attached to \(new.label), so no chain is compared", "")
             } else {
                 refuse(
                     "no_nodeos", new, "no peer of \(new.label) has a nodeos, and those of \(old?.label ?? "?") have",
@@ -321,12 +290,9 @@ public struct Preflight: Hashable, Sendable {
         }
         checkChains(new, beside.map(\.1), olds)
         let head = old?.head.map { Int64($0.blockNum) }
-        var troubles: [String] = []
-        for (peer, nodeos) in beside {
-            if let trouble = nodeos.trouble(head: head) { troubles.append("\(peer.name)'s \(trouble)") }
-        }
+        let troubles = beside.compactMap { peer, nodeos in nodeos.trouble(head: head).map { "\(peer.name)'s \($0)" } }
         let well = beside.count - troubles.count
-        let quorum = new.quorum ?? new.total / 2 + 1
+        let quorum = new.quorumOrMajority
         if well < quorum {
             // With no trouble to tell of, peers are missing or have none.
             let why = troubles.isEmpty ? "" : ": " + troubles.joined(separator: "; ")
@@ -383,18 +349,15 @@ public struct Preflight: Hashable, Sendable {
         let what =
             "\(peerNames(without)) of \(new.label) \(without.count == 1 ? "has" : "have") no producer key: no signature "
             + "gate is configured"
-        let remedy = "configure nodeos.signer in their files"
-        if beside.count - without.count < quorum, !(keys.isEmpty && oldKeys.isEmpty && !olds.isEmpty) {
-            refuse("no_key", new, what, remedy)
-        } else {
-            warn("no_key", new, what, remedy)
-        }
+        let isGateUnused = keys.isEmpty && oldKeys.isEmpty && !olds.isEmpty
+        let isFatal = beside.count - without.count < quorum && !isGateUnused
+        add(isFatal ? .refusal : .warning, "no_key", new, what, "configure nodeos.signer in their files")
     }
 
     // MARK: - Across regions
 
     private mutating func compare(_ new: RegionView, _ others: [RegionView]) {
-        let concerned = [new] + others.filter { $0.name == from?.region }
+        let concerned = [new] + others.filter { $0.name == from?.label }
         let answers = concerned.flatMap { region in
             region.peers.compactMap { peer in peer.report.answer.map { ("\(peer.name) of \(region.label)", $0) } }
         }
@@ -406,26 +369,15 @@ public struct Preflight: Hashable, Sendable {
             warn("versions_differ", nil, "versions differ: \(words.joined(separator: "; "))", "finish the update")
         }
         if let clocks = ClockSpread(answers), clocks.apart > LiveCheck.maxClockOffset {
-            if clocks.apart > Self.maxClockOffset {
-                refuse("clocks_differ", nil, clocks.words, "synchronize their clocks")
-            } else {
-                warn("clocks_differ", nil, clocks.words, "synchronize their clocks")
-            }
+            let severity: Severity = clocks.apart > Self.maxClockOffset ? .refusal : .warning
+            add(severity, "clocks_differ", nil, clocks.words, "synchronize their clocks")
         }
-        for region in others where region.name != from?.region && region.up == 0 {
+        for region in others where region.name != from?.label && region.up == 0 {
             warn(
                 "region_silent", region,
                 "no peer of \(region.label) gives a status, so whether it is active is unknown",
                 "reach it")
         }
-    }
-}
-
-extension Preflight.Side {
-    init(_ region: RegionView) {
-        self.init(
-            region: region.label, epoch: region.epoch ?? 0, activatedEpoch: region.activatedEpoch ?? 0,
-            head: region.head, hasNodeos: region.peers.contains { $0.status?.nodeos != nil })
     }
 }
 
@@ -441,132 +393,5 @@ extension StatusDocument.Nodeos {
         guard let number, let mine = head else { return head == nil ? "nodeos has not said its head yet" : nil }
         let distance = number - Int64(mine.blockNum)
         return distance > Preflight.reach ? "chain is \(grouped(distance)) blocks behind" : nil
-    }
-}
-
-extension StatusDocument {
-    /// Also where only what follows from a lease is told.
-    var holdsLease: Bool { raft.lease.held || production.canProduce }
-}
-
-extension RegionView {
-    /// The leader's own status.
-    var leaderStatus: StatusDocument? {
-        guard let leader, leader.isSelfDeclared else { return nil }
-        return peers.first { $0.id == leader.id }?.status
-    }
-
-    /// The highest block that is known to be committed.
-    var head: BlockReference? {
-        let heads = peers.compactMap(\.status?.production.head)
-        return heads.max { $0.blockNum < $1.blockNum }
-            .map { BlockReference(blockNum: $0.blockNum, blockID: $0.blockID) }
-    }
-
-    /// Its leader answers, and a quorum confirmed it a moment ago.
-    var hasLiveLeader: Bool {
-        leaderStatus?.holdsLease ?? false
-    }
-
-    /// Nothing came back from any of its peers, not even what cannot be read.
-    var isSilent: Bool { up == 0 && peers.allSatisfy { $0.report.failure?.isSilence == true } }
-
-    /// Peers of that region heard it a moment ago.
-    func isHeard(by other: RegionView) -> Bool {
-        other.heard?.contains { $0.name == name && $0.age.map { $0 <= Preflight.recentlyHeard } ?? false } ?? false
-    }
-
-    /// Peers were reached, and all that answered want another token.
-    var isDenied: Bool { up == 0 && peers.contains { $0.report.failure?.isDenial == true } }
-
-    /// Its highest block that is known, by the word of its own peers or as those of other regions heard it.
-    fileprivate func lastKnown(heardBy others: [RegionView]) -> GivenUpDocument.Known? {
-        typealias Known = GivenUpDocument.Known
-        let said = peers.compactMap(\.status).compactMap { status in
-            status.production.head.map {
-                Known(
-                    block: BlockReference(blockNum: $0.blockNum, blockID: $0.blockID), toldBy: status.peer.id,
-                    source: .command, ageMS: 0)
-            }
-        }
-        let heard = others.flatMap(\.heardEverywhere).filter { $0.name == name }.compactMap { heard in
-            heard.report.flatMap { report in
-                report.head.map {
-                    Known(
-                        block: $0, toldBy: report.peer >= 0 ? report.peer : nil, source: .beacon,
-                        ageMS: heard.boundedAge)
-                }
-            }
-        }
-        return (said + heard).max { ($0.block.blockNum, $1.ageMS) < ($1.block.blockNum, $0.ageMS) }
-    }
-
-    /// By its own word, or what the other one heard of it.
-    fileprivate func lastActivated(_ other: RegionView) -> UInt64? {
-        let heard = other.heard?.first { $0.name == name }?.report?.activatedEpoch
-        return [activatedEpoch, heard].compactMap { $0 }.max()
-    }
-}
-
-extension HeardRegion {
-    /// As the log takes it; as old as can be where nobody says.
-    fileprivate var boundedAge: Milliseconds {
-        let longest = Double(GivenUpDocument.longestAgeMS)
-        return Milliseconds(min(max(0, age?.value ?? longest), longest))
-    }
-}
-
-extension SwitchDocument {
-    /// "a planned switch from east to west, by alice@ops at 12:00:00Z (drill)".
-    public var words: String {
-        let sort =
-            switch self.kind {
-            case .planned: "a planned switch"
-            case .forced: "a forced switch"
-            case .drill: "a drill"
-            default: "a switch (\(printable(self.kind.rawValue, limit: 20)))"
-            }
-        let origin = self.from.isEmpty ? "" : " from \(printable(self.from, limit: 64))"
-        return "\(sort)\(origin) to \(printable(self.to, limit: 64)) \(act.words())"
-    }
-
-    var unended: String { "\(words) has not ended: prodha failover --resume goes on, --rollback undoes it" }
-}
-
-/// Whether a standby region could take over now.
-public struct Readiness: Hashable, Sendable {
-    /// Planned; forced while the region that is active cannot be reached.
-    public var kind: SwitchKind
-    /// What stands against it; empty when it is ready.
-    public var obstacles: [String]
-    public var lastDrill: StatusDocument.Drill?
-    /// Since the last drill, by the clock of whoever asks.
-    public var sinceDrill: Milliseconds?
-
-    public var isReady: Bool { obstacles.isEmpty }
-
-    /// Nil for a region that is not standby, of which nothing is known, or that has none to take over from.
-    init?(of region: RegionView, among regions: [RegionView]) {
-        guard let name = region.name, region.standing == .standby, region.up > 0 else { return nil }
-        let others = regions.filter { $0.name != name }
-        guard others.contains(where: { $0.isActive != false }) else { return nil }
-        kind = others.contains { $0.isActive == true } ? .planned : .forced
-        obstacles = Preflight(regions, to: name, kind: kind).refusals.map(\.what)
-        lastDrill = region.lastDrill
-        let now = region.peers.compactMap(\.report.answer?.at.unixMilliseconds).max()
-        sinceDrill = lastDrill.flatMap { drill in
-            now.map { Milliseconds(Double(max(0, $0 - drill.at.unixMilliseconds))) }
-        }
-    }
-
-    /// "ready, last drill 12 days ago: 0.8 s", "not ready: west: peer 5's chain is 1,200 blocks behind".
-    public var words: String {
-        guard isReady else { return "not ready: " + obstacles.joined(separator: "; ") }
-        let state = kind == .forced ? "ready for a forced switch" : "ready"
-        guard let lastDrill, let sinceDrill else { return "\(state), never rehearsed" }
-        let days = Int(min(sinceDrill.value / 86_400_000, 1e9))
-        let ago = days >= 2 ? "\(days) days ago" : "\(span(sinceDrill.value)) ago"
-        let gap = lastDrill.gapMS.map { ": " + tenths($0.value) } ?? ""
-        return "\(state), last drill \(ago)\(gap)"
     }
 }

@@ -27,7 +27,7 @@ extension RegionView {
 
 extension FailoverRunner {
     func handOver(to site: SiteView, of group: RegionView, _ request: FailoverRequest) -> FailoverOutcome {
-        func ended(_ kind: FailoverOutcome.Kind, reason: String? = nil, _ message: String) -> FailoverOutcome {
+        func ended(_ kind: OutcomeKind, reason: String? = nil, _ message: String) -> FailoverOutcome {
             FailoverOutcome(kind, reason: reason, message, region: site.name)
         }
         let name = printable(site.name, limit: 64)
@@ -52,26 +52,10 @@ extension FailoverRunner {
         tell(plan)
         if let objection = confirm(request, site.name) { return objection }
         begins()
-        let metadata = RequestMetadata(operation: newID(), who: who, reason: reason)
+        let metadata = metadata(newID())
         if !request.isNow { waitForTurn(of: group.name) }
         let outcome = ActRunner(inspector).carryOut(
             .transfer(to: nil, site: site.name), region: group.name, metadata, isNow: true)
-        return ended(FailoverOutcome.Kind(outcome.kind), reason: outcome.reason, outcome.message)
-    }
-}
-
-extension FailoverOutcome.Kind {
-    fileprivate init(_ kind: ActOutcome.Kind) {
-        self =
-            switch kind {
-            case .done: .done
-            case .unchanged: .unchanged
-            case .refused, .interrupted: .refused
-            case .failed: .failed
-            case .unknown: .unknown
-            case .unreachable: .unreachable
-            case .usage: .usage
-            case .denied: .denied
-            }
+        return ended(outcome.kind == .interrupted ? .refused : outcome.kind, reason: outcome.reason, outcome.message)
     }
 }

@@ -49,21 +49,16 @@ public enum SwitchJournal {
 
         deinit { close(descriptor) }
 
-        public func says(_ text: String) {
-            write(Tree.map([.init("says", .string(text))]).json(.oneLine))
-        }
+        public func says(_ text: String) { write(["says": text]) }
 
         public func ended(_ outcome: FailoverOutcome) {
-            write(
-                Tree.map([
-                    .init("ended", .string(outcome.document.json(.oneLine))), .init("words", .string(outcome.message)),
-                    .init("exit_code", .integer(Int64(outcome.kind.exitCode))),
-                ]).json(.oneLine))
+            let document = outcome.document.json(.oneLine)
+            write(["ended": document, "words": outcome.message, "exit_code": outcome.kind.exitCode])
         }
 
         /// A disk that is full must not stop a switch: what is missing in the record is in the logs of the regions.
-        private func write(_ line: String) {
-            try? StandardOutput.write(line + "\n", to: descriptor)
+        private func write(_ line: Tree) {
+            try? StandardOutput.write(line.json(.oneLine) + "\n", to: descriptor)
         }
     }
 

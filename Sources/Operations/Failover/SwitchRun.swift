@@ -18,227 +18,105 @@ struct Timing {
     }
 }
 
-/// One switch, carried out: reads both regions, asks the engine what to do, does it, and again.
-struct SwitchRun {
-    /// How often a refused base is offered again: the leader's nodeos may be about to have that block.
+/// A switch to begin, resume or roll back, with what was known beforehand.
+struct SwitchJob {
+    var record: SwitchRecord
+    var regions: [RegionView]
+    var goal = Goal.forward
+    /// Leaves the old region out even if `record` is that of a planned switch.
+    var fromIsLost = false
+    /// The switch was seen in a region's log, so it can be resumed.
+    var isSeen = false
+    /// For a forced switch: the block to continue from, and what is known about the lost region.
+    var base: CommittedBlock?
+    var givenUp: GivenUpRegion?
+
+    /// The highest epoch that any peer has reported for any region.
+    var highestEpoch: UInt64 {
+        let own = regions.flatMap { $0.peers.compactMap(\.status?.production.epoch) }
+        let heard = regions.flatMap { $0.heardEverywhere.compactMap(\.report?.epoch) }
+        return (own + heard).max() ?? 0
+    }
+}
+
+/// Drives one switch to its end: reads both regions, asks the engine what to do, sends the request, and repeats.
+final class SwitchRun {
+    /// How often a refused base is offered: the leader's nodeos may be about to receive that block.
     static let baseTries = 4
 
+    private let runner: FailoverRunner
+    private var job: SwitchJob
     private var engine: RegionSwitch
-    private let record: SwitchRecord
-    /// As they were before the switch was begun, or gone on with.
-    private let regions: [RegionView]
-    private let givenUp: GivenUpDocument?
-    private let from: RegionGroup?
-    private let to: RegionGroup?
-    private let inspector: Inspector
-    private let limits: RegionGroup.Limits
-    private let who: String
-    private let reason: String?
-    private let interruptions: () -> Int
-    private let tell: (String) -> Void
-    private let timing: Timing
+    private var reader: SwitchReader
 
-    private var steps: [FailoverOutcome.Taken] = []
-    private var step: (step: Step, region: String, since: Int64)?
-    /// The last that was said of the present step.
-    private var said = ""
-    /// The switch was seen in a log, so that it can be resumed.
-    private var isSeen: Bool
+    private var finishedSteps: [FailoverOutcome.Taken] = []
+    private var current: (step: Step, region: String, since: Int64)?
+    /// The last note about the current step, which is not repeated.
+    private var lastNote = ""
     /// A request was carried out, or may have been.
     private var mayHaveChanged = false
+    /// The message with which a peer rejected the token.
     private var denial: String?
     private var refusedBases = 0
-    /// By id: what is looked for again and again.
-    private var blocks: [String: CommittedBlock] = [:]
-    private var first: (block: CommittedBlock, teller: PeerTarget, isIndependent: Bool)?
-    private var base: BlockReference?
 
-    init(
-        _ job: FailoverRunner.Job, _ inspector: Inspector, _ limits: RegionGroup.Limits, _ timing: Timing,
-        who: String, reason: String?, interruptions: @escaping () -> Int, tell: @escaping (String) -> Void
-    ) {
-        self.timing = timing
-        record = job.record
-        regions = job.regions
-        givenUp = job.givenUp
+    private var record: SwitchRecord { job.record }
+    private var now: Int64 { runner.timing.now() }
+
+    init(_ job: SwitchJob, by runner: FailoverRunner) {
+        self.job = job
+        self.runner = runner
         engine = RegionSwitch(
-            job.record, goal: job.goal, fromIsLost: job.fromIsLost, known: job.known,
-            forcedBase: job.base.map { Block($0) })
-        from = job.group(.from, inspector, limits)
-        to = job.group(.to, inspector, limits)
-        self.inspector = inspector
-        self.limits = limits
-        self.who = who
-        self.reason = reason
-        self.interruptions = interruptions
-        self.tell = tell
-        isSeen = job.isSeen
-        if let base = job.base { blocks[base.id] = base }
+            job.record, goal: job.goal, fromIsLost: job.fromIsLost, known: job.highestEpoch,
+            forcedBase: job.base?.reference)
+        var groups: [Side: RegionGroup] = [:]
+        groups[.to] = job.regions.first { $0.name == job.record.to }.map(runner.group)
+        if !engine.fromIsLost { groups[.from] = job.regions.first { $0.name == job.record.from }.map(runner.group) }
+        reader = SwitchReader(record: job.record, groups: groups, inspector: runner.inspector)
+        if let base = job.base { reader.blocks[base.reference] = base }
     }
 
-    private var now: Int64 { timing.now() }
-
-    mutating func finish(_ outcome: FailoverOutcome) -> FailoverOutcome {
-        var outcome = outcome
+    func run() -> FailoverOutcome {
+        var outcome = drive()
+        finishStep(verb: "ended")
         outcome.id = record.id
-        let end = seeThrough()
-        leave(step: nil, region: "")
-        outcome.steps = steps
-        outcome.proof = proof
         outcome.region = record.to
-        conclude(&outcome, end)
+        outcome.steps = finishedSteps
+        outcome.proof = reader.proof
         return outcome
     }
 
-    private enum End {
-        case ended(Ending)
-        /// A peer does not take the token, and nothing was done before.
-        case denied(String)
-        case interrupted
-    }
-
-    private mutating func seeThrough() -> End {
+    private func drive() -> FailoverOutcome {
         while true {
-            if interruptions() > 1 { return leaveIt() }
-            if interruptions() == 1 { engine.rollBack(because: "the operator interrupted it") }
-            let (readingOfFrom, readingOfTo) = read()
-            let directive = engine.next(from: readingOfFrom, to: readingOfTo, at: now)
-            switch directive {
-            case .ended(let ending): return .ended(ending)
+            // The first ^C rolls back. After the second, the regions are read once more, and nothing is sent.
+            let interruptions = runner.interruptions()
+            if interruptions == 1 { engine.rollBack(because: "the operator interrupted it") }
+            let (from, to) = reader.read(for: engine)
+            for look in reader.looks.values where look.isDenied { denial = look.trouble }
+            for case .facts(let facts) in [from, to] where facts.openSwitch?.id == record.id { job.isSeen = true }
+            switch engine.next(from: from, to: to, at: now) {
+            case .ended(let ending): return outcome(of: ending)
+            case _ where interruptions > 1: return interrupted
             case .wait(let until, let step):
-                show(step, region: "")
-                timing.pause(max(1, min(until - now, limits.pauseMS)))
+                enter(step, region: "")
+                runner.timing.pause(max(1, min(until - now, Limits.pauseMS)))
             case .send(let request):
-                show(request.step, region: request.region)
+                enter(request.step, region: request.region)
                 send(request)
-                if let denial, !mayHaveChanged { return .denied(denial) }
+                if let denial, !mayHaveChanged { return denied(denial) }
             }
         }
     }
 
-    /// Sends nothing more, and looks once more so that the operator is told how things are.
-    private mutating func leaveIt() -> End {
-        let (readingOfFrom, readingOfTo) = read()
-        guard case .ended(let ending) = engine.next(from: readingOfFrom, to: readingOfTo, at: now) else {
-            return .interrupted
-        }
-        return .ended(ending)
-    }
+    // MARK: - Requests
 
-    // MARK: - Reading
-
-    private var looks: [Failover.Side: RegionGroup.Look] = [:]
-
-    private mutating func read() -> (Reading, Reading) {
-        let groups = [from, to].compactMap { $0 }
-        // Until the new region holds the last block of the old one, all its peers count.
-        let last = engine.step == .hold ? engine.lastBlock : nil
-        let found = RegionGroup.look(at: groups, untilHeld: groups.map { $0 === to ? last : nil })
-        looks = [:]
-        var next = found.makeIterator()
-        if from != nil { looks[.from] = next.next() }
-        if to != nil { looks[.to] = next.next() }
-        for look in looks.values where look.isDenied { denial = look.trouble }
-        let readingOfFrom = reading(.from, headOfOld: nil)
-        var oldHead: Block?
-        if case .facts(let facts) = readingOfFrom { oldHead = facts.head }
-        return (readingOfFrom, reading(.to, headOfOld: oldHead))
-    }
-
-    private mutating func reading(_ side: Failover.Side, headOfOld: Block?) -> Reading {
-        guard let look = looks[side] else { return .silent("it cannot be reached") }
-        guard let (target, status) = look.leader else { return .silent(look.trouble) }
-        guard var facts = RegionFacts(status) else {
-            return .silent("it says that it is \(printable(status.production.state?.rawValue ?? "", limit: 20))")
+    private func send(_ request: SwitchRequest) {
+        guard let group = reader.groups[request.to], let leader = reader.looks[request.to]?.leader else { return }
+        let packedBase = request.base.flatMap { reader.blocks[$0]?.bytes }
+        if let base = request.base, packedBase == nil {
+            return note("no peer of \(record.from) gives block \(base.blockNum), which is to be the base")
         }
-        if facts.openSwitch?.id == record.id { isSeen = true }
-        if side == .from {
-            // Its last block is the new region's base, and has to be given with its bytes.
-            if facts.standing != .active, let head = facts.head, let group = from {
-                facts.head?.timeMS = fetch(head.id, group, look).map(\.time)
-            }
-            return .facts(facts)
-        }
-        facts.chain = Chain(look, needed: status.raft.quorumSize, last: engine.lastBlock, head: headOfOld)
-        if facts.standing == .active, facts.activatedEpoch > record.toExpects {
-            // Only this says which block it went on from.
-            let report = try? inspector.document(RegionReportDocument.self, "/v1/prodha/region", of: target)
-            if let report, report.activatedEpoch == facts.activatedEpoch { base = report.base }
-            facts.base = base.map { Block($0) }
-            if let base { facts.base?.timeMS = time(of: base) }
-            facts.witnessed = witness(look)
-        }
-        return .facts(facts)
-    }
-
-    private mutating func fetch(_ id: String, _ group: RegionGroup, _ look: RegionGroup.Look) -> CommittedBlock? {
-        if let known = blocks[id] { return known }
-        guard let found = group.block("id=\(id)", from: group.peers(look))?.block, found.id == id else { return nil }
-        blocks[id] = found
-        return found
-    }
-
-    private mutating func time(of base: BlockReference) -> Int64? {
-        for (group, side) in [(to, Failover.Side.to), (from, .from)] {
-            guard let group, let look = looks[side] else { continue }
-            if let found = fetch(base.blockID, group, look) { return found.time }
-        }
-        return nil
-    }
-
-    /// The first block of the new region, at a peer that does not lead; at the leader alone, it is no witness.
-    private mutating func witness(_ look: RegionGroup.Look) -> Block? {
-        if let first, first.isIndependent { return Block(first.block) }
-        // Without a base nothing tells a new block from one that was there before the activation.
-        guard let base, let to, let leader = look.leader else { return nil }
-        let head = leader.status.production.head?.blockNum ?? 0
-        guard head > base.blockNum else { return nil }
-        let number = base.blockNum + 1
-        let others = to.peers(look).filter { $0 != leader.target }
-        func firstBlock(from peers: [PeerTarget]) -> (block: CommittedBlock, teller: PeerTarget)? {
-            guard let found = to.block("num=\(number)", from: peers), found.block.number == number,
-                found.block.previous == base.blockID
-            else { return nil }
-            return found
-        }
-        if let (block, teller) = firstBlock(from: others) {
-            first = (block, teller, true)
-            return Block(block)
-        }
-        if first == nil, let (block, teller) = firstBlock(from: [leader.target]) {
-            first = (block, teller, false)
-        }
-        // With several producers the next block may be another's; then one that is committed at a peer counts.
-        let heads = look.statuses.filter { $0.peer.id != leader.status.peer.id }.compactMap(\.production.head)
-        return heads.filter { $0.blockNum > number }.min { $0.blockNum < $1.blockNum }
-            .map { Block(number: $0.blockNum, id: $0.blockID) }
-    }
-
-    private var proof: FailoverOutcome.Proof? {
-        guard let base, let last = blocks[base.blockID], let first, first.block.number == base.blockNum &+ 1 else {
-            return nil
-        }
-        return FailoverOutcome.Proof(
-            last: base, first: first.block.reference, gapMS: first.block.time - last.time,
-            teller: "\(first.teller.name) of \(record.to)", isIndependent: first.isIndependent)
-    }
-
-    // MARK: - Sending
-
-    private mutating func send(_ request: SwitchRequest) {
-        guard let group = request.to == .from ? from : to, let target = looks[request.to]?.leader?.target else {
-            return
-        }
-        let body: [UInt8]
-        let path: String
-        switch call(request) {
-        case .success(let call): (path, body) = call
-        case .failure(let problem):
-            note(problem.words)
-            return
-        }
-        let reply = group.send(path, body, to: target, timeoutMS: limits.answerMS)
-        switch reply {
+        let (route, change) = request.call(packedBase: packedBase, givenUp: job.givenUp)
+        switch group.send(route, runner.metadata(request.operation).body(requesting: change), to: leader.target) {
         case .done: mayHaveChanged = true
         case .unknown(let why):
             mayHaveChanged = true
@@ -260,7 +138,7 @@ struct SwitchRun {
     }
 
     /// Whether the same would be refused again. What the next look at the region tells is not.
-    private mutating func isFinal(_ name: String) -> Bool {
+    private func isFinal(_ name: String) -> Bool {
         switch name {
         case ErrorKind.notLeader.name, ErrorKind.noQuorum.name, ErrorKind.epochChanged.name, ErrorKind.busy.name,
             ErrorKind.switchRunning.name, ErrorKind.noSuchSwitch.name, ErrorKind.overloaded.name,
@@ -275,136 +153,86 @@ struct SwitchRun {
         }
     }
 
-    private struct Problem: Error { var words: String }
+    // MARK: - Progress
 
-    private func call(_ request: SwitchRequest) -> Result<(String, [UInt8]), Problem> {
-        func call(_ path: String, _ change: some Codable & Hashable & Sendable) -> Result<(String, [UInt8]), Problem> {
-            let metadata = RequestMetadata(operation: request.operation, who: who, reason: reason)
-            return .success(("/v1/prodha/region/" + path, OperatorRequest(change, metadata).json()))
+    private func enter(_ step: Step, region: String) {
+        guard current?.step != step else { return }
+        finishStep(verb: "left")
+        current = (step, region, now)
+        lastNote = ""
+        report(step, "\(step.does(record, fromIsLost: engine.fromIsLost)) (within \(span(Double(step.limitMS))))")
+    }
+
+    private func finishStep(verb: String) {
+        guard let current else { return }
+        let took = now - current.since
+        finishedSteps.append(.init(step: current.step.rawValue, region: current.region, tookMS: took))
+        report(current.step, "\(verb) after \(span(Double(took)))")
+    }
+
+    private func report(_ step: Step, _ text: String) {
+        let timeOfDay = UTCInstant(unixMilliseconds: Int64(Date().timeIntervalSince1970 * 1000)).description.dropFirst(
+            11)
+        runner.tell("\(timeOfDay) \(step.rawValue): \(text)")
+    }
+
+    private func note(_ text: String) {
+        if text != lastNote { runner.tell("  \(text)") }
+        lastNote = text
+    }
+
+    // MARK: - Outcome
+
+    private func outcome(of ending: Ending) -> FailoverOutcome {
+        switch ending {
+        case .done(let isWitnessed, let gapMS, let words):
+            let gap = gapMS.map { "; the gap is \(tenths(Double($0)))" } ?? ""
+            let evidence = reader.proof?.words ?? words + (isWitnessed ? gap : ": see prodha status")
+            let late = runner.interruptions() > 0 ? "it was too late to roll back: " : ""
+            return FailoverOutcome(.done, "\(late)\(record.to) is active now; \(evidence)")
+        case .rolledBack(let why):
+            return FailoverOutcome(.rolledBack, reason: "rolled_back", "rolled back: \(clause(why)). \(afterRollback)")
+        case .refused(let why) where denial != nil:
+            return FailoverOutcome(.denied, reason: "unauthorized", "nothing was done: \(why)")
+        case .refused(let why): return FailoverOutcome(.refused, reason: "refused", "nothing was done: \(why)")
+        case .halfway(let why, let stands, let todo) where job.isSeen:
+            return FailoverOutcome(
+                .halfway, reason: "halfway", "halfway: \(clause(why)). \(stands). \(todo)\(lostRegion)")
+        case .halfway(let why, _, let todo):
+            return FailoverOutcome(
+                .unknown, reason: "outcome_unknown",
+                "unknown whether it has begun: \(clause(why)). \(todo)\(lostRegion)")
+        case .overtaken(let stands, let todo):
+            return FailoverOutcome(
+                .failed, reason: "overtaken",
+                "somebody else changed the regions, and this switch is left as it is: \(stands); \(todo)")
         }
-        switch request.change {
-        case .begin(let record): return call("switch/begin", record)
-        case .deactivate(let activity, let expects, let epoch, let id):
-            return call(
-                "deactivate", RegionRequest(expects: expects, epoch: epoch, state: activity, switch: id))
-        case .seal(let expects, let id):
-            return call("deactivate", RegionRequest(expects: expects, state: .standby, switch: id, renew: true))
-        case .activate(let expects, let epoch, let base, let isForced, let id):
-            let block = base.flatMap { blocks[$0.id] }
-            if let base, block == nil {
-                return .failure(
-                    Problem(words: "no peer of \(record.from) gives block \(base.number), which is to be the base"))
-            }
-            return call(
-                "activate",
-                RegionRequest(
-                    expects: expects, epoch: epoch, base: block.map { Hex.encode($0.bytes) }, switch: id, renew: true,
-                    force: isForced ? true : nil, givenUp: isForced ? givenUp : nil))
-        case .end(let id, let result, let words, let gapMS):
-            return call(
-                "switch/end",
-                SwitchEndRequest(
-                    id: id, result: SwitchResult(rawValue: result.rawValue), words: Self.cut(words),
-                    gapMS: gapMS))
+    }
+
+    private func denied(_ why: String) -> FailoverOutcome {
+        var outcome = FailoverOutcome.tokenRefused(why)
+        if job.isSeen {
+            outcome.message += "; the switch is open as before: go on with it, or undo it, with a token that they take"
         }
+        return outcome
     }
 
-    /// The log takes 512 bytes of one line.
-    private static func cut(_ words: String) -> String {
-        var text = printable(words, limit: 500)
-        while text.utf8.count > 512 { text.removeLast() }
-        return text
-    }
-
-    // MARK: - Telling
-
-    private mutating func show(_ next: Step, region: String) {
-        guard step?.step != next else { return }
-        leave(step: next, region: region)
-        tell(
-            "\(Self.time) \(next.rawValue): \(next.does(record, fromIsLost: engine.fromIsLost)) (within \(span(Double(next.limitMS))))"
-        )
-    }
-
-    private mutating func leave(step next: Step?, region: String) {
-        if let step {
-            let took = now - step.since
-            steps.append(.init(step: step.step.rawValue, region: step.region, tookMS: took))
-            tell("\(Self.time) \(step.step.rawValue): \(next == nil ? "ended" : "left") after \(span(Double(took)))")
+    private var interrupted: FailoverOutcome {
+        let todo = "go on with prodha failover --resume, or undo it with --rollback, from anywhere"
+        if job.isSeen {
+            return FailoverOutcome(.halfway, reason: "interrupted", "left halfway, as you asked: \(stands); \(todo)")
         }
-        step = next.map { ($0, region, now) }
-        said = ""
-    }
-
-    private mutating func note(_ words: String) {
-        guard words != said else { return }
-        said = words
-        tell("  \(words)")
-    }
-
-    private static var time: String {
-        let now = UTCInstant(unixMilliseconds: Int64(Date().timeIntervalSince1970 * 1000))
-        return String(now.description.dropFirst(11))
-    }
-
-    // MARK: - The end
-
-    private func conclude(_ outcome: inout FailoverOutcome, _ end: End) {
-        switch end {
-        case .ended(.done(let isWitnessed, let gapMS, let words)):
-            outcome.kind = .done
-            let proven =
-                proof.map(\.words)
-                ?? (isWitnessed
-                    ? "\(words)\(gapMS.map { "; the gap is \(tenths(Double($0)))" } ?? "")"
-                    : "\(words): see prodha status")
-            let late = interruptions() > 0 ? "it was too late to roll back: " : ""
-            outcome.message = "\(late)\(record.to) is active now; \(proven)"
-        case .ended(.rolledBack(let why)):
-            outcome.kind = .rolledBack
-            outcome.reason = "rolled_back"
-            outcome.message = "rolled back: \(clause(why)). \(afterRollback)"
-        case .ended(.refused(let why)):
-            outcome.kind = denial == nil ? .refused : .denied
-            outcome.reason = denial == nil ? "refused" : "unauthorized"
-            outcome.message = "nothing was done: \(why)"
-        case .denied(let why):
-            outcome.kind = .denied
-            outcome.reason = "unauthorized"
-            let open =
-                isSeen ? "; the switch is open as before: go on with it, or undo it, with a token that they take" : ""
-            outcome.message = "nothing was done: the token was refused: \(why); \(CredentialChoice.whatIsShown)\(open)"
-        case .ended(.halfway(let why, let stands, let todo)):
-            let todo = todo + lostRegion
-            outcome.kind = isSeen ? .halfway : .unknown
-            outcome.reason = isSeen ? "halfway" : "outcome_unknown"
-            outcome.message =
-                isSeen
-                ? "halfway: \(clause(why)). \(stands). \(todo)"
-                : "unknown whether it has begun: \(clause(why)). \(todo)"
-        case .ended(.overtaken(let stands, let todo)):
-            outcome.kind = .failed
-            outcome.reason = "overtaken"
-            outcome.message = "somebody else changed the regions, and this switch is left as it is: \(stands); \(todo)"
-        case .interrupted:
-            outcome.kind = isSeen ? .halfway : mayHaveChanged ? .unknown : .refused
-            outcome.reason = "interrupted"
-            let todo = "go on with prodha failover --resume, or undo it with --rollback, from anywhere"
-            outcome.message =
-                isSeen
-                ? "left halfway, as you asked: \(stands); \(todo)"
-                : mayHaveChanged
-                    ? "interrupted; unknown whether it has begun: \(todo)" : "interrupted; nothing was done"
-        }
+        return mayHaveChanged
+            ? FailoverOutcome(.unknown, reason: "interrupted", "interrupted; unknown whether it has begun: \(todo)")
+            : FailoverOutcome(.refused, reason: "interrupted", "interrupted; nothing was done")
     }
 
     /// What to do if a region is lost for good. Empty while any peer of it answers, or is heard by the other region.
     private var lostRegion: String {
-        for (side, other) in [(Failover.Side.from, Failover.Side.to), (.to, .from)] {
+        for (side, other) in [(Side.from, Side.to), (.to, .from)] {
             let (lost, remaining) = side == .from ? (record.from, record.to) : (record.to, record.from)
-            guard !lost.isEmpty, looks[side]?.isSilent ?? regions.first(where: { $0.name == lost })?.isSilent ?? false,
-                looks[other]?.hears(lost) != true
-            else { continue }
+            let isSilent = reader.looks[side]?.isSilent ?? job.regions.first { $0.name == lost }?.isSilent
+            guard !lost.isEmpty, isSilent == true, reader.looks[other]?.hears(lost) != true else { continue }
             return "; if \(lost) is lost for good: prodha failover --region \(remaining) --force --accept-loss"
         }
         return ""

@@ -7,15 +7,13 @@ import NIOHTTP1
 
 /// One region's group, as a switch talks to it: whoever leads is found anew for every question, and no peer that keeps
 /// silent is waited for. For commands: everything is waited for on the calling thread.
-final class RegionGroup: Sendable {
+struct RegionGroup: Sendable {
     /// For how long something is waited for, in milliseconds. A switch is under way meanwhile.
     struct Limits: Sendable {
         /// A peer's word of how it is.
         var lookMS: Int64 = 1_000
         /// The answer to a change; then the region is looked at, which tells more.
         var answerMS: Int64 = 2_000
-        /// Between two looks.
-        var pauseMS = Failover.Limits.pauseMS
     }
 
     /// What the peers said in one round.
@@ -24,13 +22,15 @@ final class RegionGroup: Sendable {
 
         /// The leader that holds the lease; nil when none says so.
         var leader: (target: PeerTarget, status: StatusDocument)? {
-            let claims = reports.compactMap { report -> (target: PeerTarget, status: StatusDocument)? in
-                guard let status = report.answer?.status, status.raft.role == .leader, status.holdsLease else {
-                    return nil
-                }
-                return (report.target, status)
-            }
-            return claims.max { $0.status.raft.term < $1.status.raft.term }
+            reports.compactMap { report in report.answer.map { (target: report.target, status: $0.status) } }
+                .filter { $0.status.raft.role == .leader && $0.status.holdsLease }
+                .max { $0.status.raft.term < $1.status.raft.term }
+        }
+
+        /// The peers that answered, with the leader last: a follower's copy of a block is the better evidence.
+        var peers: [PeerTarget] {
+            let answering = reports.filter { $0.answer != nil }.map(\.target)
+            return answering.filter { $0 != leader?.target } + answering.filter { $0 == leader?.target }
         }
 
         var statuses: [StatusDocument] { reports.compactMap(\.answer?.status) }
@@ -50,8 +50,7 @@ final class RegionGroup: Sendable {
 
         /// Why nobody leads, in a few words.
         var trouble: String {
-            let silent = reports.compactMap { report in report.failure.map { (report.target.name, $0.message) } }
-            if statuses.isEmpty, let (_, why) = silent.first {
+            if statuses.isEmpty, let why = reports.compactMap(\.failure).first?.message {
                 return "no peer gives a status: \(printable(why, limit: 80))"
             }
             let claimant = statuses.first { $0.raft.role == .leader }
@@ -89,48 +88,32 @@ final class RegionGroup: Sendable {
         self.inspector = inspector
     }
 
-    /// Asks all peers, and waits for the leader and as many more as make a quorum, or for all.
-    /// - Parameter block: until as many nodeos as make a quorum hold this block, all are waited for.
-    func look(untilHeld block: Block? = nil) -> Look { wait(for: lookSoon(untilHeld: block)) }
+    /// Asks all peers for their status, and waits until the leader and a quorum have answered, or all peers.
+    func look() -> Look { startLook(untilHeld: nil)() }
 
-    /// Several at once, each with its block.
-    static func look(at groups: [RegionGroup], untilHeld blocks: [Block?]) -> [Look] {
-        let looks = zip(groups, blocks).map { $0.lookSoon(untilHeld: $1) }
-        return zip(groups, looks).map { $0.wait(for: $1) }
-    }
-
-    private func wait(for look: EventLoopFuture<Look>) -> Look {
-        do {
-            return try look.wait()
-        } catch {
-            preconditionFailure("asking the peers cannot fail as a whole: \(error)")
-        }
-    }
-
-    private func lookSoon(untilHeld block: Block?) -> EventLoopFuture<Look> {
-        let loop = inspector.eventLoop
-        let inspector = inspector
-        let targets = targets
-        let timeoutMS = limits.lookMS
-        return loop.flatSubmit {
-            let promise = loop.makePromise(of: Look.self)
-            let round = NIOLoopBound(Round(promise, expected: targets.count, block), eventLoop: loop)
+    /// Starts `look()` and returns the function that waits for it, so that two regions can be asked at once.
+    /// - Parameter block: if given, the round also continues until a quorum of the nodeos hold it.
+    func startLook(untilHeld block: BlockReference?) -> () -> Look {
+        let promise = inspector.eventLoop.makePromise(of: Look.self)
+        inspector.eventLoop.execute {
+            let round = Round(promise, expected: targets.count, block)
             for target in targets {
-                inspector.ask(target, timeoutMS: timeoutMS).assumeIsolated().whenSuccess { round.value.take($0) }
+                inspector.ask(target, timeoutMS: limits.lookMS).assumeIsolated().whenSuccess(round.take)
             }
             if targets.isEmpty { promise.succeed(Look()) }
-            return promise.futureResult
         }
+        // The promise never fails: a peer that does not answer is one of the reports.
+        return { (try? promise.futureResult.wait()) ?? Look() }
     }
 
     /// The answers of one look, until they are enough.
     final class Round {
         private let expected: Int
-        private let block: Block?
+        private let block: BlockReference?
         private var look = Look()
         private var promise: EventLoopPromise<Look>?
 
-        init(_ promise: EventLoopPromise<Look>, expected: Int, _ block: Block?) {
+        init(_ promise: EventLoopPromise<Look>, expected: Int, _ block: BlockReference?) {
             self.promise = promise
             self.expected = expected
             self.block = block
@@ -147,15 +130,15 @@ final class RegionGroup: Sendable {
 
         private var isEnough: Bool {
             guard let needed = look.leader?.status.raft.quorumSize, look.statuses.count >= needed else { return false }
-            return block.map { !Chain.lacksHolders(of: $0, look, needed: needed) } ?? true
+            return block.map { Chain(look, needed: needed, last: $0, head: nil).holds($0) } ?? true
         }
     }
 
     /// Sends a change to the leader of that look.
-    func send(_ path: String, _ body: [UInt8], to target: PeerTarget, timeoutMS: Int64) -> Reply {
-        let limit = max(1, timeoutMS)
+    func send(_ route: String, _ body: [UInt8], to target: PeerTarget) -> Reply {
+        let path = "/v1/prodha/region/" + route
         do {
-            let answer = try inspector.send(.POST, path, to: target, body: body, timeoutMS: limit).wait()
+            let answer = try inspector.send(.POST, path, to: target, body: body, timeoutMS: limits.answerMS).wait()
             if answer.status == .ok { return .done }
             guard let error = try? ErrorDocument(json: answer.body.readableBytesView) else {
                 return .unknown("\(target.name) of \(name) answered HTTP \(answer.status.code) and no reason")
@@ -177,6 +160,12 @@ final class RegionGroup: Sendable {
         }
     }
 
+    /// Fetches the block with this number and id.
+    func block(_ wanted: BlockReference, from peers: [PeerTarget]? = nil) -> CommittedBlock? {
+        let found = block("id=\(wanted.blockID)", from: peers)?.block
+        return found?.reference == wanted ? found : nil
+    }
+
     /// A block, from whichever of these peers has it; the first that answers well counts.
     /// - Parameter query: `num=12`, or `id=...`.
     func block(_ query: String, from peers: [PeerTarget]? = nil) -> (block: CommittedBlock, teller: PeerTarget)? {
@@ -190,19 +179,11 @@ final class RegionGroup: Sendable {
         }
         return nil
     }
-
-    /// Those that answered in that look, its leader last: they are independent of it.
-    func peers(_ look: Look) -> [PeerTarget] {
-        let answering = look.reports.filter { $0.answer != nil }.map(\.target)
-        let leader = look.leader?.target
-        return answering.filter { $0 != leader } + [leader].compactMap { $0 }
-    }
 }
 
 /// A block as a peer has it committed, with what its header says.
 struct CommittedBlock: Hashable, Sendable {
-    var number: UInt32
-    var id: String
+    var reference: BlockReference
     /// A packed signed_block.
     var bytes: [UInt8]
     /// The id of the block before it.
@@ -210,16 +191,13 @@ struct CommittedBlock: Hashable, Sendable {
     /// Of its time slot, in milliseconds since 1970.
     var time: Int64
 
-    var reference: BlockReference { BlockReference(blockNum: number, blockID: id) }
-
     /// Nil when the bytes are too short for a header.
     init?(_ document: BlockDocument) {
         // timestamp 4, producer 8, confirmed 2, previous 32; slots of half a second since 2000.
         let bytes = document.block.bytes
         guard bytes.count >= 46 else { return nil }
         let slot = bytes[0..<4].reversed().reduce(Int64(0)) { $0 << 8 | Int64($1) }
-        number = document.blockNum
-        id = document.blockID
+        reference = BlockReference(blockNum: document.blockNum, blockID: document.blockID)
         self.bytes = bytes
         previous = Hex.encode(bytes[14..<46])
         time = 946_684_800_000 + slot * 500

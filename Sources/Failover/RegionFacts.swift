@@ -5,20 +5,6 @@ import Vocabulary
 // The layer Failover: how the active role goes from one region to another. Values without I/O, clock or chance: what
 // the regions say and the time go in, the next request comes out. `RegionSwitch` is the engine. Imports Vocabulary alone.
 
-public struct Block: Hashable, Sendable {
-    public var number: UInt32
-    /// 64 hex digits.
-    public var id: String
-    /// By the block's own slot, in milliseconds since 1970; nil where it was not told.
-    public var timeMS: Int64?
-
-    public init(number: UInt32, id: String, timeMS: Int64? = nil) {
-        self.number = number
-        self.id = id
-        self.timeMS = timeMS
-    }
-}
-
 /// Of the two regions of a switch: the one that was active, and the one that is to be.
 public enum Side: Hashable, Sendable { case from, to }
 
@@ -30,7 +16,25 @@ public enum Chain: Hashable, Sendable {
     case unknown
     /// `behind`: how many blocks the head of the old region is above what a quorum of them has. `holders`: how many of
     /// them hold the block `of`, by number and id. `needed`: how many must.
-    case nodeos(behind: UInt32, holders: Int, of: Block?, needed: Int)
+    case nodeos(behind: UInt32, holders: Int, of: BlockReference?, needed: Int)
+
+    /// Whether the nodeos are close enough to the old region's head for that region to stop.
+    var isNear: Bool {
+        switch self {
+        case .none: true
+        case .unknown: false
+        case .nodeos(let behind, _, _, _): behind <= Limits.nearBlocks
+        }
+    }
+
+    /// Whether enough of the nodeos hold `block`.
+    public func holds(_ block: BlockReference) -> Bool {
+        switch self {
+        case .none: true
+        case .unknown: false
+        case .nodeos(_, let holders, let held, let needed): held == block && holders >= needed
+        }
+    }
 }
 
 /// How a region stands, from the leader of its group, while it holds the lease: what was committed before it was asked
@@ -43,20 +47,19 @@ public struct RegionFacts: Hashable, Sendable {
     public var isPaused: Bool
     /// The epoch at which it became active last; 0: it never was.
     public var activatedEpoch: UInt64
-    public var head: Block?
+    public var head: BlockReference?
     /// The block that it went on from when it became active last, where one was named.
-    public var base: Block?
-    public var openSwitch: SwitchRecord?
-    /// Why it does not produce, or nil when it may.
-    public var obstacle: String?
-    public var chain: Chain
+    public var base: BlockReference?
+    public var openSwitch: OpenSwitch?
+    public var chain = Chain.unknown
     /// The lowest block above `base` that a peer which does not lead has been seen to have.
-    public var witnessed: Block?
+    public var witnessed: BlockReference?
+    /// The time between the slots of `base` and the next block, once a follower has that block.
+    public var gapMS: Int64?
 
     public init(
-        name: String, epoch: UInt64, standing: RegionActivity, isPaused: Bool = false, activatedEpoch: UInt64,
-        head: Block? = nil, base: Block? = nil, openSwitch: SwitchRecord? = nil, obstacle: String? = nil,
-        chain: Chain = .none, witnessed: Block? = nil
+        name: String, epoch: UInt64, standing: RegionActivity, isPaused: Bool, activatedEpoch: UInt64,
+        head: BlockReference?, openSwitch: OpenSwitch?
     ) {
         self.name = name
         self.epoch = epoch
@@ -64,11 +67,7 @@ public struct RegionFacts: Hashable, Sendable {
         self.isPaused = isPaused
         self.activatedEpoch = activatedEpoch
         self.head = head
-        self.base = base
         self.openSwitch = openSwitch
-        self.obstacle = obstacle
-        self.chain = chain
-        self.witnessed = witnessed
     }
 
     /// "east is standby at epoch 7"

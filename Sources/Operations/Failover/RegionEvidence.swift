@@ -1,0 +1,92 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import API
+
+// What a switch needs to know about a region, derived from the statuses of its own peers and of other regions.
+
+extension RegionView {
+    /// The leader's own status.
+    var leaderStatus: StatusDocument? {
+        guard let leader, leader.isSelfDeclared else { return nil }
+        return peers.first { $0.id == leader.id }?.status
+    }
+
+    /// The highest block that is known to be committed.
+    var head: BlockReference? {
+        peers.compactMap(\.status?.production.head).max { $0.blockNum < $1.blockNum }?.reference
+    }
+
+    var hasNodeos: Bool { peers.contains { $0.status?.nodeos != nil } }
+    var quorumOrMajority: Int { quorum ?? total / 2 + 1 }
+
+    /// Its leader answers, and a quorum confirmed it a moment ago.
+    var hasLiveLeader: Bool {
+        leaderStatus?.holdsLease ?? false
+    }
+
+    /// Nothing came back from any of its peers, not even what cannot be read.
+    var isSilent: Bool { up == 0 && peers.allSatisfy { $0.report.failure?.isSilence == true } }
+
+    /// Peers of that region heard it a moment ago.
+    func isHeard(by other: RegionView) -> Bool {
+        other.heard?.contains { $0.name == name && $0.age.map { $0 <= Preflight.recentlyHeard } ?? false } ?? false
+    }
+
+    /// Peers were reached, and all that answered want another token.
+    var isDenied: Bool { up == 0 && peers.contains { $0.report.failure?.isDenial == true } }
+
+    /// The region's highest known block, according to its own peers or to what others have `heard` from it.
+    func lastKnown(_ heard: [HeardRegion]) -> GivenUpRegion.Known? {
+        var reports: [GivenUpRegion.Known] = []
+        for status in peers.compactMap(\.status) {
+            guard let head = status.production.head else { continue }
+            reports.append(.init(block: head.reference, toldBy: status.peer.id, source: .command, ageMS: 0))
+        }
+        for entry in heard {
+            guard let report = entry.report, let head = report.head else { continue }
+            // A report without an age counts as the oldest possible.
+            let age = max(0, entry.age ?? Milliseconds(Double(GivenUpRegion.longestAgeMS)))
+            reports.append(
+                .init(block: head, toldBy: report.peer >= 0 ? report.peer : nil, source: .beacon, ageMS: age))
+        }
+        return reports.max { ($0.block.blockNum, $1.ageMS) < ($1.block.blockNum, $0.ageMS) }
+    }
+
+    /// The epoch of the region's last activation, according to its own peers or to `other`. 0 if it is unknown.
+    func lastActivated(_ other: RegionView) -> UInt64 {
+        max(activatedEpoch ?? 0, other.lastHeard(of: self)?.report?.activatedEpoch ?? 0)
+    }
+
+    func lastHeard(of other: RegionView) -> HeardRegion? { heard?.first { $0.name == other.name } }
+
+    /// The other regions as each of its peers heard them.
+    var heardEverywhere: [HeardRegion] {
+        peers.compactMap(\.status).flatMap { status in
+            (status.regions ?? []).prefix(ClusterView.maxHearsay).map { other in
+                HeardRegion(other, by: status.peer.id)
+            }
+        }
+    }
+
+    /// The last blocks of another region that its peers hold, the highest first, and who holds each. None that is above the last
+    /// one of which the newest word of that region says, or another one of its height: that was of before it gave way.
+    func held(of region: String) -> [(block: BlockReference, peer: Int)] {
+        let heard = heardEverywhere.filter { $0.name == region }
+        let newest = heard.compactMap(\.report?.epoch).max()
+        let head = heard.compactMap(\.report).filter { $0.epoch == newest }.compactMap(\.head)
+            .max { $0.blockNum < $1.blockNum }
+        guard let head else { return [] }
+        return heard.compactMap { heard in heard.held.map { ($0, heard.by) } }
+            .filter { $0.0.blockNum < head.blockNum || $0.0 == head }
+            .sorted { $0.0.blockNum > $1.0.blockNum }
+    }
+}
+
+extension StatusDocument {
+    /// Also where only what follows from a lease is told.
+    var holdsLease: Bool { raft.lease.held || production.canProduce }
+}
+
+extension StatusDocument.Head {
+    var reference: BlockReference { BlockReference(blockNum: blockNum, blockID: blockID) }
+}

@@ -1,0 +1,127 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import API
+import Failover
+
+/// Reads the state of both regions for the engine of a switch. It also collects the old region's last block and the
+/// new region's first one, which prove that the switch worked.
+struct SwitchReader {
+    let record: SwitchRecord
+    /// A lost region has no entry.
+    let groups: [Side: RegionGroup]
+    let inspector: Inspector
+    /// The blocks fetched so far.
+    var blocks: [BlockReference: CommittedBlock] = [:]
+    /// The answers of the latest round.
+    private(set) var looks: [Side: RegionGroup.Look] = [:]
+    /// The block from which the new region continued.
+    private(set) var base: BlockReference?
+    /// The block after `base`, and the peer that supplied it. A follower is independent of the block's producer.
+    private(set) var first: (block: CommittedBlock, teller: PeerTarget, isIndependent: Bool)?
+
+    mutating func read(for engine: RegionSwitch) -> (from: Reading, to: Reading) {
+        let waitForOld = groups[.from]?.startLook(untilHeld: nil)
+        let waitForNew = groups[.to]?.startLook(untilHeld: engine.step == .hold ? engine.lastBlock : nil)
+        looks[.from] = waitForOld?()
+        looks[.to] = waitForNew?()
+        let from = reading(.from)
+        var oldHead: BlockReference?
+        if case .facts(let facts) = from, let head = facts.head {
+            oldHead = head
+            // The activation must carry the bytes of the old region's last block.
+            if facts.standing != .active { fetch(head, from: [.from]) }
+        }
+        let to = reading(.to)
+        guard case .facts(var facts) = to, let look = looks[.to], let leader = look.leader else { return (from, to) }
+        facts.chain = Chain(look, needed: leader.status.raft.quorumSize, last: engine.lastBlock, head: oldHead)
+        if facts.standing == .active, facts.activatedEpoch > record.toExpects {
+            // The status does not include the base.
+            let report = try? inspector.document(RegionReportDocument.self, "/v1/prodha/region", of: leader.target)
+            if let report, report.activatedEpoch == facts.activatedEpoch { base = report.base }
+            if let base { fetch(base, from: [.to, .from]) }
+            facts.base = base
+            facts.witnessed = witness(look)
+            if let proof, proof.isIndependent { facts.gapMS = proof.gapMS }
+        }
+        return (from, .facts(facts))
+    }
+
+    private func reading(_ side: Side) -> Reading {
+        guard let look = looks[side] else { return .silent("it cannot be reached") }
+        guard let status = look.leader?.status else { return .silent(look.trouble) }
+        let production = status.production
+        guard let activity = production.state, RegionActivity.known.contains(activity) else {
+            return .silent("it says that it is \(printable(production.state?.rawValue ?? "", limit: 20))")
+        }
+        return .facts(
+            RegionFacts(
+                name: status.peer.region, epoch: production.epoch, standing: activity, isPaused: production.paused,
+                activatedEpoch: production.activatedEpoch ?? 0, head: production.head?.reference,
+                openSwitch: production.switch))
+    }
+
+    private mutating func fetch(_ block: BlockReference, from sides: [Side]) {
+        for side in sides where blocks[block] == nil {
+            blocks[block] = groups[side]?.block(block, from: looks[side]?.peers ?? [])
+        }
+    }
+
+    /// Returns a block above the base that a follower has. The leader's own copy is only kept for the report.
+    private mutating func witness(_ look: RegionGroup.Look) -> BlockReference? {
+        if let first, first.isIndependent { return first.block.reference }
+        // Without a base, a new block cannot be told from one that existed before the activation.
+        guard let base, let leader = look.leader, leader.status.production.head?.blockNum ?? 0 > base.blockNum else {
+            return nil
+        }
+        let number = base.blockNum + 1
+        func firstBlock(from peers: [PeerTarget]) -> (block: CommittedBlock, teller: PeerTarget)? {
+            let found = groups[.to]?.block("num=\(number)", from: peers)
+            return found?.block.reference.blockNum == number && found?.block.previous == base.blockID ? found : nil
+        }
+        if let (block, teller) = firstBlock(from: look.peers.filter { $0 != leader.target }) {
+            first = (block, teller, true)
+            return block.reference
+        }
+        if first == nil, let (block, teller) = firstBlock(from: [leader.target]) { first = (block, teller, false) }
+        // With several producers, the next block may be another producer's. Then any later block at a follower counts.
+        let heads = look.statuses.filter { $0.peer.id != leader.status.peer.id }.compactMap(\.production.head)
+        return heads.filter { $0.blockNum > number }.min { $0.blockNum < $1.blockNum }?.reference
+    }
+
+    var proof: FailoverOutcome.Proof? {
+        guard let base, let last = blocks[base], let first, first.block.reference.blockNum == base.blockNum &+ 1 else {
+            return nil
+        }
+        return FailoverOutcome.Proof(
+            last: base, first: first.block.reference, gapMS: first.block.time - last.time,
+            teller: "\(first.teller.name) of \(record.to)", isIndependent: first.isIndependent)
+    }
+}
+
+extension Chain {
+    /// - Parameters:
+    ///   - last: the old region's last block, once it has stopped.
+    ///   - head: its head while it produces.
+    init(_ look: RegionGroup.Look, needed: Int, last: BlockReference?, head: BlockReference?) {
+        let chains = look.statuses.compactMap(\.nodeos)
+        guard !chains.isEmpty else {
+            self = .none
+            return
+        }
+        let heads = chains.filter { $0.reachable && $0.condition != "wrong_chain" && $0.condition != "diverged" }
+            .compactMap(\.head)
+        guard heads.count >= needed, needed > 0 else {
+            self = .unknown
+            return
+        }
+        let numbers = heads.map(\.blockNum).sorted(by: >)
+        let goal = last?.blockNum ?? head?.blockNum ?? 0
+        let behind = goal > numbers[needed - 1] ? goal - numbers[needed - 1] : 0
+        // One that is further has blocks of other producers on top; whether it has this one as well, the daemon asks it before
+        // the activation.
+        let holders = last.map { last in
+            heads.count { $0.blockNum > last.blockNum || $0 == last }
+        }
+        self = .nodeos(behind: behind, holders: holders ?? 0, of: last, needed: needed)
+    }
+}
