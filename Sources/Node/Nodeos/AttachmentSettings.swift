@@ -3,7 +3,6 @@
 import Antelope
 import Configuration
 import Gate
-import Glibc
 import HTTP
 import Keys
 
@@ -86,61 +85,6 @@ enum AttachmentError: Error, CustomStringConvertible {
             "another prodha of this machine guards the nodeos at \(url); two would give it two signatures. End that one, "
                 + "or give this peer its own nodeos.http"
         }
-    }
-}
-
-/// Prevents a second process on this machine from using the same nodeos. It binds a socket name, which the system
-/// releases with the process.
-struct NodeosLock: ~Copyable {
-    private let descriptor: Int32
-
-    init(_ url: HTTPURL) throws(AttachmentError) {
-        descriptor = socket(AF_UNIX, Int32(SOCK_DGRAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
-        guard descriptor >= 0 else { throw .cannotLock(String(cString: strerror(errno))) }
-        var address = sockaddr_un()
-        address.sun_family = sa_family_t(AF_UNIX)
-        // Treat all loopback addresses as the same.
-        let isLoopback = HostPort(host: url.host, port: url.port).isLoopback
-        let name = Array("\0prodha-guards-\(isLoopback ? "loopback" : url.host):\(url.port)".utf8)
-        let length = withUnsafeMutableBytes(of: &address.sun_path) { path in
-            path.copyBytes(from: name.prefix(path.count))
-            return min(path.count, name.count)
-        }
-        let size = socklen_t(MemoryLayout<sa_family_t>.size + length)
-        let bound = withUnsafePointer(to: &address) {
-            $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { bind(descriptor, $0, size) }
-        }
-        guard bound == 0 else {
-            let code = errno
-            close(descriptor)
-            throw code == EADDRINUSE
-                ? .guardedAlready(url.hostAndPort) : .cannotLock(String(cString: strerror(code)))
-        }
-    }
-
-    deinit { close(descriptor) }
-}
-
-/// Stops this process once at a certain step, for tests that then kill or continue it. With `PRODHA_HALT_AT=STEP:FILE`
-/// it stops at that step as soon as the file exists, and removes the file first.
-struct DebugHalt {
-    enum Step: String {
-        case signed, held, proposed, committed, released
-    }
-
-    private let step: Step
-    private let file: String
-
-    init?(_ text: String?) {
-        guard let text, let colon = text.firstIndex(of: ":"), let step = Step(rawValue: String(text[..<colon])) else {
-            return nil
-        }
-        self.step = step
-        file = String(text[text.index(after: colon)...])
-    }
-
-    func at(_ step: Step) {
-        if step == self.step, unlink(file) == 0 { raise(SIGSTOP) }
     }
 }
 

@@ -1,0 +1,246 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import Raft
+
+/// Brings the local nodeos into the state that the group wants: paused and supplied with the committed blocks, or
+/// producing on top of them. Like `RaftCore` it is a value without clock or I/O: events and the time go in, actions
+/// come out.
+///
+/// It has two lanes. One carries calls whose order matters, one at a time. The other carries `get_info`, which may be
+/// called at any time. A call that hangs delays only its own lane, until its deadline.
+///
+/// It relies on measurements of nodeos (Leap 4, Spring 1.2):
+/// - If nodeos receives a block while it produces or finishes a block, Leap drops it, and Spring applies it after the
+///   next pause. Neither reports this. So blocks are sent only while nodeos is known to be paused, one at a time, and
+///   nodeos's id at that height shows whether it accepted the block.
+/// - After a pause was confirmed, nodeos may send one more signing request: see `NodeosTiming.settleTime`.
+/// - A block beside nodeos's own head becomes visible only when its child has arrived, too.
+///
+/// None of this is needed for safety, which the signature gate ensures. A wrong assumption here costs time.
+public struct NodeosControl: Sendable {
+    public typealias CallID = UInt64
+
+    public enum Signing: Hashable, Sendable {
+        case signed, refused, newConnection
+    }
+
+    public enum Event: Sendable {
+        case tick
+        case orders(NodeosOrders)
+        /// The signature gate answered a request, or received one on an unexpected connection.
+        case signing(Signing)
+        /// Read nodeos's head after this moment and report it with this number. If two questions wait, only the later
+        /// one counts.
+        case confirm(UInt64)
+        /// nodeos has closed its p2p links: it may have ended.
+        case linksLost
+        /// The group refused this proposed block, but may accept it later.
+        case notCommitted(BlockID)
+        /// - wallClock: this machine's time when the response arrived, in milliseconds since 1970.
+        case answered(CallID, NodeosAnswer, wallClock: Int64)
+        case failed(CallID, NodeosFailure)
+        /// The group's block of this height; nil if the log lacks it.
+        case loaded(UInt32, FeedBlock?)
+    }
+
+    enum Action: Hashable, Sendable {
+        /// Call nodeos. Report the result by the call's deadline, with `answered` or `failed`.
+        case call(CallID, NodeosRequest)
+        /// Read a block from the group's log. Report it with `loaded` within seconds.
+        case load(UInt32)
+        /// The result of `confirm`: nodeos's head at some time after that event, or nil.
+        case confirmed(UInt64, head: BlockID?)
+        /// Propose nodeos's own block, which follows the group's head.
+        case propose(FeedBlock)
+        case statusChanged(NodeosStatus)
+    }
+
+    enum Production: Hashable {
+        /// nodeos may be producing.
+        case unknown
+        /// nodeos confirmed a pause. It is paused if it still says so after `until`. `requests`: signing requests since
+        /// the pause.
+        case settling(until: Instant, requests: Int, isSlow: Bool)
+        /// nodeos was paused, but may have been restarted since.
+        case unchecked
+        case paused
+        case resumed
+    }
+
+    enum PendingCall: Hashable {
+        case call(NodeosRequest)
+        case load(UInt32)
+    }
+
+    let producers: GuardedProducers
+    private(set) var status = NodeosStatus(condition: .unreachable("not asked yet"))
+    /// When `step(.tick)` must be called, if no other event comes before.
+    var nextWake: Instant
+
+    var orders = NodeosOrders()
+    var production = Production.unknown
+    var feed: Feed?
+    /// The block that was read from the log last.
+    var loaded: FeedBlock?
+    /// nodeos's chain has left the group's.
+    var isForked = false
+    /// Only with several producers: see `Membership`.
+    var membership: Membership?
+    /// The producer of nodeos's head is one of the guarded producers.
+    var headIsOurs = false
+
+    // nodeos's latest report. `knownBy` is the call that returned it; results of earlier calls are out of date.
+    var info: NodeosInfo?
+    var head: BlockID?
+    var headAskedAt: Instant
+    var knownBy: CallID = 0
+    /// Results of calls up to this one do not show nodeos's state after it was paused.
+    var pausedBy: CallID = 0
+    var unreachable: String?
+    /// When the first call since the last response was sent that failed, and whether the port was closed.
+    var silentSince: (at: Instant, isDead: Bool)?
+    /// When the group's head changed, or nodeos was resumed.
+    var progressAt: Instant
+    /// The latest signature, until the group's head changes.
+    var signedAt: Instant?
+    var clock = NodeosClockWatch()
+
+    // The lane of ordered calls.
+    var pendingCall: (id: CallID, what: PendingCall, since: Instant)?
+    var nextCallDue: Instant
+    var failures = 0
+    /// When a call of either lane failed last.
+    var lastFailure: Instant
+    /// A pause was not answered. nodeos may carry it out much later, together with the next one.
+    var hasUnansweredPause = false
+    var problem: String?
+    /// Why blocks cannot be delivered.
+    var feedProblem: String?
+    var checkDue: Instant
+    /// Since when nodeos's head has differed from the group's without progress.
+    var stuckSince: Instant?
+    /// When the first call was sent that nodeos's main thread has not answered. Since Spring 1.1 another thread answers
+    /// `get_info`.
+    var hungSince: Instant?
+    /// nodeos reports that it is paused although it was told to produce: it waits for finalizers' votes.
+    var isWithoutVotes = false
+    /// nodeos's own block that was proposed, and when it may be proposed again; nil: never.
+    var proposed: (id: BlockID, again: Instant?)?
+
+    // The lane of `get_info`.
+    var infoCall: (id: CallID, sentAt: Instant)?
+    var infoDue: Instant
+    var infoFailures = 0
+    var linksLostAt: Instant?
+    var confirmCall: (id: CallID, question: UInt64, sentAt: Instant)?
+    var confirmWaiting: UInt64?
+    var confirmDue: Instant
+
+    var nextCall: CallID = 1
+    private var unwellSince: Instant?
+    var actions: [Action] = []
+
+    init(producers: GuardedProducers = .all, at now: Instant) {
+        self.producers = producers
+        (nextWake, headAskedAt, nextCallDue, lastFailure) = (now, now, now, now)
+        (checkDue, infoDue, confirmDue, progressAt) = (now, now, now, now)
+        unwellSince = now
+    }
+
+    var isKnownPaused: Bool { production == .paused }
+
+    /// False if nodeos has been down, hung, behind or on another chain for so long that another peer should lead.
+    func isWell(at now: Instant) -> Bool {
+        // nodeos should produce all blocks of the chain, but there is no new one, whatever the reason.
+        if producers == .all, production == .resumed, orders.mayProduce, now - progressAt > NodeosTiming.idleTime {
+            return false
+        }
+        if let hungSince, now - hungSince > NodeosTiming.unwellTime { return false }
+        if silentSince?.isDead == true { return false }
+        return unwellSince.map { now - $0 <= NodeosTiming.unwellTime } ?? true
+    }
+
+    mutating func step(_ event: Event, at now: Instant) -> [Action] {
+        actions = []
+        switch event {
+        case .tick: break
+        case .orders(let new): ordersChanged(new, now)
+        case .signing(let signing): sawSigning(signing, now)
+        case .confirm(let question): confirmWaiting = question
+        case .linksLost:
+            linksLostAt = now
+            infoDue = now
+        case .notCommitted(let id):
+            if let proposed, proposed.id == id, proposed.again != nil {
+                self.proposed?.again = now + NodeosTiming.proposePause
+            }
+        case .answered(let id, let answer, let wallClock): answered(id, answer, wallClock, now)
+        case .failed(let id, let failure): failed(id, failure, now)
+        case .loaded(let height, let block):
+            guard let pendingCall, pendingCall.what == .load(height) else { break }
+            self.pendingCall = nil
+            loadEnded(height, block, now)
+        }
+        nextWake = now + NodeosTiming.maxBackoff
+        sendInfoCalls(now)
+        sendNextCall(now)
+        updateStatus(now)
+        return actions
+    }
+
+    // MARK: - Status
+
+    func isWrongChain(_ info: NodeosInfo) -> Bool { orders.chainID.map { $0 != info.chainID } ?? false }
+
+    private func condition(_ now: Instant) -> NodeosStatus.Condition {
+        if let unreachable { return .unreachable(unreachable) }
+        guard let info, let head else { return status.condition }
+        if let why = info.unsupported { return .unsupported(why) }
+        if isWrongChain(info) { return .wrongChain(info.chainID) }
+        guard let committed = orders.committed, head != committed else { return .well }
+        // Another region produces the chain.
+        if orders.isStandby, head.blockNumber >= committed.blockNumber { return .well }
+        if production == .resumed, let stuckSince, now - stuckSince < NodeosTiming.stuckTime { return .well }
+        if case .only = producers {
+            if isInStep { return .well }
+            // Keep the last status until the new one is known.
+            if !headIsOurs, head.blockNumber >= committed.blockNumber, membership?.committed != committed {
+                return status.condition
+            }
+        }
+        if isForked || head.blockNumber >= committed.blockNumber { return .diverged(head) }
+        return .behind(by: committed.blockNumber - head.blockNumber)
+    }
+
+    private mutating func updateStatus(_ now: Instant) {
+        var new = NodeosStatus(condition: condition(now))
+        switch production {
+        case .unknown: new.production = .unknown
+        case .settling, .unchecked: new.production = .pausing
+        case .paused: new.production = .paused
+        case .resumed: new.production = .resumed
+        }
+        new.head = head
+        new.headTime = info?.headTime
+        new.irreversible = info?.irreversible
+        new.chainID = info?.chainID
+        if let head, let committed = orders.committed {
+            new.distance = Int64(committed.blockNumber) - Int64(head.blockNumber)
+        }
+        new.clockOffset = clock.offset
+        new.isWithoutVotes = isWithoutVotes && production == .resumed || orders.lacksVotes && production == .paused
+        if case .only = producers, isInStep, membership?.answer == .dropped, let committed = orders.committed {
+            problem = "the chain has gone on without the group's block \(committed.blockNumber), \(committed.hex)"
+        }
+        new.problem = isInStep ? problem : feedProblem ?? problem
+        let isSound = new.condition == .well && clock.offset == nil
+        if production == .paused, knownBy > pausedBy, isInStep { new.pausedAt = orders.committed }
+        new.isReadyToProduce = isSound && production == .resumed && orders.mayProduce && !isWithoutVotes
+        let isWell = isSound && (!orders.mayProduce || production == .resumed || orders.committed == nil)
+        unwellSince = isWell ? nil : unwellSince ?? silentSince?.at ?? now
+        guard new != status else { return }
+        status = new
+        actions.append(.statusChanged(new))
+    }
+}

@@ -1,0 +1,131 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import Raft
+
+// Decides which call `NodeosControl` makes next in each of its two lanes.
+
+extension NodeosControl {
+    // MARK: - Calls of get_info
+
+    /// Ends the `get_info` call with this number, and returns when it was sent; nil if there is none.
+    mutating func endInfoCall(_ id: CallID, _ answer: NodeosAnswer?, _ now: Instant) -> Instant? {
+        if let call = confirmCall, call.id == id {
+            confirmCall = nil
+            var head: BlockID?
+            if case .info(let info) = answer, !isWrongChain(info) { head = headForConfirmation(info) }
+            actions.append(.confirmed(call.question, head: head))
+            return call.sentAt
+        }
+        guard let call = infoCall, call.id == id else { return nil }
+        infoCall = nil
+        infoDue = call.sentAt + infoInterval(now)
+        return call.sentAt
+    }
+
+    func infoInterval(_ now: Instant) -> Duration {
+        if let linksLostAt, now - linksLostAt < NodeosTiming.dyingTime { return NodeosTiming.dyingInterval }
+        return NodeosTiming.infoInterval
+    }
+
+    mutating func sendInfoCalls(_ now: Instant) {
+        if let question = confirmWaiting, confirmCall == nil, isDue(confirmDue, now) {
+            confirmWaiting = nil
+            confirmDue = now + NodeosTiming.confirmInterval
+            confirmCall = (call(.info), question, now)
+        }
+        if infoCall == nil, isDue(infoDue, now) { infoCall = (call(.info), now) }
+    }
+
+    // MARK: - Ordered calls
+
+    mutating func sendNextCall(_ now: Instant) {
+        guard pendingCall == nil, isDue(nextCallDue, now), let next = nextPendingCall(now) else { return }
+        switch next {
+        case .call(let request):
+            // From now on nodeos may produce.
+            if request == .resume { production = .unknown }
+            pendingCall = (call(request), next, now)
+        case .load(let height):
+            pendingCall = (0, next, now)
+            actions.append(.load(height))
+        }
+    }
+
+    private mutating func nextPendingCall(_ now: Instant) -> PendingCall? {
+        if let info, isWrongChain(info) || info.unsupported != nil { return nil }
+        if info == nil, unreachable == nil { return nil }
+        if unreachable == nil, let question = membershipRequest() { return .call(question) }
+        if production == .resumed {
+            guard orders.mayProduce else { return .call(.pause) }
+            if let own = fetchOwnBlock(now) { return own }
+            guard let stuckSince, isDue(stuckSince + NodeosTiming.stuckTime, now) else { return checkProduction(now) }
+            becomeUnknown()
+        }
+        if orders.mayProduce, unreachable == nil, clock.offset == nil {
+            if isInStep, !orders.lacksVotes {
+                if now - headAskedAt <= NodeosTiming.freshHead { return .call(.resume) }
+                refreshInfo(now)
+                return nil
+            }
+            if let head = ownHead {
+                guard let proposed, proposed.id == head else { return .call(.rawBlock(head)) }
+                if let again = proposed.again {
+                    return isDue(again, now) ? .call(.rawBlock(head)) : nil
+                }
+            }
+        }
+        switch production {
+        case .unknown, .resumed: return .call(.pause)
+        case .settling(let until, _, _):
+            return isDue(until, now) ? .call(.isPaused) : nil
+        case .unchecked: return .call(.isPaused)
+        case .paused:
+            guard unreachable == nil else { return nil }
+            guard knownBy > pausedBy else {
+                refreshInfo(now)
+                return nil
+            }
+            return nextFeedCall(now) ?? checkProduction(now)
+        }
+    }
+
+    /// Reads a signed block over HTTP if it has not arrived over p2p in time: there may be no link.
+    private mutating func fetchOwnBlock(_ now: Instant) -> PendingCall? {
+        guard let signedAt else { return nil }
+        let due = signedAt + NodeosTiming.ownBlockTime
+        guard isDue(due, now) else { return nil }
+        guard let head = ownHead, proposed.map({ $0.id != head || $0.again.map { now >= $0 } ?? false }) ?? true
+        else {
+            if headAskedAt < due || now - headAskedAt >= NodeosTiming.confirmInterval, infoCall == nil {
+                infoCall = (call(.info), now)
+            }
+            wake(at: now + NodeosTiming.confirmInterval)
+            return nil
+        }
+        return .call(.rawBlock(head))
+    }
+
+    private mutating func checkProduction(_ now: Instant) -> PendingCall? {
+        isDue(checkDue, now) ? .call(.isPaused) : nil
+    }
+
+    /// Calls `get_info` now instead of later.
+    private mutating func refreshInfo(_ now: Instant) {
+        if infoCall == nil, isDue(headAskedAt + NodeosTiming.firstVerifyWait, now) { infoCall = (call(.info), now) }
+    }
+
+    mutating func call(_ request: NodeosRequest) -> CallID {
+        defer { nextCall += 1 }
+        actions.append(.call(nextCall, request))
+        return nextCall
+    }
+
+    /// Returns whether `time` has come, and otherwise asks for a tick at that time.
+    mutating func isDue(_ time: Instant, _ now: Instant) -> Bool {
+        if now < time { wake(at: time) }
+        return now >= time
+    }
+
+    private mutating func wake(at instant: Instant) { nextWake = min(nextWake, instant) }
+}

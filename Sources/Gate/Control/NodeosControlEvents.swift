@@ -1,0 +1,245 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import Raft
+
+// Updates what `NodeosControl` knows about nodeos when an event arrives.
+
+extension NodeosControl {
+    mutating func ordersChanged(_ new: NodeosOrders, _ now: Instant) {
+        let old = orders
+        orders = new
+        if new.mayProduce != old.mayProduce {
+            proposed = nil
+            stuckSince = nil
+        }
+        if new.committed != old.committed {
+            signedAt = nil
+            progressAt = now
+            committedChanged()
+            noteProgress(headChanged: false, now)
+        }
+    }
+
+    mutating func sawSigning(_ signing: Signing, _ now: Instant) {
+        if signing == .newConnection {
+            // nodeos may have been restarted.
+            doubtPause()
+            if production == .resumed {
+                checkDue = now
+                infoDue = min(infoDue, now)
+            }
+            return
+        }
+        if signing == .signed { signedAt = signedAt ?? now }
+        switch production {
+        // nodeos continues to produce: somebody resumed it, or it was restarted.
+        case .settling(_, requests: 2..., _), .paused, .unchecked: becomeUnknown()
+        case .settling(let until, let requests, let isSlow):
+            let isLast = !isSlow && requests == 0
+            let next = isLast ? min(until, now + NodeosTiming.afterLastRequest) : now + NodeosTiming.settleTime
+            production = .settling(until: next, requests: requests + 1, isSlow: isSlow)
+        case .unknown, .resumed: break
+        }
+    }
+
+    mutating func answered(_ id: CallID, _ answer: NodeosAnswer, _ wallClock: Int64, _ now: Instant) {
+        if let sentAt = endInfoCall(id, answer, now) {
+            if case .info(let info) = answer { infoReceived(info, id, sentAt, wallClock, now) }
+            return
+        }
+        guard let pendingCall, pendingCall.id == id, case .call(let request) = pendingCall.what else { return }
+        self.pendingCall = nil
+        if request.isForProducerAPI { hungSince = nil }
+        switch (request, answer) {
+        case (.pause, .done):
+            let isSlow =
+                now - pendingCall.since > NodeosTiming.slowPause || now - lastFailure <= NodeosTiming.settleTime
+                || hasUnansweredPause
+            hasUnansweredPause = false
+            production = .settling(until: now + NodeosTiming.settleTime, requests: 0, isSlow: isSlow)
+        case (.resume, .done):
+            production = .resumed
+            progressAt = now
+            checkDue = now + NodeosTiming.checkInterval
+            stuckSince = nil
+            noteProgress(headChanged: false, now)
+        case (.isPaused, .isPaused(let isPaused)): productionChecked(isPaused, id, pendingCall.since, now)
+        case (.rawBlock, .rawBlock(let block)):
+            let fits = producers == .all ? block.previous == orders.committed : ownHead == block.id
+            guard fits, orders.mayProduce else {
+                proposed = (block.id, nil)
+                break
+            }
+            proposed = (block.id, now + NodeosTiming.stuckTime)
+            actions.append(.propose(block))
+        case (.push(let block), .done): pushed(block, now)
+        case (.blockID(let number), .blockID(let found)):
+            membershipReceived(number, found, now)
+            blockIDReceived(number, found, id, pendingCall.since, now)
+            // The feed decides whether this call counts as a success.
+            return
+        default:
+            return callFailed(request, .garbage("an answer to another question"), sentAt: pendingCall.since, now)
+        }
+        succeeded()
+    }
+
+    mutating func failed(_ id: CallID, _ failure: NodeosFailure, _ now: Instant) {
+        lastFailure = now
+        if let sentAt = endInfoCall(id, nil, now) {
+            infoFailures += 1
+            let isDead = if case .unreachable = failure { true } else { false }
+            silentSince = (silentSince?.at ?? sentAt, isDead)
+            infoDue = now + max(NodeosTiming.backoff(infoFailures), infoInterval(now))
+            unreachable = failure.description + restartHint(failure)
+            lostContact()
+            return
+        }
+        guard let pendingCall, pendingCall.id == id, case .call(let request) = pendingCall.what else { return }
+        self.pendingCall = nil
+        callFailed(request, failure, sentAt: pendingCall.since, now)
+    }
+
+    /// A nodeos that was killed refuses to start again, and only its log says why.
+    private func restartHint(_ failure: NodeosFailure) -> String {
+        guard case .unreachable = failure, info != nil else { return "" }
+        return """
+            . It ran before: if it does not start and its log says "database dirty flag set", it was killed; start it \
+            once with --replay-blockchain, or from a snapshot
+            """
+    }
+
+    private mutating func callFailed(
+        _ request: NodeosRequest, _ failure: NodeosFailure, sentAt: Instant, _ now: Instant
+    ) {
+        problem = "\(request.name): \(failure)"
+        var isLate = false
+        if request.isForProducerAPI, case .late = failure {
+            isLate = true
+            hungSince = hungSince ?? sentAt
+            problem = "its main thread does not answer (\(request.name)): it hangs, or is writing a snapshot"
+        }
+        retryLater(now)
+        switch request {
+        case .pause:
+            hasUnansweredPause = true
+            becomeUnknown()
+        case .resume: becomeUnknown()
+        case .isPaused:
+            switch production {
+            case .settling: becomeUnknown()
+            // It is busy with blocks and stays paused: the call used the same connection.
+            case .paused where isLate: break
+            case .paused: production = .unchecked
+            case .unknown, .unchecked, .resumed: break
+            }
+        case .rawBlock(let id):
+            switch failure {
+            case .refused, .garbage: proposed = (id, nil)
+            case .unreachable, .late, .noAnswer: break
+            }
+        case .push(let block):
+            switch failure {
+            // The block may have arrived.
+            case .late, .noAnswer: pushed(block, now)
+            case .unreachable, .refused, .garbage: feed = nil
+            }
+            lostContact()
+        case .blockID:
+            feed = nil
+            lostContact()
+        case .info, .previous: break
+        }
+    }
+
+    private mutating func productionChecked(_ isPaused: Bool, _ id: CallID, _ since: Instant, _ now: Instant) {
+        checkDue = now + NodeosTiming.checkInterval
+        isWithoutVotes = production == .resumed && isPaused && orders.lacksVotes
+        switch (production, isPaused) {
+        case (.resumed, true) where isWithoutVotes: break
+        case (.settling(let until, _, _), true) where now < until: break
+        case (.settling, true) where now - since > NodeosTiming.slowPause:
+            // nodeos was stalled. Its remaining signing requests are still to come.
+            production = .settling(until: now + NodeosTiming.settleTime, requests: 0, isSlow: true)
+        case (.settling, true), (.unchecked, true):
+            production = .paused
+            feed = nil
+            // It may have made one more block since the last report.
+            pausedBy = id
+            infoDue = now
+        case (.resumed, true), (.settling, false), (.unchecked, false), (.paused, false): becomeUnknown()
+        case (.paused, true), (.resumed, false), (.unknown, _): break
+        }
+    }
+
+    private mutating func infoReceived(
+        _ new: NodeosInfo, _ id: CallID, _ sentAt: Instant, _ wallClock: Int64, _ now: Instant
+    ) {
+        infoFailures = 0
+        silentSince = nil
+        if unreachable != nil {
+            clock.reset()
+            unreachable = nil
+            (failures, nextCallDue) = (0, now)
+        }
+        guard id > knownBy else { return }
+        let isNewBlock =
+            production == .resumed && info.map { $0.head.blockNumber < new.head.blockNumber } ?? false
+            && (producers == .all || isOurs(new))
+        clock.observe(head: new.headTime, isNewBlock: isNewBlock, wallClock: wallClock, at: now)
+        knownBy = id
+        headAskedAt = sentAt
+        info = new
+        let changed = head != new.head
+        head = new.head
+        headIsOurs = isOurs(new)
+        if changed { headChangedByItself() }
+        noteProgress(headChanged: changed, now)
+    }
+
+    /// nodeos has the group's block `position` in its chain.
+    mutating func foundInChain(_ position: BlockID, by id: CallID, _ sentAt: Instant, _ now: Instant) {
+        isForked = false
+        feedProblem = nil
+        guard id > knownBy, let head, position.blockNumber >= head.blockNumber else { return }
+        (self.head, knownBy, headAskedAt) = (position, id, sentAt)
+        headIsOurs = true
+        noteProgress(headChanged: true, now)
+    }
+
+    /// While nodeos produces, its head is the group's or soon will be. With several producers it continues anyway.
+    mutating func noteProgress(headChanged: Bool, _ now: Instant) {
+        if isInStep {
+            stuckSince = nil
+        } else if headChanged && producers == .all || stuckSince == nil {
+            stuckSince = now
+        }
+    }
+
+    private mutating func lostContact() {
+        switch production {
+        case .paused: production = .unchecked
+        case .resumed: production = .unknown
+        case .unknown, .settling, .unchecked: break
+        }
+    }
+
+    mutating func becomeUnknown() {
+        production = .unknown
+        feed = nil
+    }
+
+    mutating func retryLater(_ now: Instant) {
+        failures += 1
+        nextCallDue = now + NodeosTiming.backoff(failures)
+    }
+
+    mutating func succeeded() {
+        failures = 0
+        problem = nil
+    }
+
+    /// Requires nodeos to confirm again that it is paused.
+    mutating func doubtPause() { if production == .paused { production = .unchecked } }
+}

@@ -1,0 +1,79 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+
+/// What the group wants from the local nodeos, and which block it committed last.
+public struct NodeosOrders: Hashable, Sendable {
+    /// Everything except nodeos itself allows production: this peer holds the lease, its region is active and not
+    /// paused, and so on.
+    public var mayProduce: Bool
+    /// The group's head; nil until it has one.
+    public var committed: BlockID?
+    /// Another region produces the chain, so nodeos may be ahead of the group.
+    public var isStandby = false
+    /// The chain that nodeos must follow; nil if unknown.
+    public var chainID: Checksum256?
+    /// Blocks were produced, but no finalizer has voted for so long that Spring stops producing by itself: this machine
+    /// may be cut off from the chain. Resuming nodeos would override that protection.
+    public var lacksVotes = false
+
+    public init(mayProduce: Bool = false) { self.mayProduce = mayProduce }
+}
+
+/// What `NodeosControl` knows about the local nodeos.
+public struct NodeosStatus: Hashable, Sendable {
+    public enum Condition: Hashable, Sendable {
+        /// nodeos does not answer, for this reason.
+        case unreachable(String)
+        case wrongChain(Checksum256)
+        /// This version cannot be guarded: the reason, and which to use instead.
+        case unsupported(String)
+        /// nodeos lacks this many of the group's blocks.
+        case behind(by: UInt32)
+        /// nodeos's head is a block that the group has not committed.
+        case diverged(BlockID)
+        case well
+    }
+
+    public var isReachable: Bool { if case .unreachable = condition { false } else { true } }
+
+    /// Whether nodeos's block of this height is irreversible and belongs to the chain. If nodeos has diverged from the
+    /// group, even an irreversible block may be one that another region abandoned.
+    public func hasMadeIrreversible(_ number: UInt32) -> Bool {
+        if case .diverged = condition { return false }
+        return number <= irreversible?.blockNumber ?? 0
+    }
+
+    /// The raw value is the name in the status document.
+    public enum Production: String, Hashable, Sendable {
+        /// nodeos may produce, as far as it gets signatures.
+        case unknown
+        /// nodeos was told to pause and may be finishing a block.
+        case pausing
+        /// nodeos is known to be paused and accepts blocks.
+        case paused
+        /// nodeos was told to produce, and confirmed it.
+        case resumed
+    }
+
+    public var condition: Condition
+    public var production: Production = .unknown
+    public var head: BlockID?
+    /// The slot of the head, as of the last `get_info`.
+    public var headTime: BlockTimestamp?
+    public var irreversible: BlockID?
+    public var chainID: Checksum256?
+    /// The group's head minus nodeos's, in blocks; negative when nodeos is ahead.
+    public var distance: Int64?
+    /// The group's head, if nodeos is known to be paused and its head, read after the pause, is that block or a block
+    /// of other producers above it.
+    public var pausedAt: BlockID?
+    /// nodeos produces on top of the group's head.
+    public var isReadyToProduce = false
+    /// nodeos has stopped producing because it receives no finalizers' votes.
+    public var isWithoutVotes = false
+    /// By how many milliseconds nodeos's clock is ahead of this machine's, if the difference is too large.
+    public var clockOffset: Int64?
+    /// What nodeos refused or failed to do last; nil after a success.
+    public var problem: String?
+}
