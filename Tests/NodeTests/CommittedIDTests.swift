@@ -70,7 +70,7 @@ import Vocabulary
         }
     }
 
-    private func other(_ number: UInt32) throws -> BlockID { try SignedBlock(parsing: .other(number)).id }
+    private func other(_ number: UInt32) throws -> BlockID { try SignedBlock(parsing: [UInt8].other(number)).id }
 
     @Test func aRegionThatIsRightTellsWhatItsLogHas() throws {
         let log = try Log(from: 100, making: 10)
@@ -209,9 +209,9 @@ import Vocabulary
     @Test func aNodeosOnAnotherBranchHasNothingOfTheChain() throws {
         var status = NodeosStatus(condition: .well)
         #expect(!status.hasMadeIrreversible(1))
-        status.irreversible = BlockPosition(try other(110))
+        status.irreversible = try other(110)
         #expect(status.hasMadeIrreversible(110) && !status.hasMadeIrreversible(111))
-        status.condition = .diverged(BlockPosition(try other(110)))
+        status.condition = .diverged(try other(110))
         #expect(!status.hasMadeIrreversible(110))
     }
 }
