@@ -25,6 +25,7 @@ extension FeedBlock {
     }
 }
 
+/// A call that `NodeosClient` can make.
 public enum NodeosRequest: Hashable, Sendable {
     case info
     /// Whether production is paused. True immediately after a pause, even while nodeos still finishes a block.

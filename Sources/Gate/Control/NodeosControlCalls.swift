@@ -52,10 +52,13 @@ extension NodeosControl {
         }
     }
 
+    /// A producing nodeos is left alone unless it must stop or is stuck. Otherwise, if this peer may produce, nodeos is
+    /// resumed once it has the group's head, or its own block is read to be proposed. In all other cases it is paused
+    /// and then receives the blocks that it lacks.
     private mutating func nextPendingCall(_ now: Instant) -> PendingCall? {
         if let info, isWrongChain(info) || info.unsupported != nil { return nil }
         if info == nil, unreachable == nil { return nil }
-        if unreachable == nil, let question = membershipRequest() { return .call(question) }
+        if unreachable == nil, let request = membershipRequest() { return .call(request) }
         if production == .resumed {
             guard orders.mayProduce else { return .call(.pause) }
             if let own = fetchOwnBlock(now) { return own }
@@ -70,15 +73,12 @@ extension NodeosControl {
             }
             if let head = ownHead {
                 guard let proposed, proposed.id == head else { return .call(.rawBlock(head)) }
-                if let again = proposed.again {
-                    return isDue(again, now) ? .call(.rawBlock(head)) : nil
-                }
+                if let again = proposed.again { return isDue(again, now) ? .call(.rawBlock(head)) : nil }
             }
         }
         switch production {
         case .unknown, .resumed: return .call(.pause)
-        case .settling(let until, _, _):
-            return isDue(until, now) ? .call(.isPaused) : nil
+        case .settling(let until, _, _): return isDue(until, now) ? .call(.isPaused) : nil
         case .unchecked: return .call(.isPaused)
         case .paused:
             guard unreachable == nil else { return nil }
@@ -115,7 +115,7 @@ extension NodeosControl {
         if infoCall == nil, isDue(headAskedAt + NodeosTiming.firstVerifyWait, now) { infoCall = (call(.info), now) }
     }
 
-    mutating func call(_ request: NodeosRequest) -> CallID {
+    private mutating func call(_ request: NodeosRequest) -> CallID {
         defer { nextCall += 1 }
         actions.append(.call(nextCall, request))
         return nextCall

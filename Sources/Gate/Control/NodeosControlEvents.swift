@@ -153,6 +153,7 @@ extension NodeosControl {
         }
     }
 
+    /// Handles the response to `isPaused`, which was sent at `since`.
     private mutating func productionChecked(_ isPaused: Bool, _ id: CallID, _ since: Instant, _ now: Instant) {
         checkDue = now + NodeosTiming.checkInterval
         isWithoutVotes = production == .resumed && isPaused && orders.lacksVotes
@@ -173,6 +174,7 @@ extension NodeosControl {
         }
     }
 
+    /// Handles the response to `get_info`, unless a later call has already been answered.
     private mutating func infoReceived(
         _ new: NodeosInfo, _ id: CallID, _ sentAt: Instant, _ wallClock: Int64, _ now: Instant
     ) {
@@ -217,6 +219,7 @@ extension NodeosControl {
         }
     }
 
+    /// A call failed, so nodeos may have been restarted and its production state is in doubt.
     private mutating func lostContact() {
         switch production {
         case .paused: production = .unchecked

@@ -5,6 +5,8 @@ import HTTP
 import NIOCore
 import NIOPosix
 
+// The p2p gate's outgoing connections, to the configured peers and to the local nodeos, and their retries.
+
 /// A node of `nodeos.p2p.peers` and the state of its link.
 final class P2PGatePeer {
     enum State {
