@@ -1,5 +1,14 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+// Configuration: reads the configuration file of a peer, JSON or YAML.
+//
+// - `ConfigurationLoader.load` returns a `Configuration` in which every default is applied and every rule holds, or all
+//   errors, each with its line, its column and what to write instead.
+// - Each object of the file is a `FileObject`, a struct with a table of its keys.
+// - `ConfigurationRules` has the rules between several keys.
+// - A file without any of prodha's own keys is an EOSIO-Taurus file. It runs unchanged: where Taurus would accept a value,
+//   there is only a warning, which says what is used instead.
+
 /// Checks that a certificate, its key and the authority's certificate fit together, and that the certificate is valid for this
 /// use. Returns what is wrong, or nil. An API without `client_ca_file` has no authority.
 public typealias TLSCheck = (_ certificate: String, _ key: String, _ root: String?, _ use: TLSUse) -> String?

@@ -1,0 +1,111 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+/// A member of the group.
+public struct Peer: Hashable, Sendable {
+    public var id = 0
+    public var address = HostPort.unknown
+    public var listeningPort = 0
+    public var api = ServiceURL(scheme: .http, endpoint: .unknown)
+    /// Where it stands. Nil: the file does not say.
+    public var site: String?
+    /// It votes and stores, and has no nodeos.
+    public var isWitness = false
+
+    public init() {}
+}
+
+extension Peer: FileObject {
+    static let keys: [FileKey<Peer>] = [
+        FileKey(
+            "id", \.id, .id, is: .taurus, required: "give it a whole number from 0 that no other peer has",
+            "0 to 2147483647, unique."),
+        FileKey(
+            "address", \.address, .address, is: .taurus, required: "write \"address\": \"host:port\"",
+            "Where other peers connect to it; unique."),
+        FileKey(
+            "listening_port", \.listeningPort, .port, is: .taurus, usual: "the port of its address",
+            from: \.address.port,
+            "Where it listens for them, on all addresses of its machine."),
+        FileKey(
+            "api", \.api, .peerAPI, usual: "the host of its address, and its listening port + 1000",
+            "Where its HTTP API is reached."),
+        FileKey(
+            "site", \.site, .place("site"),
+            "The site where it stands, the same for all that a power cut or a lost line would take at once."),
+        FileKey(
+            "witness", \.isWitness, .flag,
+            "It votes and stores blocks and has no nodeos, so a small machine is enough. It leads only for the moment that it needs to "
+                + "pass on what it alone has."),
+    ]
+}
+
+/// A group as other regions and tools see it.
+public struct Region: Hashable, Sendable {
+    public struct Member: Hashable, Sendable {
+        /// Unique in its region.
+        public var id = 0
+        public var api = ServiceURL(scheme: .http, endpoint: .unknown)
+
+        public init(id: Int, api: ServiceURL) { (self.id, self.api) = (id, api) }
+        init() {}
+    }
+
+    public var name = ""
+    public var peers: [Member] = []
+
+    public init(name: String, peers: [Member]) { (self.name, self.peers) = (name, peers) }
+    init() {}
+}
+
+extension Region: FileObject {
+    static let keys: [FileKey<Region>] = [
+        FileKey(
+            "name", \.name, .place("region"), required: "write \"name\": \"west\"",
+            "The `region` of that region's own files."),
+        FileKey(
+            "peers", \.peers, .list(of: .object),
+            required: "write \"peers\": [{\"id\": 1, \"api\": \"https://host:port\"}, ...]", "The peers of that region."
+        ),
+    ]
+}
+
+extension Region.Member: FileObject {
+    static let keys: [FileKey<Region.Member>] = [
+        FileKey(
+            "id", \.id, .id, required: "write {\"id\": 1, \"api\": \"https://host:port\"}",
+            "The id that the peer has in its own region."),
+        FileKey(
+            "api", \.api, .url(), required: "write {\"id\": 1, \"api\": \"https://host:port\"}",
+            "Where its HTTP API is reached."),
+    ]
+}
+
+/// What tools need to find every peer; also there when a file does not say which peer it is for.
+public struct PeerDirectory: Hashable, Sendable {
+    public var file: String
+    public var regionName: String
+    public var quorumSize: Int
+    public var peers: [Peer]
+    /// As `Configuration.regions`.
+    public var regions: [Region]
+    /// As `Configuration.apiAuthorityFile`.
+    public var apiAuthorityFile: String?
+    /// Operators of this machine may be able to read it.
+    public var apiTokenFile: String?
+}
+
+extension Kind<ServiceURL> {
+    /// Without a scheme it is https if the API of this file is.
+    static var peerAPI: Kind {
+        var result = Kind.url()
+        let read = result.read
+        result.read = { field, _ in
+            var url = read(field, nil)
+            if case .string(let text) = field.node.value, !text.contains("://"), field.findings.has("api.tls") {
+                url?.scheme = .https
+            }
+            return url
+        }
+        return result
+    }
+}
