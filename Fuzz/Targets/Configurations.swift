@@ -70,7 +70,7 @@ private func checkValues(_ configuration: Configuration) {
 private func checkTree(_ bytes: [UInt8], file: String) {
     let tree: DocumentNode
     do {
-        tree = try DocumentReader.read(bytes, file: file)
+        tree = try DocumentReader.read(bytes, file: file).root
     } catch {
         checkSentence(error.message)
         if let suggestion = error.suggestion { checkSentence(suggestion) }
@@ -80,7 +80,7 @@ private func checkTree(_ bytes: [UInt8], file: String) {
     write(tree, to: &text)
     do {
         var again = ""
-        write(try DocumentReader.read(Array(text.utf8), file: "again.json"), to: &again)
+        write(try DocumentReader.read(Array(text.utf8), file: "again.json").root, to: &again)
         check(again == text, "written \(text), then \(again)")
     } catch {
         check(error.message.hasPrefix("the file has "), "\(error) in \(text)")

@@ -100,9 +100,9 @@ public enum ConfigurationLoader {
         let findings = Findings(file: file)
         let document: DocumentNode
         do throws(SyntaxError) {
-            let remarks: [SyntaxError]
-            (document, remarks) = try DocumentReader.readLeniently(bytes, file: file)
-            for remark in remarks { findings.warn(remark.position, nil, remark.message, remark.suggestion) }
+            let parsed = try DocumentReader.read(bytes, file: file)
+            document = parsed.root
+            for warning in parsed.warnings { findings.warn(warning.position, nil, warning.message, warning.suggestion) }
         } catch {
             findings.error(error.position, nil, error.message, error.suggestion)
             return LoadResult(diagnostics: findings.sorted)

@@ -52,6 +52,13 @@ func load(
         tlsCheck: tlsCheck)
 }
 
+/// Parses a file, and treats a warning as an error.
+func readStrictly(_ bytes: [UInt8], file: String) throws(SyntaxError) -> DocumentNode {
+    let (root, warnings) = try DocumentReader.read(bytes, file: file)
+    if let first = warnings.first { throw first }
+    return root
+}
+
 extension LoadResult {
     var errors: [Diagnostic] { diagnostics.filter { $0.severity == .error } }
     var warnings: [Diagnostic] { diagnostics.filter { $0.severity == .warning } }

@@ -5,12 +5,12 @@ import Testing
 @testable import Configuration
 
 private func read(_ text: String) throws(SyntaxError) -> DocumentNode {
-    try DocumentReader.read(Array(text.utf8), file: "t.json")
+    try readStrictly(Array(text.utf8), file: "t.json")
 }
 
 private func failure(_ bytes: [UInt8]) -> SyntaxError? {
     do throws(SyntaxError) {
-        _ = try DocumentReader.read(bytes, file: "t.json")
+        _ = try readStrictly(bytes, file: "t.json")
         return nil
     } catch {
         return error
@@ -80,6 +80,14 @@ private func failure(_ bytes: [UInt8]) -> SyntaxError? {
         #expect(failure(Array(text.utf8)) == nil)
     }
 
+    @Test(arguments: [
+        "\t{\n\t\"a\"\n\t:\t1}", #"{"<<":1}"#, "{\"\(String(repeating: "k", count: 2000))\":1}",
+        "[\"\u{85}\u{9F}\u{FEFF}\u{FFFF}\"]",
+    ])
+    func jsonThatIsNotValidYAMLIsRead(_ text: String) {
+        #expect(failure(Array(text.utf8)) == nil)
+    }
+
     @Test func nestingIsBounded() {
         let most = DocumentReader.maximumDepth
         func nested(_ depth: Int) -> [UInt8] {
@@ -122,7 +130,7 @@ private func failure(_ bytes: [UInt8]) -> SyntaxError? {
         ("{\n  // note\n}", 2, 3, "JSON has no comments"),
         ("{\n\"a\": \"b\n}", 2, 8, "begins at 2:6"),
         ("{\"a\": [1, 2", 1, 12, "begins at 1:7"),
-        ("{\"a\": 010}", 1, 8, "remove the 0"),
+        ("{\"a\": 010}", 1, 7, "remove the 0"),
         ("{\"a\": 1} {", 1, 10, "expected the end of the file, found '{'"),
         ("{\"a\": \"\\ud83d\"}", 1, 8, "half of a surrogate pair"),
     ])

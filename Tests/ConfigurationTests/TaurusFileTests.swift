@@ -225,7 +225,7 @@ import Testing
 
     @Test(arguments: Configuration.keys.map(\.known))
     func anyKeyOfProdhaMakesAFileOfProdha(_ key: KnownKey) throws {
-        let document = try DocumentReader.read(Array(#"{"\#(key.name)": null}"#.utf8), file: "a.json")
+        let document = try readStrictly(Array(#"{"\#(key.name)": null}"#.utf8), file: "a.json")
         #expect(KnownKeys.isTaurusFile(document) == key.isTaurus)
         #expect(
             load(Samples.taurus(peers: Samples.peers.replacing("1, \"l", with: #"1, "api": "a:1", "l"#)))

@@ -78,15 +78,14 @@ import Testing
     }
 
     @Test(arguments: ["\n", "\r\n", "\r"])
-    func bothReadersSeeTheSameTreeAtTheSamePlaces(_ lineEnd: String) throws {
+    func bothFormatsSeeTheSameTreeAtTheSamePlaces(_ lineEnd: String) throws {
         let text = """
             {"\u{E9}\u{1F600}": {"a": [1, -2.5e3, 1e3, "x\\u00E9\\n\\"", true, false, null, [], {}], "b": ""},
             \t"\u{65E5}\u{672C}": "\u{1D11E}'", "e\u{301}": "\u{FFFD}\u{E000}", \t"n": [[-0, 0.5],
                 ["010", {"\u{1F1E9}\u{1F1EA}": "z"}]]}
             """.replacing("\n", with: lineEnd)
-        let scalars = Array(text.unicodeScalars)
-        let yaml = outline(try YAMLReader.read(scalars))
-        #expect(yaml == outline(try JSONReader.read(scalars).root))
+        let yaml = outline(try readStrictly(Array(text.utf8), file: "a.yaml"))
+        #expect(yaml == outline(try readStrictly(Array(text.utf8), file: "a.json")))
         #expect(yaml.count == 30)
     }
 
@@ -112,7 +111,7 @@ import Testing
         ("---", ["1:4 null"]),
     ])
     func everyNodeStandsWhereItBegins(_ text: String, _ expected: [String]) throws {
-        #expect(outline(try DocumentReader.read(Array(text.utf8), file: "a.yaml")) == expected)
+        #expect(outline(try readStrictly(Array(text.utf8), file: "a.yaml")) == expected)
     }
 
     @Test(arguments: [
@@ -159,7 +158,7 @@ import Testing
     }
 
     @Test func whatLooksLikeAnAnchorOrTagInTextIsText() throws {
-        let node = try DocumentReader.read(Array("a: 'x&y *z !t'\nb&c: d*e!\n# &f *g !h".utf8), file: "a.yaml")
+        let node = try readStrictly(Array("a: 'x&y *z !t'\nb&c: d*e!\n# &f *g !h".utf8), file: "a.yaml")
         #expect(
             outline(node) == ["1:1 object", "1:1 key a", #"1:4 "x&y *z !t""#, "2:1 key b&c", #"2:6 "d*e!""#])
     }
@@ -180,11 +179,11 @@ import Testing
     @Test(arguments: [
         ("[", "]"), ("{a: ", "}"), ("[a: ", "]"), (#"{"a": ["#, "]}"),
     ])
-    func bothReadersNestEquallyDeep(_ opening: String, _ closing: String) throws {
+    func bothFormatsNestEquallyDeep(_ opening: String, _ closing: String) throws {
         let levels = opening.count { $0 == "[" || $0 == "{" || opening == "[a: " && $0 == ":" }
         func read(_ count: Int) throws -> DocumentNode {
             let text = String(repeating: opening, count: count) + "1" + String(repeating: closing, count: count)
-            return try YAMLReader.read(Array(text.unicodeScalars))
+            return try readStrictly(Array(text.utf8), file: "a.yaml")
         }
         let deepest = DocumentReader.maximumDepth / levels
         #expect(outline(try read(deepest)).last?.hasSuffix(" 1") == true)
@@ -251,7 +250,7 @@ import Testing
 
 /// Every node and key of a tree with its place, in the order of the file.
 private func outline(_ node: DocumentNode) -> [String] {
-    let place = node.position.spelled
+    let place = node.position.description
     switch node.value {
     case .null: return ["\(place) null"]
     case .bool(let flag): return ["\(place) \(flag)"]
@@ -260,6 +259,6 @@ private func outline(_ node: DocumentNode) -> [String] {
     case .list(let items): return ["\(place) list"] + items.flatMap(outline)
     case .object(let members):
         return ["\(place) object"]
-            + members.flatMap { ["\($0.keyPosition.spelled) key \($0.key)"] + outline($0.value) }
+            + members.flatMap { ["\($0.keyPosition.description) key \($0.key)"] + outline($0.value) }
     }
 }

@@ -154,7 +154,7 @@ extension Findings {
         _ value: Value, _ name: String, at path: String, in paths: inout [Value: String], unlessTaurus: Bool = false
     ) {
         guard isGiven(path), let first = paths.add(path, for: value) else { return }
-        let message = "\(name) is taken, at \(place(of: first).spelled)"
+        let message = "\(name) is taken, at \(place(of: first))"
         if unlessTaurus {
             errorUnlessTaurus(path, message, "write another one")
         } else {

@@ -29,9 +29,11 @@ extension String {
 
 extension Unicode.Scalar {
     /// `U+000A`
-    var codePoint: String {
-        let digits = String(value, radix: 16, uppercase: true)
-        return "U+" + String(repeating: "0", count: max(0, 4 - digits.count)) + digits
+    var codePoint: String { "U+" + hex(digits: 4) }
+
+    func hex(digits: Int) -> String {
+        let hex = String(value, radix: 16, uppercase: true)
+        return String(repeating: "0", count: max(0, digits - hex.count)) + hex
     }
 }
 

@@ -117,7 +117,7 @@ struct Field {
                 let isSame = earlier.value.isSame(as: member.value)
                 findings.report(
                     isSame ? .warning : .error, member.keyPosition, field.path,
-                    "duplicate key \(key.quoted), first given at \(earlier.keyPosition.spelled)"
+                    "duplicate key \(key.quoted), first given at \(earlier.keyPosition)"
                         + (isSame ? " with the same value" : ""), "keep one of them")
             } else if !names.contains(key) {
                 let isNote = keys.isNote(member, beside: present)

@@ -261,7 +261,7 @@ extension Kind {
                 guard let value = kind.read(item, nil) else { return nil }
                 guard let first = places.add(item.node.position, for: value) else { return value }
                 item.error(
-                    "\(kind.show(value)?.description ?? "it") is listed twice, first at \(first.spelled)", "keep one")
+                    "\(kind.show(value)?.description ?? "it") is listed twice, first at \(first)", "keep one")
                 return nil
             }
         }

@@ -1,11 +1,15 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-/// A place in the file: line and column from 1, the column counted in Unicode scalars.
-struct Position: Hashable, Sendable {
+// The syntax tree of a JSON or YAML file, and the entry point for parsing one.
+
+/// A position in the file: line and column from 1, the column counted in Unicode scalars.
+struct Position: Hashable, Sendable, CustomStringConvertible {
     static let start = Position(line: 1, column: 1)
 
     var line = 1
     var column = 1
+
+    var description: String { "\(line):\(column)" }
 
     /// Moves past `scalar`. CR LF is one line end, and so is a CR alone.
     mutating func advance(past scalar: Unicode.Scalar, before next: Unicode.Scalar?) {
@@ -73,9 +77,10 @@ struct SyntaxError: Error, Hashable {
     var message: String
     var suggestion: String?
 
-    static func tooDeep(_ position: Position) -> SyntaxError {
-        SyntaxError(
-            position: position, message: "objects and lists nest deeper than \(DocumentReader.maximumDepth) levels")
+    init(_ position: Position, _ message: String, _ suggestion: String? = nil) {
+        self.position = position
+        self.message = message
+        self.suggestion = suggestion
     }
 }
 
@@ -85,30 +90,36 @@ enum DocumentReader {
     /// How deep objects and lists may nest; the deepest key of ours is at 5.
     static let maximumDepth = 64
 
-    enum Format {
-        case json
-        case yaml
+    enum Format: String {
+        case json = "JSON"
+        case yaml = "YAML"
     }
 
-    static func read(_ bytes: [UInt8], file: String) throws(SyntaxError) -> DocumentNode {
-        let (root, remarks) = try readLeniently(bytes, file: file)
-        if let first = remarks.first { throw first }
-        return root
-    }
-
-    /// Also accepts some errors that leave no doubt about the meaning, and returns them as remarks.
-    static func readLeniently(
-        _ bytes: [UInt8], file: String
-    ) throws(SyntaxError) -> (root: DocumentNode, remarks: [SyntaxError]) {
+    /// Returns the tree, and warnings about mistakes that leave no doubt about the meaning.
+    static func read(_ bytes: [UInt8], file: String) throws(SyntaxError) -> (
+        root: DocumentNode, warnings: [SyntaxError]
+    ) {
         guard bytes.count <= maximumBytes else {
             throw SyntaxError(
-                position: .start, message: "the file has \(bytes.count) bytes, \(maximumBytes) are read at most",
-                suggestion: "is this the right file?")
+                .start, "the file has \(bytes.count) bytes, \(maximumBytes) are read at most", "is this the right file?"
+            )
         }
         let scalars = try decodeUTF8(bytes)
+        let end = end(of: scalars[...])
         switch format(of: file, scalars) {
-        case .json: return try JSONReader.read(scalars)
-        case .yaml: return (try YAMLReader.read(scalars), [])
+        case .json:
+            let json = try JSONAdapter(scalars)
+            let root = try YAMLReader.read(json.yaml, as: .json) { mark in
+                mark.line == 0 && mark.column < json.origins.count ? json.origins[mark.column] : end
+            }
+            return (root, json.warnings)
+        case .yaml:
+            try YAMLReader.checkCharacters(of: scalars)
+            // libyaml counts from 0. If the last line has no newline, it marks a line that does not exist.
+            let root = try YAMLReader.read(scalars.flatMap(\.utf8), as: .yaml) { mark in
+                mark.line < end.line ? Position(line: mark.line + 1, column: mark.column + 1) : end
+            }
+            return (root, [])
         }
     }
 
@@ -122,33 +133,31 @@ enum DocumentReader {
     }
 
     /// The text without its byte order mark.
-    static func decodeUTF8(_ bytes: [UInt8]) throws(SyntaxError) -> [Unicode.Scalar] {
+    private static func decodeUTF8(_ bytes: [UInt8]) throws(SyntaxError) -> [Unicode.Scalar] {
         var scalars: [Unicode.Scalar] = []
-        scalars.reserveCapacity(bytes.count)
-        var parser = Unicode.UTF8.ForwardParser()
-        var iterator = bytes.makeIterator()
-        decoding: while true {
-            switch parser.parseScalar(from: &iterator) {
-            case .valid(let encoded): scalars.append(Unicode.UTF8.decode(encoded))
-            case .emptyInput: break decoding
-            case .error:
-                let first = scalars.first == "\u{FEFF}" ? 1 : 0
-                throw SyntaxError(
-                    position: end(of: scalars[first...]), message: "these bytes are not UTF-8",
-                    suggestion: "save the file as UTF-8")
-            }
+        let input = bytes.trimmingPrefix("\u{FEFF}".utf8).makeIterator()
+        let hasFailed = transcode(input, from: UTF8.self, to: UTF32.self, stoppingOnError: true) {
+            scalars.append(UTF32.decode(CollectionOfOne($0)))
         }
-        if scalars.first == "\u{FEFF}" { scalars.removeFirst() }
+        if hasFailed { throw SyntaxError(end(of: scalars[...]), "these bytes are not UTF-8", "save the file as UTF-8") }
         return scalars
     }
 
-    /// The position behind the last scalar.
+    /// The position after the last scalar.
     static func end(of scalars: ArraySlice<Unicode.Scalar>) -> Position {
         var position = Position.start
-        for index in scalars.indices {
-            let next = index + 1 < scalars.endIndex ? scalars[index + 1] : nil
-            position.advance(past: scalars[index], before: next)
-        }
+        var rest = scalars
+        while let scalar = rest.popFirst() { position.advance(past: scalar, before: rest.first) }
         return position
+    }
+}
+
+extension String {
+    /// Whether the text is a number by JSON's grammar, which is stricter than that of `Double`.
+    var isJSONNumber: Bool {
+        let parts = trimmingPrefix("-").prefix { $0 != "e" && $0 != "E" }.split(
+            separator: ".", omittingEmptySubsequences: false)
+        let isDecimal = parts.allSatisfy { !$0.isEmpty && $0.allSatisfy(\.isNumber) }
+        return isDecimal && (parts[0] == "0" || parts[0].first != "0") && !contains("\0") && Double(self) != nil
     }
 }

@@ -1,29 +1,46 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-// YAML through libyaml, turned into the same tree as JSON. Types follow YAML 1.2's core schema, with JSON's numbers.
-
 import CYAML
 
-enum YAMLReader {
-    static func read(_ scalars: [Unicode.Scalar]) throws(SyntaxError) -> DocumentNode {
-        try refuseCharacters(of: scalars)
-        let end = DocumentReader.end(of: scalars[...])
-        let bytes = Array(String(String.UnicodeScalarView(scalars)).utf8)
+/// Builds the syntax tree from libyaml's events. Types follow YAML 1.2's core schema, with JSON's numbers.
+///
+/// Aliases are rejected, so the size of the file bounds the size of the tree.
+struct YAMLReader {
+    private enum Event {
+        case scalar(String, isPlain: Bool)
+        case listStart, objectStart
+        /// The start of the stream or of a document.
+        case start
+        /// The end of the stream, a document, a list or an object.
+        case end
+    }
+
+    private static let emptyFile = SyntaxError(.start, "the file is empty", "see the sample files")
+    private static let noMemory = SyntaxError(.start, "no memory is left to read the file")
+
+    private let parser: UnsafeMutablePointer<yaml_parser_t>
+    private let format: DocumentReader.Format
+    /// Converts a position in libyaml's input to one in the file.
+    private let position: (yaml_mark_t) -> Position
+
+    static func read(_ bytes: [UInt8], as format: DocumentReader.Format, position: @escaping (yaml_mark_t) -> Position)
+        throws(SyntaxError) -> DocumentNode
+    {
+        guard !bytes.isEmpty else { throw emptyFile }
         return try bytes.withUnsafeBufferPointer { (input) throws(SyntaxError) -> DocumentNode in
             // libyaml's parser holds its own address and that of its input: neither may move.
             let parser = UnsafeMutablePointer<yaml_parser_t>.allocate(capacity: 1)
             defer { parser.deallocate() }
-            guard !input.isEmpty else { throw EventReader.emptyFile }
-            guard yaml_parser_initialize(parser) == 1 else { throw EventReader.noMemory }
+            guard yaml_parser_initialize(parser) == 1 else { throw noMemory }
             defer { yaml_parser_delete(parser) }
             yaml_parser_set_encoding(parser, YAML_UTF8_ENCODING)
             yaml_parser_set_input_string(parser, input.baseAddress, input.count)
-            return try EventReader(parser: parser, end: end).document()
+            return try YAMLReader(parser: parser, format: format, position: position).document()
         }
     }
 
     /// Refuses what YAML forbids, and what ends a line in YAML 1.1 but not in 1.2 (U+0085, U+2028, U+2029).
-    private static func refuseCharacters(of scalars: [Unicode.Scalar]) throws(SyntaxError) {
+    static func checkCharacters(of scalars: [Unicode.Scalar]) throws(SyntaxError) {
         for (index, scalar) in scalars.enumerated() {
             switch scalar {
             case "\t", "\n", "\r", "\u{20}"..."\u{7E}", "\u{A0}"..."\u{2027}", "\u{202A}"..."\u{D7FF}",
@@ -31,40 +48,19 @@ enum YAMLReader {
                 break
             default:
                 throw SyntaxError(
-                    position: DocumentReader.end(of: scalars[..<index]),
-                    message: "the character \(scalar.codePoint) cannot stand in a YAML file", suggestion: "remove it")
+                    DocumentReader.end(of: scalars[..<index]),
+                    "the character \(scalar.codePoint) cannot stand in a YAML file", "remove it")
             }
         }
     }
-}
 
-/// Builds the tree from libyaml's events. There are no aliases, so the file's size bounds the tree's.
-private struct EventReader {
-    static let emptyFile = SyntaxError(
-        position: .start, message: "the file is empty", suggestion: "see the sample files")
-    static let noMemory = SyntaxError(position: .start, message: "no memory is left to read YAML")
-
-    enum Event {
-        case scalar(String, isPlain: Bool)
-        case listStart, objectStart
-        /// Of the stream, then of a document.
-        case start
-        /// Of what was started last.
-        case end
-    }
-
-    let parser: UnsafeMutablePointer<yaml_parser_t>
-    /// Behind the last character.
-    let end: Position
-
-    func document() throws(SyntaxError) -> DocumentNode {
+    private func document() throws(SyntaxError) -> DocumentNode {
         _ = try next()  // the start of the stream
-        guard case .start = try next().event, let root = try node(depth: 0) else { throw EventReader.emptyFile }
+        guard case .start = try next().event, let root = try node(depth: 0) else { throw Self.emptyFile }
         _ = try next()  // the end of the document
         let (event, position) = try next()
         guard case .end = event else {
-            throw SyntaxError(
-                position: position, message: "a second document begins here", suggestion: "one file holds one object")
+            throw SyntaxError(position, "a second document begins here", "one file holds one object")
         }
         return root
     }
@@ -75,7 +71,12 @@ private struct EventReader {
         let isDeepest = depth == DocumentReader.maximumDepth
         switch event {
         case .listStart where isDeepest, .objectStart where isDeepest:
-            throw .tooDeep(position)
+            throw SyntaxError(position, "objects and lists nest deeper than \(depth) levels")
+        // YAML reads a missing value as null, and literals without a comma between them as text.
+        case .scalar("", true) where format == .json:
+            throw SyntaxError(position, "a value is missing", #"write "key": value"#)
+        case .scalar(let text, true) where format == .json && text.contains(" "):
+            throw SyntaxError(position, "\(text.quoted) is more than one value", "put commas between values")
         case .scalar(let text, let isPlain):
             return DocumentNode(value: isPlain ? plain(text) : .string(text), position: position)
         case .listStart:
@@ -97,15 +98,13 @@ private struct EventReader {
     private func key() throws(SyntaxError) -> (String, Position)? {
         let (event, position) = try next()
         switch event {
-        case .scalar("<<", _):
-            throw SyntaxError(
-                position: position, message: "merge keys (<<) are not read", suggestion: "write the keys out")
+        case .scalar("<<", _) where format == .yaml:
+            throw SyntaxError(position, "merge keys (<<) are not read", "write the keys out")
         case .scalar(let text, _):
             return (text, position)
         case .start, .listStart, .objectStart:
             throw SyntaxError(
-                position: position, message: "a key must be text, not a list or an object",
-                suggestion: "check the brackets and braces from here on")
+                position, "a key must be text, not a list or an object", "check the brackets and braces from here on")
         case .end:
             return nil
         }
@@ -117,25 +116,23 @@ private struct EventReader {
         case "true", "True", "TRUE": .bool(true)
         case "false", "False", "FALSE": .bool(false)
         // What YAML 1.1 also takes for a number (010, 0x1F, 1_000, 1:30) is text, so that both formats agree.
-        default: JSONReader.isNumber(text) ? .number(text) : .string(text)
+        default: text.isJSONNumber ? .number(text) : .string(text)
         }
     }
 
     private func next() throws(SyntaxError) -> (event: Event, position: Position) {
         var event = yaml_event_t()
         defer { yaml_event_delete(&event) }
-        guard yaml_parser_parse(parser, &event) == 1 else { throw complaint }
+        guard yaml_parser_parse(parser, &event) == 1 else { throw parserError }
         let position = position(event.start_mark)
         switch event.type {
         case YAML_STREAM_START_EVENT, YAML_DOCUMENT_START_EVENT:
             return (.start, position)
         case YAML_SEQUENCE_START_EVENT:
-            let list = event.data.sequence_start
-            try refuse(tag: list.tag, anchor: list.anchor, at: position)
+            try refuse(tag: event.data.sequence_start.tag, anchor: event.data.sequence_start.anchor, at: position)
             return (.listStart, position)
         case YAML_MAPPING_START_EVENT:
-            let object = event.data.mapping_start
-            try refuse(tag: object.tag, anchor: object.anchor, at: position)
+            try refuse(tag: event.data.mapping_start.tag, anchor: event.data.mapping_start.anchor, at: position)
             return (.objectStart, position)
         case YAML_SCALAR_EVENT:
             let scalar = event.data.scalar
@@ -143,7 +140,7 @@ private struct EventReader {
             let text = String(decoding: UnsafeBufferPointer(start: scalar.value, count: scalar.length), as: UTF8.self)
             return (.scalar(text, isPlain: scalar.style == YAML_PLAIN_SCALAR_STYLE), position)
         case YAML_ALIAS_EVENT:
-            throw anchored(at: position)
+            throw anchorError(at: position)
         default:
             return (.end, position)
         }
@@ -153,32 +150,25 @@ private struct EventReader {
         tag: UnsafeMutablePointer<yaml_char_t>?, anchor: UnsafeMutablePointer<yaml_char_t>?, at position: Position
     ) throws(SyntaxError) {
         guard tag == nil else {
-            throw SyntaxError(
-                position: position, message: "tags (!) are not read", suggestion: "leave the tag out; quotes make text")
+            throw SyntaxError(position, "tags (!) are not read", "leave the tag out; quotes make text")
         }
-        guard anchor == nil else { throw anchored(at: position) }
+        guard anchor == nil else { throw anchorError(at: position) }
     }
 
-    private func anchored(at position: Position) -> SyntaxError {
-        SyntaxError(
-            position: position, message: "anchors and aliases (& and *) are not read", suggestion: "write the value out"
-        )
+    private func anchorError(at position: Position) -> SyntaxError {
+        SyntaxError(position, "anchors and aliases (& and *) are not read", "write the value out")
     }
 
-    /// libyaml counts lines and characters from 0. Behind a last line without an end it marks a line that is not there.
-    private func position(_ mark: yaml_mark_t) -> Position {
-        mark.line < end.line ? Position(line: mark.line + 1, column: mark.column + 1) : end
-    }
-
-    private var complaint: SyntaxError {
-        guard let words = parser.pointee.problem else { return EventReader.noMemory }
-        let problem = String(cString: words)
-        let origin = parser.pointee.context.map { context in
-            " (\(String(cString: context)), from \(position(parser.pointee.context_mark).spelled))"
+    private var parserError: SyntaxError {
+        guard let problem = parser.pointee.problem.map({ String(cString: $0) }) else { return Self.noMemory }
+        let context = parser.pointee.context.map {
+            " (\(String(cString: $0)) that begins at \(position(parser.pointee.context_mark)))"
         }
+        let suggestion =
+            format == .json
+            ? "check the commas, colons and brackets up to here"
+            : "indent with blanks, and put text with special characters in quotes"
         return SyntaxError(
-            position: position(parser.pointee.problem_mark), message: "not YAML: \(problem)\(origin ?? "")",
-            suggestion: problem.contains("tab") || problem.contains("token")
-                ? "indent with blanks, and put text with special characters in quotes" : nil)
+            position(parser.pointee.problem_mark), "not \(format.rawValue): \(problem)\(context ?? "")", suggestion)
     }
 }
