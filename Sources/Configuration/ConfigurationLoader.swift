@@ -79,17 +79,13 @@ public enum ConfigurationLoader {
         file: String, overrides: Overrides = Overrides(), environment: [String: String], purpose: Purpose = .peer,
         tlsCheck: TLSCheck? = nil
     ) -> LoadResult {
-        let bytes: [UInt8]
         do {
-            bytes = try FileAccess.read(file, limit: DocumentReader.maximumBytes + 1)
+            return load(
+                bytes: try FileAccess.read(file), file: file, overrides: overrides, environment: environment,
+                purpose: purpose, tlsCheck: tlsCheck)
         } catch {
-            let findings = Findings(file: file)
-            findings.error(.start, nil, "cannot read this file: \(error.reason)", "check the path and its permissions")
-            return LoadResult(diagnostics: findings.sorted)
+            return LoadResult(diagnostics: [error.diagnostic(for: file)])
         }
-        return load(
-            bytes: bytes, file: file, overrides: overrides, environment: environment, purpose: purpose,
-            tlsCheck: tlsCheck)
     }
 
     /// As above, for the content of a file. `file` is its name, which decides the format.
@@ -113,18 +109,14 @@ public enum ConfigurationLoader {
         Field(node: document, path: "", findings: findings).read(Configuration.keys, into: &configuration)
         if let id = overrides.selfID { configuration.selfID = id }
         let isSelfGiven = overrides.selfID != nil || findings.has("self")
-        if case .object(let members) = document.value {
-            var rules = ConfigurationRules(
-                configuration: configuration, findings: findings, overrides: overrides, environment: environment,
-                tlsCheck: tlsCheck, isSelfGiven: isSelfGiven)
-            rules.apply()
-            if !findings.hasErrors {
-                return LoadResult(
-                    configuration: isSelfGiven ? rules.configuration : nil, directory: rules.configuration.directory,
-                    diagnostics: findings.sorted,
-                    places: Dictionary(members.map { ($0.key, $0.keyPosition) }) { $1 })
-            }
-        }
-        return LoadResult(diagnostics: findings.sorted)
+        guard case .object(let members) = document.value else { return LoadResult(diagnostics: findings.sorted) }
+        var rules = ConfigurationRules(
+            configuration: configuration, findings: findings, overrides: overrides, environment: environment,
+            tlsCheck: tlsCheck, isSelfGiven: isSelfGiven)
+        rules.apply()
+        if findings.hasErrors { return LoadResult(diagnostics: findings.sorted) }
+        return LoadResult(
+            configuration: isSelfGiven ? rules.configuration : nil, directory: rules.configuration.directory,
+            diagnostics: findings.sorted, places: Dictionary(members.map { ($0.key, $0.keyPosition) }) { $1 })
     }
 }

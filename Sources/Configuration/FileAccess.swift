@@ -6,38 +6,33 @@ import Keys
 /// Why a file could not be read, in the system's words.
 struct FileProblem: Error, Hashable {
     var reason = String(cString: strerror(errno))
+
+    func diagnostic(for file: String) -> Diagnostic {
+        Diagnostic(
+            file: file, error: "cannot read this file: \(reason)", suggestion: "check the path and its permissions")
+    }
 }
 
 enum FileAccess {
-    /// A regular file that this process can read.
-    struct Facts: Hashable {
-        /// The permission bits.
-        var mode: UInt32
-        var isEmpty: Bool
-        /// As `PrivateFile` wants it.
-        var isPrivate: Bool
-    }
-
     static func isExecutable(_ path: String) -> Bool { access(path, X_OK) == 0 }
 
     /// Up to `limit` bytes of a file.
-    static func read(_ path: String, limit: Int) throws(FileProblem) -> [UInt8] {
+    static func read(_ path: String) throws(FileProblem) -> [UInt8] {
         guard let file = fopen(path, "re") else { throw FileProblem() }
         defer { fclose(file) }
-        var bytes = [UInt8](repeating: 0, count: limit)
-        let count = fread(&bytes, 1, limit, file)
+        var bytes = [UInt8](repeating: 0, count: DocumentReader.maximumBytes + 1)
+        let count = fread(&bytes, 1, bytes.count, file)
         guard ferror(file) == 0 else { throw FileProblem() }
         return Array(bytes.prefix(count))
     }
 
-    static func inspect(_ path: String) throws(FileProblem) -> Facts {
+    /// The status of a regular file that this process can read.
+    static func status(_ path: String) throws(FileProblem) -> stat {
         var status = stat()
         guard stat(path, &status) == 0 else { throw FileProblem() }
         guard status.st_mode & S_IFMT == S_IFREG else { throw FileProblem(reason: "not a regular file") }
         guard access(path, R_OK) == 0 else { throw FileProblem() }
-        return Facts(
-            mode: UInt32(status.st_mode & 0o7777), isEmpty: status.st_size == 0,
-            isPrivate: PrivateFile.isPrivate(mode: status.st_mode, owner: status.st_uid, reader: geteuid()))
+        return status
     }
 }
 
@@ -55,14 +50,15 @@ extension Findings {
     func checkFile(_ file: String, of key: String, _ privacy: FilePrivacy = .notNeeded) {
         guard checksFiles else { return }
         do {
-            let facts = try FileAccess.inspect(file)
-            let mode = "0" + String(facts.mode, radix: 8)
-            if privacy == .required, !facts.isPrivate {
+            let status = try FileAccess.status(file)
+            let mode = "0" + String(status.st_mode & 0o7777, radix: 8)
+            let isPrivate = PrivateFile.isPrivate(mode: status.st_mode, owner: status.st_uid, reader: geteuid())
+            if privacy == .required, !isPrivate {
                 error(
                     key, "\(file.quoted) has mode \(mode), wanted 0600 or stricter", "run: chmod 600 \(file.shortened)")
-            } else if facts.isEmpty {
+            } else if status.st_size == 0 {
                 error(key, "the file \(file.quoted) is empty", "check the path")
-            } else if privacy == .advised, facts.mode & 0o007 != 0 {
+            } else if privacy == .advised, status.st_mode & 0o007 != 0 {
                 warn(
                     key, "the private key \(file.quoted) has mode \(mode), open to everyone on this machine",
                     "run: chmod 600 \(file.shortened)")

@@ -79,10 +79,10 @@ struct ValidateCommand: ParsableCommand {
         let found = zip(files, results).map { file, result in
             let refusals = result.configuration.map(Daemon.refusals) ?? []
             return result.diagnostics
-                + refusals.map { Diagnostic(severity: .error, file: file, line: 1, column: 1, message: $0) }
+                + refusals.map { Diagnostic(file: file, error: $0) }
         }
         let across = CrossCheck.findings(results, areForTheirPeers: selfID == nil)
-        let nodeos = NodeosConfigCheck.findings(machines(environment))
+        let nodeos = nodeosFindings(environment)
         let all = (found + [across] + nodeos).flatMap { $0 }
         let checks = live ? try liveChecks(results, environment) : []
         switch output {
@@ -99,8 +99,9 @@ struct ValidateCommand: ParsableCommand {
         if checks.contains(where: { $0.exitCode != 0 }) { throw ExitCode.degraded }
     }
 
-    private func machines(_ environment: [String: String]) -> [NodeosConfigCheck.Machine] {
-        nodeosFiles.enumerated().map { index, nodeosFile in
+    private func nodeosFindings(_ environment: [String: String]) -> [[Diagnostic]] {
+        var check = NodeosConfigCheck()
+        return nodeosFiles.enumerated().map { index, nodeosFile in
             let file = files.count > 1 ? files[index] : files.first
             // As for a tool: keys and certificates may be on another machine.
             let peer = file.flatMap { file in
@@ -108,7 +109,7 @@ struct ValidateCommand: ParsableCommand {
                     file: file, overrides: .init(selfID: selfID), environment: environment, purpose: .tool
                 ).configuration
             }
-            return NodeosConfigCheck.Machine(file: nodeosFile, peer: peer)
+            return check.findings(file: nodeosFile, beside: peer)
         }
     }
 

@@ -73,7 +73,8 @@ import Testing
         #expect(nodeosFindings(utf16).map(\.brief) == ["1 error -; save it as UTF-8"])
         let large = [UInt8](repeating: UInt8(ascii: "\n"), count: DocumentReader.maximumBytes + 1)
         #expect(nodeosFindings(large).map(\.brief) == ["1 error -; is this the right file?"])
-        let missing = NodeosConfigCheck.findings([.init(file: "/nowhere/config.ini")])[0]
+        var check = NodeosConfigCheck()
+        let missing = check.findings(file: "/nowhere/config.ini", beside: nil)
         #expect(missing.map(\.brief) == ["1 error -; check the path and its permissions"])
         #expect(missing.first?.file == "/nowhere/config.ini")
     }

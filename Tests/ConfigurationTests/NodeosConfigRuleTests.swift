@@ -345,9 +345,8 @@ import Testing
             "b.ini": Samples.nodeos(adding: [folder, Self.finalizer.replacing("===", with: "=")]),
             "c.ini": Samples.nodeos(adding: [folder, Self.finalizer.replacing("Fmgk", with: "Gmgk")]),
         ]
-        let found = NodeosConfigCheck.findings(["a.ini", "b.ini", "c.ini"].map { .init(file: $0) }) {
-            file throws(FileProblem) in Array((files[file] ?? "").utf8)
-        }
+        var check = NodeosConfigCheck()
+        let found = files.sorted(by: <).map { check.findings(in: Array($0.value.utf8), file: $0.key, beside: nil) }
         #expect(found.map(\.count) == [0, 1, 0], "\(found)")
         let double = try #require(found[1].first)
         #expect(double.severity == .error && double.file == "b.ini" && double.line == 14)

@@ -59,5 +59,5 @@ func nodeosFindings(_ text: String, _ peer: Configuration? = nil) -> [Diagnostic
 }
 
 func nodeosFindings(_ bytes: [UInt8], _ peer: Configuration? = nil) -> [Diagnostic] {
-    NodeosConfigCheck.findings([.init(file: "config.ini", peer: peer)]) { _ throws(FileProblem) in bytes }[0]
+    NodeosConfigCheck.findings(in: bytes, file: "config.ini", beside: peer)
 }

@@ -25,25 +25,19 @@ public struct Diagnostic: Error, Hashable, Sendable, Codable, CustomStringConver
     /// What to write or do instead.
     public var suggestion: String?
 
-    public init(
-        severity: Severity, file: String, line: Int, column: Int, key: String? = nil, message: String,
-        suggestion: String? = nil
-    ) {
-        self.severity = severity
-        self.file = file
-        self.line = line
-        self.column = column
-        self.key = key
-        self.message = message
-        self.suggestion = suggestion
-    }
-
     /// `file:line:column: error: message; suggestion`, one line. A message that does not name its key gets it in front.
     public var description: String {
         let name = key.flatMap { $0.split(separator: ".").last }
         let subject = name.map { message.contains($0) } ?? true ? "" : "\(key ?? ""): "
         let head = "\(file):\(line):\(column): \(severity.rawValue): \(subject)\(message)"
         return suggestion.map { "\(head); \($0)" } ?? head
+    }
+}
+
+extension Diagnostic {
+    /// An error about a file as a whole.
+    public init(file: String, error: String, suggestion: String? = nil) {
+        self.init(severity: .error, file: file, line: 1, column: 1, message: error, suggestion: suggestion)
     }
 }
 
@@ -97,12 +91,7 @@ final class Findings {
 
     /// All findings, by position; findings at one position keep the order in which they were made.
     var sorted: [Diagnostic] {
-        var result = diagnostics.enumerated()
-            .sorted { left, right in
-                (left.element.line, left.element.column, left.offset)
-                    < (right.element.line, right.element.column, right.offset)
-            }
-            .map(\.element)
+        var result = diagnostics.sorted { ($0.line, $0.column) < ($1.line, $1.column) }
         if leftOut > 0, let last = result.last {
             result.append(
                 Diagnostic(
@@ -128,12 +117,7 @@ extension Findings {
     func isGiven(_ path: String) -> Bool { has(path) && isRight(path) }
 
     func place(of path: String) -> Position {
-        var next: String? = path
-        while let path = next {
-            if let position = places[path] { return position }
-            next = Self.container(of: path)
-        }
-        return places[""] ?? .start
+        places[path] ?? Self.container(of: path).map(place(of:)) ?? places[""] ?? .start
     }
 
     func error(_ path: String, _ message: String, _ suggestion: String? = nil) {
@@ -155,11 +139,7 @@ extension Findings {
     ) {
         guard isGiven(path), let first = paths.add(path, for: value) else { return }
         let message = "\(name) is taken, at \(place(of: first))"
-        if unlessTaurus {
-            errorUnlessTaurus(path, message, "write another one")
-        } else {
-            error(path, message, "write another one")
-        }
+        report(unlessTaurus && isTaurusFile ? .warning : .error, place(of: path), path, message, "write another one")
     }
 
     /// `peers[1]` for `peers[1].address`, `peers` for `peers[1]`.

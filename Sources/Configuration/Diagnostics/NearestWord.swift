@@ -43,7 +43,6 @@ enum Nearest {
         var last = Array(0...right.count)
         for row in left.indices {
             var current = [row + 1]
-            current.reserveCapacity(right.count + 1)
             for column in right.indices {
                 let replaced = last[column] + (left[row] == right[column] ? 0 : 1)
                 var edits = min(replaced, last[column + 1] + 1, current[column] + 1)

@@ -4,11 +4,9 @@
 
 extension String {
     /// No message quotes more than this many characters of a file.
-    static let quotedLength = 60
+    var shortened: String { shortened(to: 60) }
 
-    /// Cut to a length that fits into a message, with codes for characters that a terminal might act on.
-    var shortened: String { shortened(to: String.quotedLength) }
-
+    /// Truncates the text, and replaces characters that a terminal might interpret with their code points.
     func shortened(to length: Int) -> String {
         var result = ""
         for (count, scalar) in unicodeScalars.enumerated() {
@@ -46,6 +44,10 @@ extension Sequence<String> {
     }
 }
 
+extension Set<Int> {
+    var enumeration: String { sorted().map(String.init).enumeration }
+}
+
 extension String {
     /// Replaces a secret.
     static let hidden = "***"
@@ -77,23 +79,17 @@ extension String {
 
     /// In a signature provider, whatever follows `KEY:` is the private key.
     private var withoutKeyData: String {
-        let mark = Array("KEY:".utf8)
-        let bytes = Array(utf8)
-        let start = bytes.indices.first { index in
-            // Not the end of a host's name.
-            bytes[index...].starts(with: mark) && (index == 0 || !(UInt8(ascii: "A")...0x7A).contains(bytes[index - 1]))
+        let mark = utf8.ranges(of: "KEY:".utf8).first { range in
+            // After a letter, it is the end of a host name.
+            !(UInt8(ascii: "A")...UInt8(ascii: "z")).contains(utf8[..<range.lowerBound].last ?? 0)
         }
-        guard let start else { return self }
-        return String(decoding: bytes[..<(start + mark.count)], as: UTF8.self) + Self.hidden
+        return mark.map { self[..<$0.upperBound] + Self.hidden } ?? self
     }
 
     /// `amqp://user:password@host` becomes `amqp://***@host`.
     private var withoutPasswords: String {
-        let bytes = Array(utf8)
-        guard let end = bytes.lastIndex(of: UInt8(ascii: "@")),
-            let start = bytes[..<end].indices.first(where: { bytes[$0...].starts(with: "://".utf8) })
+        guard let at = utf8.lastIndex(of: UInt8(ascii: "@")), let scheme = utf8[..<at].firstRange(of: "://".utf8)
         else { return self }
-        return String(decoding: bytes[..<(start + 3)], as: UTF8.self) + Self.hidden
-            + String(decoding: bytes[end...], as: UTF8.self)
+        return self[..<scheme.upperBound] + Self.hidden + self[at...]
     }
 }

@@ -12,8 +12,6 @@ struct NodeosConfigFile {
         var position: Position
     }
 
-    /// The path as it was given.
-    var path: String
     /// In the order of the file.
     var entries: [Entry] = []
 
@@ -40,14 +38,9 @@ struct NodeosConfigReader {
     private static let byteOrderMark: [UInt8] = [0xEF, 0xBB, 0xBF]
 
     private let findings: Findings
-    private var result: NodeosConfigFile
+    private var result = NodeosConfigFile()
     /// The last `[section]`, until an option follows it.
     private var section: (name: String, position: Position)?
-
-    private init(_ findings: Findings) {
-        self.findings = findings
-        result = NodeosConfigFile(path: findings.file)
-    }
 
     /// Nil if the file is no text.
     static func read(_ bytes: [UInt8], findings: Findings) -> NodeosConfigFile? {
@@ -60,7 +53,7 @@ struct NodeosConfigReader {
             findings.error(.start, nil, "the file is not UTF-8, and nodeos cannot read it", "save it as UTF-8")
             return nil
         }
-        var reader = NodeosConfigReader(findings)
+        var reader = NodeosConfigReader(findings: findings)
         reader.read(bytes)
         return reader.result
     }
@@ -161,12 +154,7 @@ struct NodeosConfigReader {
 
     // MARK: - Bytes
 
-    private static func isBlank(_ byte: UInt8) -> Bool {
-        switch byte {
-        case UInt8(ascii: " "), UInt8(ascii: "\t"), UInt8(ascii: "\r"), UInt8(ascii: "\n"): true
-        default: false
-        }
-    }
+    private static func isBlank(_ byte: UInt8) -> Bool { " \t\r\n".utf8.contains(byte) }
 
     private static func trimmed(_ bytes: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
         let start = bytes.drop { isBlank($0) }

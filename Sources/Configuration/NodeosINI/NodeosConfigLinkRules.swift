@@ -122,7 +122,7 @@ extension NodeosConfigRules {
     /// Through the gate every link is a client of nodeos, and all come from one address.
     private func checkLimit(_ name: String, missing: Int, unlimited: String, _ isUnlimited: (Int) -> Bool) {
         let entry = config.last(name)
-        guard let limit = entry == nil ? missing : number(name), !isUnlimited(limit) else { return }
+        guard let limit = number(name, default: missing), !isUnlimited(limit) else { return }
         // The links that the gate opens, one from outside, and the one over which prodha feeds blocks.
         let needed = (gate?.peers.count ?? 0) + 2
         guard limit <= max(needed, Self.usualClients) else { return }

@@ -38,8 +38,8 @@ struct NodeosConfigRules {
         findings.report(severity, place, name, message, NodeosConfigFile.add(name, value))
     }
 
-    /// The number that counts. Nil when there is none, or one that `checkOptions` reports.
-    func number(_ name: String) -> Int? { config.last(name).flatMap { Int($0.value) } }
+    /// The effective value of a numeric option. Nil if it is not a number, which `checkOptions` reports.
+    func number(_ name: String, default fallback: Int) -> Int? { config.last(name).map { Int($0.value) } ?? fallback }
 
     /// The flag that counts; nodeos takes one that is not given for `missing`.
     func flag(_ name: String, missing: Bool = false) -> Bool {

@@ -13,38 +13,16 @@ public struct NodeosSignatureProvider {
     public var data: String
 
     public init?(_ text: String) {
-        guard var equals = text.firstIndex(of: "=") else { return nil }
-        // A finalizer's key ends in `=` itself.
-        while true {
-            let next = text.index(after: equals)
-            guard next < text.endIndex, text[next] == "=" else { break }
-            equals = next
-        }
-        let specification = text[text.index(after: equals)...]
+        guard let equals = text.firstIndex(of: "=") else { return nil }
+        // A finalizer key may itself end in `=`, so the last of several is the separator.
+        let specification = text[equals...].drop { $0 == "=" }
         guard let colon = specification.firstIndex(of: ":") else { return nil }
-        publicKey = String(text[..<equals])
+        publicKey = String(text[..<specification.startIndex].dropLast())
         type = String(specification[..<colon])
-        data = String(specification[specification.index(after: colon)...])
+        data = String(specification[colon...].dropFirst())
     }
 
     public var isFinalizer: Bool { publicKey.hasPrefix("PUB_BLS_") }
-}
-
-/// The finalizer keys of all machines.
-struct FinalizerKeys {
-    struct Place {
-        /// Counts the files; each is for one machine.
-        var machine: Int
-        var file: String
-        var line: Int
-    }
-
-    private var first: [String: Place] = [:]
-
-    /// Notes a key, and returns where another machine has it.
-    mutating func add(_ key: String, at place: Place) -> Place? {
-        first.add(place, for: key).flatMap { $0.machine == place.machine ? nil : $0 }
-    }
 }
 
 extension NodeosConfigRules {
@@ -74,7 +52,7 @@ extension NodeosConfigRules {
         }
         if providers.allSatisfy({ $1?.isFinalizer == true }) {
             add(
-                Self.option, value(key), near: ["producer-name", "plugin"],
+                Self.option, value(key), near: Self.near,
                 "nodeos has no signature-provider, and no key of its own that the chain knows")
         }
         checkTimeout()
@@ -112,9 +90,10 @@ extension NodeosConfigRules {
         let name = "keosd-provider-timeout"
         // In milliseconds. Below the first, signatures are late wherever peers are some way apart; prodha may hold one
         // back for a while until an earlier block is committed. A negative number is no limit.
-        let (least, wanted, missing) = (100, 300, 5)
+        let least = 100
+        let wanted = 300
         let entry = config.last(name)
-        guard let timeout = entry == nil ? missing : number(name), (0..<wanted).contains(timeout) else { return }
+        guard let timeout = number(name, default: 5), (0..<wanted).contains(timeout) else { return }
         require(
             name, "\(wanted)", near: [Self.option, "plugin"], as: timeout < least ? .error : .warning,
             "nodeos waits \(timeout) ms for a signature\(entry == nil ? " by default" : ""), and misses the slot"
@@ -161,8 +140,9 @@ extension NodeosConfigRules {
 
     // MARK: - Finality
 
-    /// - Parameter machine: as in `FinalizerKeys.Place`.
-    func checkFinalizers(_ keys: inout FinalizerKeys, machine: Int) {
+    /// - Parameter keys: the finalizer keys of other machines, with their `file:line`. This file's keys are added.
+    func checkFinalizers(_ keys: inout [String: String]) {
+        let otherMachines = keys
         var hasKey = false
         for entry in config[Self.option] {
             guard let provider = NodeosSignatureProvider(entry.value), provider.isFinalizer else { continue }
@@ -174,11 +154,11 @@ extension NodeosConfigRules {
             }
             var key = provider.publicKey
             while key.last == "=" { key.removeLast() }
-            let place = FinalizerKeys.Place(machine: machine, file: config.path, line: entry.position.line)
-            if let other = keys.add(key, at: place) {
+            _ = keys.add("\(findings.file):\(entry.position.line)", for: key)
+            if let other = otherMachines[key] {
                 report(
                     entry,
-                    "the finalizer key \(key.shortened(to: 20)) is also in \(other.file):\(other.line): two nodeos with "
+                    "the finalizer key \(key.shortened(to: 20)) is also in \(other): two nodeos with "
                         + "one key can vote for two branches",
                     "make a key for each nodeos: spring-util bls create key --to-console")
             }

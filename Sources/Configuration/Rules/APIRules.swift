@@ -9,7 +9,7 @@ extension ConfigurationRules {
         let hasToken =
             findings.has("api.token_file") || findings.has("api.read_token_file")
             || configuration.apiTLS?.clientCAFile != nil
-        if findings.has("api.listen"), findings.isRight("api.listen"), !listen.isLoopback {
+        if findings.isGiven("api.listen"), !listen.isLoopback {
             if !findings.has("api.tls") {
                 findings.error(
                     "api.listen", "\(listen) is not loopback and the API has no TLS",

@@ -125,7 +125,7 @@ struct ConfigurationRules {
 
     private func findSelf() {
         let ids = configuration.peers.map(\.id)
-        let list = Set(ids).sorted().map(String.init).enumeration
+        let list = Set(ids).enumeration
         if !isSelfGiven {
             guard findings.checksFiles else { return }
             findings.error(
@@ -285,14 +285,13 @@ struct ConfigurationRules {
     private func compare(_ region: Region, _ path: String) {
         let listed = Set(region.peers.map(\.id))
         let own = Set(configuration.peers.map(\.id))
-        let list = { (ids: Set<Int>) in ids.sorted().map(String.init).enumeration }
         if !listed.isSubset(of: own) {
             findings.error(
-                path, "this region's list has the ids \(list(listed.subtracting(own))), which peers lacks",
-                "the peers have the ids \(list(own))")
+                path, "this region's list has the ids \(listed.subtracting(own).enumeration), which peers lacks",
+                "the peers have the ids \(own.enumeration)")
         } else if listed != own {
             findings.warn(
-                path, "this region's list lacks the ids \(list(own.subtracting(listed))), which peers has",
+                path, "this region's list lacks the ids \(own.subtracting(listed).enumeration), which peers has",
                 "list every peer, so that other regions find each of them")
         }
     }

@@ -8,18 +8,9 @@ public enum CrossCheck {
         let files = results.compactMap { result in
             result.configuration.map { File(configuration: $0, places: result.places) }
         }
-        var findings: [Diagnostic] = []
-        var first: [String: File] = [:]
-        for file in files {
-            guard let model = first[file.region] else {
-                first[file.region] = file
-                continue
-            }
-            findings += compare(file, with: model)
+        let differences = files.flatMap { file in compare(file, with: files.first { $0.region == file.region } ?? file)
         }
-        if areForTheirPeers { findings += doubles(files) }
-        findings += compareRegions(files)
-        return findings
+        return differences + (areForTheirPeers ? duplicates(files) : []) + compareRegions(files)
     }
 
     private struct File {
@@ -57,64 +48,64 @@ public enum CrossCheck {
     ]
 
     /// Two files of one region.
-    private static func compare(_ file: File, with model: File) -> [Diagnostic] {
-        let (mine, its) = (file.configuration, model.configuration)
+    private static func compare(_ file: File, with reference: File) -> [Diagnostic] {
+        let (mine, theirs) = (file.configuration, reference.configuration)
         var findings: [Diagnostic] = []
         func differs(_ key: String, _ what: String, _ suggestion: String, severity: Diagnostic.Severity = .error) {
             findings.append(file.finding(severity, key, what, suggestion))
         }
         // A new peer's file is newer than the others, which need not change at once.
-        let severity: Diagnostic.Severity = mine.joins || its.joins ? .warning : .error
+        let severity: Diagnostic.Severity = mine.joins || theirs.joins ? .warning : .error
         let ids = Set(mine.peers.map(\.id))
-        let itsIDs = Set(its.peers.map(\.id))
-        if ids != itsIDs {
-            let list = { (ids: Set<Int>) in ids.sorted().map(String.init).enumeration }
+        let theirIDs = Set(theirs.peers.map(\.id))
+        if ids != theirIDs {
             differs(
-                "peers", "the peers are \(list(ids)), and \(list(itsIDs)) in \(model.name)",
+                "peers", "the peers are \(ids.enumeration), and \(theirIDs.enumeration) in \(reference.name)",
                 "list the same peers in every file of region \(file.region)", severity: severity)
         }
         for peer in mine.peers {
-            guard let other = its.peers.first(where: { $0.id == peer.id }) else { continue }
+            guard let other = theirs.peers.first(where: { $0.id == peer.id }) else { continue }
             if peer.address != other.address {
                 differs(
-                    "peers", "peer \(peer.id) has the address \(peer.address), and \(other.address) in \(model.name)",
+                    "peers",
+                    "peer \(peer.id) has the address \(peer.address), and \(other.address) in \(reference.name)",
                     "an address may differ only while a peer moves", severity: .warning)
             }
             if peer.api != other.api {
                 differs(
-                    "peers", "peer \(peer.id) has its API at \(peer.api), and at \(other.api) in \(model.name)",
+                    "peers", "peer \(peer.id) has its API at \(peer.api), and at \(other.api) in \(reference.name)",
                     "give the same api in every file", severity: .warning)
             }
             if (peer.site, peer.isWitness) != (other.site, other.isWitness) {
                 differs(
-                    "peers", "peer \(peer.id) is \(peer.standing), and \(other.standing) in \(model.name)",
+                    "peers", "peer \(peer.id) is \(peer.standing), and \(other.standing) in \(reference.name)",
                     "give the same site and witness in every file")
             }
         }
-        let (values, others) = (mine.shown, its.shown)
+        let (values, others) = (mine.shown, theirs.shown)
         for (key, usual, suggestion) in common where values[key] != others[key] {
             let text = { (value: ShownValue?) in value?.description ?? "not given" }
             differs(
-                key, "it is \(text(values[key])), and \(text(others[key])) in \(model.name)", suggestion,
+                key, "it is \(text(values[key])), and \(text(others[key])) in \(reference.name)", suggestion,
                 severity: key == "leader_election_quorum_size" ? severity : usual)
         }
         let isSole = { (configuration: Configuration) in configuration.nodeos.producers == .all }
-        if isSole(mine) != isSole(its) {
+        if isSole(mine) != isSole(theirs) {
             differs(
                 "nodeos",
                 "nodeos.producers is \(isSole(mine) ? "not given" : "given"), and "
-                    + "\(isSole(its) ? "not given" : "given") in \(model.name)",
+                    + "\(isSole(theirs) ? "not given" : "given") in \(reference.name)",
                 "all peers must guard the same blocks")
         }
         return findings
     }
 
     /// Files for one peer.
-    private static func doubles(_ files: [File]) -> [Diagnostic] {
+    private static func duplicates(_ files: [File]) -> [Diagnostic] {
         var seen: [String: File] = [:]
         return files.compactMap { file in
             let who = "\(file.region)/\(file.configuration.selfID)"
-            guard let other = seen.updateValue(seen[who] ?? file, forKey: who) else { return nil }
+            guard let other = seen.add(file, for: who) else { return nil }
             return file.finding(
                 .warning, "self", "this file is for peer \(who), and so is \(other.name)",
                 "a peer must run once: two processes with one id would vote twice")
@@ -136,12 +127,12 @@ public enum CrossCheck {
         }
         for file in files {
             for region in file.configuration.regions where region.name != file.region {
-                guard let its = regions[region.name]?.first else { continue }
-                let expected = Set(its.configuration.peers.map { Region.Member(id: $0.id, api: $0.api) })
+                guard let theirs = regions[region.name]?.first else { continue }
+                let expected = Set(theirs.configuration.peers.map { Region.Member(id: $0.id, api: $0.api) })
                 guard Set(region.peers) != expected else { continue }
                 findings.append(
                     file.finding(
-                        .error, "regions", "the peers of region \(region.name) are not those of \(its.name)",
+                        .error, "regions", "the peers of region \(region.name) are not those of \(theirs.name)",
                         "give the ids and APIs that the files of that region have"))
             }
         }

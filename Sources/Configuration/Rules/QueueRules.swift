@@ -62,7 +62,7 @@ extension ConfigurationRules {
                 "amqp.root_cert_file", "amqps needs to know who signs the broker's certificate",
                 "give the file of that authority, in PEM")
         }
-        for case (let key, let file?) in files where findings.has(key) && findings.isRight(key) {
+        for case (let key, let file?) in files where findings.isGiven(key) {
             findings.checkFile(file, of: key, key == "amqp.key_file" ? .advised : .notNeeded)
         }
         if (tls.certificateFile == nil) != (tls.keyFile == nil) {

@@ -32,12 +32,11 @@ extension ConfigurationRules {
     }
 
     private func checkWitnesses() {
-        for (index, peer) in configuration.peers.enumerated() where peer.isWitness {
-            if peer.id == selfPeer?.id, findings.has("nodeos") {
-                findings.error(
-                    "nodeos", "peer \(peer.id) is a witness, and a witness has no nodeos",
-                    "leave out nodeos, or peers[\(index)].witness")
-            }
+        for (index, peer) in configuration.peers.enumerated()
+        where peer.isWitness && peer.id == selfPeer?.id && findings.has("nodeos") {
+            findings.error(
+                "nodeos", "peer \(peer.id) is a witness, and a witness has no nodeos",
+                "leave out nodeos, or peers[\(index)].witness")
         }
         let witnesses = configuration.peers.count(where: \.isWitness)
         if witnesses > 0, configuration.peers.count - witnesses < 2 {

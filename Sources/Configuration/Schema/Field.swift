@@ -1,7 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-/// A value of the configuration file with its path, such as `peers[1].address`. Its readers return nil for a wrong value, which
-/// they report.
+/// A value of the configuration file with its path, such as `peers[1].address`.
 struct Field {
     let node: DocumentNode
     /// Empty for the whole document.
@@ -9,98 +8,60 @@ struct Field {
     let findings: Findings
 
     func error(_ message: String, _ suggestion: String? = nil) {
-        findings.error(node.position, path.isEmpty ? nil : path, message, suggestion)
+        findings.report(.error, node.position, path.isEmpty ? nil : path, message, suggestion)
     }
 
     func warn(_ message: String, _ suggestion: String? = nil) {
-        findings.warn(node.position, path, message, suggestion)
+        findings.report(.warning, node.position, path, message, suggestion)
     }
 
-    /// As `Findings.errorUnlessTaurus`. Returns `value` if the file may still be used.
-    func errorUnlessTaurus<Value>(_ message: String, _ suggestion: String?, use value: Value?) -> Value? {
-        findings.report(findings.isTaurusFile ? .warning : .error, node.position, path, message, suggestion)
-        return findings.isTaurusFile ? value : nil
+    /// Handles a mistake that EOSIO-Taurus accepts: warns and returns `value` in a Taurus file, and throws otherwise.
+    func tolerate<Value>(_ message: String, _ suggestion: String, as value: Value) throws(Malformed) -> Value {
+        guard findings.isTaurusFile else { throw Malformed(message, suggestion) }
+        warn(message, suggestion)
+        return value
     }
 
-    func integer(orText mayBeText: Bool = false) -> Int? {
+    func integer(orText mayBeText: Bool = false) throws(Malformed) -> Int {
         let message = "found \(node.found), wanted a whole number\(mayBeText ? ", bare or as text" : "")"
         // Taurus reads 2.0 and "2" as 2.
-        switch node.value {
-        case .number(let literal):
+        if case .number(let literal) = node.value {
             if let number = Int(literal) { return number }
-            guard let number = Double(literal).flatMap(Int.init(exactly:)) else { break }
-            return errorUnlessTaurus(message, "write \(number)", use: number)
-        case .string(let text):
-            guard let number = Int(text), text.first != "+" else { break }
-            return mayBeText ? number : errorUnlessTaurus(message, "write \(number), without quotes", use: number)
-        case .null, .bool, .list, .object:
-            break
+            if let number = Double(literal).flatMap(Int.init(exactly:)) {
+                return try tolerate(message, "write \(number)", as: number)
+            }
+        } else if case .string(let text) = node.value, let number = Int(text), text.first != "+" {
+            return mayBeText ? number : try tolerate(message, "write \(number), without quotes", as: number)
         }
-        error(message, "write it like 3, without quotes or a point")
-        return nil
+        throw Malformed(message, "write it like 3, without quotes or a point")
     }
 
-    /// - Parameters:
-    ///   - usual: the default, which Taurus files with a wrong value get.
-    ///   - isLimitOfTaurus: Taurus refuses other values, too.
-    func integer(in range: ClosedRange<Int>, usual: Int?, isLimitOfTaurus: Bool) -> Int? {
-        guard let number = integer() else { return nil }
-        if range.contains(number) { return number }
-        var message = "\(number) is not from \(range.lowerBound) to \(range.upperBound)"
-        let suggestion = usual.map { "leave it out for \($0)" }
-        guard !isLimitOfTaurus else {
-            error(message, suggestion)
-            return nil
-        }
-        if let usual, findings.isTaurusFile { message += ", \(usual) is used instead" }
-        return errorUnlessTaurus(message, suggestion, use: usual)
-    }
-
-    func decimal() -> Double? {
-        if case .number(let literal) = node.value, let number = Double(literal), number.isFinite { return number }
-        error("found \(node.found), wanted a number", "write it like 0.01, without quotes")
-        return nil
-    }
-
-    func flag() -> Bool? {
-        let message = "found \(node.found), wanted true or false"
-        switch node.value {
-        case .bool(let flag): return flag
-        // Taurus takes "true", "false" and numbers.
-        case .string("true"), .number("1"): return errorUnlessTaurus(message, "write true, without quotes", use: true)
-        case .string("false"), .number("0"):
-            return errorUnlessTaurus(message, "write false, without quotes", use: false)
-        case .null, .number, .string, .list, .object:
-            error(message, "write true or false, without quotes")
-            return nil
-        }
-    }
-
-    func text(like example: String) -> String? {
+    func text(like example: String) throws(Malformed) -> String {
         guard case .string(let text) = node.value else {
-            error("found \(node.found), wanted text", "write it in quotes, like \"\(example)\"")
-            return nil
+            throw Malformed("found \(node.found), wanted text", "write it in quotes, like \"\(example)\"")
         }
-        if text.isEmpty {
-            error("\(path) is empty", "write it like \"\(example)\", or leave the key out")
-        } else if text.unicodeScalars.contains("\0") {
-            error("found \(node.found) with a NUL character", "remove it")
-        } else {
-            return text
-        }
-        return nil
+        if text.isEmpty { throw Malformed("\(path) is empty", "write it like \"\(example)\", or leave the key out") }
+        if text.utf8.contains(0) { throw Malformed("found \(node.found) with a NUL character", "remove it") }
+        return text
     }
 
-    func list() -> [Field]? {
+    func list() throws(Malformed) -> [Field] {
         guard case .list(let items) = node.value else {
-            error("found \(node.found), wanted a list", "write [ ... ]")
-            return nil
+            throw Malformed("found \(node.found), wanted a list", "write [ ... ]")
         }
         return items.enumerated().map { Field(node: $1, path: "\(path)[\($0)]", findings: findings) }
     }
 
+    func path(of key: String) -> String { path.isEmpty ? key : "\(path).\(key)" }
+
+    /// Fills `object` from the members of this value.
+    func read<Object>(_ keys: [FileKey<Object>], into object: inout Object) {
+        guard let given = members(KnownKeys(keys.map(\.known))) else { return }
+        for key in keys { key.read(given, self, &object) }
+    }
+
     /// The values of an object by their keys, without those that are null or unknown. Nil when it is no object.
-    func members(_ keys: KnownKeys) -> [String: Field]? {
+    private func members(_ keys: KnownKeys) -> [String: Field]? {
         findings.note(path, at: node.position)
         guard case .object(let given) = node.value else {
             error("found \(node.found), wanted an object", "write {\"\(keys.names.first ?? "key")\": ...}")
@@ -111,10 +72,10 @@ struct Field {
         var first: [String: DocumentNode.Member] = [:]
         var fields: [String: Field] = [:]
         for member in given {
-            let (key, name) = (member.key, member.key.shortened)
-            let field = Field(node: member.value, path: path.isEmpty ? name : "\(path).\(name)", findings: findings)
+            let key = member.key
+            let field = Field(node: member.value, path: path(of: key.shortened), findings: findings)
             if let earlier = first.add(member, for: key) {
-                let isSame = earlier.value.isSame(as: member.value)
+                let isSame = earlier.value == member.value
                 findings.report(
                     isSame ? .warning : .error, member.keyPosition, field.path,
                     "duplicate key \(key.quoted), first given at \(earlier.keyPosition)"

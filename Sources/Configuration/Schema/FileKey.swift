@@ -39,8 +39,8 @@ struct FileKey<Object: FileObject>: Sendable {
     ///   - help: one sentence for the manual.
     init<Value>(
         _ name: String, _ path: WritableKeyPath<Object, Value> & Sendable, _ kind: Kind<Value>,
-        is traits: KeyTraits = [],
-        required: String? = nil, usual: String? = nil, from: (@Sendable (Object) -> Value)? = nil, _ help: String
+        is traits: KeyTraits = [], required: String? = nil, usual: String? = nil,
+        from: (@Sendable (Object) -> Value)? = nil, _ help: String
     ) {
         let initial = kind.show(Object()[keyPath: path])?.description ?? "none"
         let summary =
@@ -52,7 +52,7 @@ struct FileKey<Object: FileObject>: Sendable {
         read = { given, object, value in
             if let from { value[keyPath: path] = from(value) }
             if let field = given[name] {
-                if let new = kind.read(field, value[keyPath: path]) { value[keyPath: path] = new }
+                if let new = kind.read(field, default: value[keyPath: path]) { value[keyPath: path] = new }
             } else if let required {
                 object.findings.error(object.path(of: name), "\(object.path(of: name)) is missing", required)
             }
@@ -71,35 +71,19 @@ struct FileKey<Object: FileObject>: Sendable {
     /// A key that may be missing without a default.
     init<Value>(
         _ name: String, _ path: WritableKeyPath<Object, Value?> & Sendable, _ kind: Kind<Value>,
-        is traits: KeyTraits = [],
-        required: String? = nil, usual: String? = nil, _ help: String
+        is traits: KeyTraits = [], required: String? = nil, usual: String? = nil, _ help: String
     ) {
         self.init(name, path, kind.optional, is: traits, required: required, usual: usual, help)
     }
 }
 
-extension Field {
-    func path(of key: String) -> String { path.isEmpty ? key : "\(path).\(key)" }
-
-    /// Fills `object` from the keys of this value.
-    func read<Object>(_ keys: [FileKey<Object>], into object: inout Object) {
-        guard let given = members(KnownKeys(keys.map(\.known))) else { return }
-        for key in keys { key.read(given, self, &object) }
-    }
-}
-
 extension FileObject {
-    func shown(_ keys: [FileKey<Self>] = Self.keys) -> [String: ShownValue] {
+    func shown(_ keys: [FileKey<Self>]) -> [String: ShownValue] {
         Dictionary(uniqueKeysWithValues: keys.compactMap { key in key.show(self).map { (key.known.name, $0) } })
     }
-
-    /// Takes over the keys that SIGHUP may change.
-    mutating func reload(_ keys: [FileKey<Self>] = Self.keys, from new: Self) {
-        for key in keys { key.reload(&self, new) }
-    }
 }
 
-extension Optional where Wrapped: FileObject {
+extension Optional {
     /// A property of an object that may be missing; then it cannot be set.
     subscript<Value>(_ path: WritableKeyPath<Wrapped, Value> & Sendable) -> Value? {
         get { self?[keyPath: path] }

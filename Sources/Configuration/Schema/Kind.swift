@@ -1,7 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import Keys
-
 /// A kind of value: how it is read from the file, and shown again.
 struct Kind<Value: Sendable>: Sendable {
     /// For the manual.
@@ -9,20 +7,29 @@ struct Kind<Value: Sendable>: Sendable {
     var isList = false
     /// The keys of an object, or of each object in a list.
     var members: [KnownKey] = []
-    /// Nil for a wrong value, which is reported. `usual` is the default.
-    var read: @Sendable (_ field: Field, _ usual: Value?) -> Value?
-    /// Nil: left out.
+    /// Returns nil if the key is to be omitted.
     var show: @Sendable (Value) -> ShownValue?
+    var parse: @Sendable (_ field: Field, _ default: Value?) throws(Malformed) -> Value
     /// What must never appear in a log or leave the machine.
     var secrets: @Sendable (Value) -> [String] = { _ in [] }
     /// What SIGHUP changes inside an object.
     var reload: @Sendable (inout Value, _ new: Value) -> Void = { _, _ in }
 
+    /// Returns nil for an invalid value, after reporting it.
+    func read(_ field: Field, default fallback: Value? = nil) -> Value? {
+        do {
+            return try parse(field, fallback)
+        } catch {
+            field.error(error.message, error.suggestion)
+            return nil
+        }
+    }
+
     var optional: Kind<Value?> {
         Kind<Value?>(
             name: name, isList: isList, members: members,
-            read: { field, usual in read(field, usual ?? nil).map { .some($0) } },
             show: { $0.flatMap(show) },
+            parse: { field, fallback throws(Malformed) in try parse(field, fallback ?? nil) },
             secrets: { $0.map(secrets) ?? [] },
             reload: { value, new in
                 guard var changed = value, let new else { return }
@@ -37,8 +44,8 @@ struct Kind<Value: Sendable>: Sendable {
         from restore: @escaping @Sendable (Other) -> Value
     ) -> Kind<Other> {
         Kind<Other>(
-            name: name, read: { field, usual in read(field, usual.map(restore)).map(make) }, show: { show(restore($0)) }
-        )
+            name: name, show: { show(restore($0)) },
+            parse: { field, fallback throws(Malformed) in make(try parse(field, fallback.map(restore))) })
     }
 }
 
@@ -48,44 +55,48 @@ struct Kind<Value: Sendable>: Sendable {
 let largestNumber = Int(Int32.max)
 
 extension Kind<Bool> {
-    static var flag: Kind { Kind(name: "boolean", read: { field, _ in field.flag() }, show: { .flag($0) }) }
+    static let flag = Kind(name: "boolean", show: ShownValue.flag) { field, _ throws(Malformed) in
+        let message = "found \(field.node.found), wanted true or false"
+        return switch field.node.value {
+        case .bool(let flag): flag
+        case .string("true"), .number("1"): try field.tolerate(message, "write true, without quotes", as: true)
+        case .string("false"), .number("0"): try field.tolerate(message, "write false, without quotes", as: false)
+        default: throw Malformed(message, "write true or false, without quotes")
+        }
+    }
 }
 
 extension Kind<Int> {
-    static var integer: Kind { Kind(name: "integer", read: { field, _ in field.integer() }, show: { .integer($0) }) }
+    static let integer = Kind(name: "integer", show: ShownValue.integer) { field, _ throws(Malformed) in
+        try field.integer()
+    }
 
-    /// - Parameter isLimitOfTaurus: a wrong value is an error also in files of EOSIO-Taurus.
+    /// In a Taurus file the default replaces a value that is out of range, unless Taurus has the same limit.
     static func integer(_ range: ClosedRange<Int>, unit: String = "integer", isLimitOfTaurus: Bool = false) -> Kind {
-        Kind(
-            name: unit,
-            read: { field, usual in field.integer(in: range, usual: usual, isLimitOfTaurus: isLimitOfTaurus) },
-            show: { .integer($0) })
+        Kind(name: unit, show: ShownValue.integer) { field, fallback throws(Malformed) in
+            let number = try field.integer()
+            if range.contains(number) { return number }
+            let message = "\(number) is not from \(range.lowerBound) to \(range.upperBound)"
+            let remedy = fallback.map { "leave it out for \($0)" } ?? "write a number in this range"
+            guard let fallback, field.findings.isTaurusFile, !isLimitOfTaurus else { throw Malformed(message, remedy) }
+            field.warn("\(message), \(fallback) is used instead", remedy)
+            return fallback
+        }
     }
 
-    /// Of a peer.
-    static var id: Kind {
-        Kind(
-            name: "integer",
-            read: { field, _ in
-                guard let id = field.integer() else { return nil }
-                if (0...largestNumber).contains(id) { return id }
-                field.error("\(id) is not from 0 to \(largestNumber)", "write a small number that no other peer has")
-                return nil
-            }, show: { .integer($0) })
+    static let peerID = Kind(name: "integer", show: ShownValue.integer) { field, _ throws(Malformed) in
+        let id = try field.integer()
+        if (0...largestNumber).contains(id) { return id }
+        throw Malformed("\(id) is not from 0 to \(largestNumber)", "write a small number that no other peer has")
     }
 
-    /// Taurus takes it as text, too, and 0 for the default.
-    static var port: Kind {
-        Kind(
-            name: "integer, or text with one",
-            read: { field, usual in
-                guard let port = field.integer(orText: true) else { return nil }
-                if port == 0 { return usual }
-                if Port.range.contains(port) { return port }
-                field.error(
-                    "\(port) is not a port, those are 1 to 65535", "leave it out to listen on the port of address")
-                return nil
-            }, show: { .integer($0) })
+    /// As in Taurus, a port may be written as text, and 0 selects the default.
+    static let port = Kind(name: "integer, or text with one", show: ShownValue.integer) {
+        field, fallback throws(Malformed) in
+        let port = try field.integer(orText: true)
+        if port == 0, let fallback { return fallback }
+        if Port.range.contains(port) { return port }
+        throw Malformed("\(port) is not a port, those are 1 to 65535", "leave it out to listen on the port of address")
     }
 }
 
@@ -105,23 +116,17 @@ extension Duration {
 }
 
 extension Kind<Double> {
-    /// 0 or more, less than 1.
-    static var fraction: Kind {
-        Kind(
-            name: "fraction",
-            read: { field, _ in
-                guard let number = field.decimal() else { return nil }
-                if number >= 0, number < 1 { return number }
-                field.error("\(number) is not a fraction from 0 to below 1", "one percent is 0.01")
-                return nil
-            }, show: { .fraction($0) })
+    static let fraction = Kind(name: "fraction", show: ShownValue.fraction) { field, _ throws(Malformed) in
+        guard case .number(let literal) = field.node.value, let number = Double(literal), number.isFinite else {
+            throw Malformed("found \(field.node.found), wanted a number", "write it like 0.01, without quotes")
+        }
+        if number >= 0, number < 1 { return number }
+        throw Malformed("\(number) is not a fraction from 0 to below 1", "one percent is 0.01")
     }
 }
 
 extension Kind<LoggingLevel> {
-    static var loggingLevel: Kind {
-        Kind<Int>.integer.converted("integer", to: { LoggingLevel(number: $0) }, from: { $0.rawValue })
-    }
+    static let loggingLevel = Kind<Int>.integer.converted("integer", to: LoggingLevel.init(number:), from: \.rawValue)
 }
 
 // MARK: - Texts
@@ -141,16 +146,8 @@ extension Kind {
         parse: @escaping @Sendable (String) throws(Malformed) -> Value
     ) -> Kind {
         Kind(
-            name: name,
-            read: { field, _ in
-                guard let text = field.text(like: example) else { return nil }
-                do throws(Malformed) {
-                    return try parse(text)
-                } catch {
-                    field.error(error.message, error.suggestion)
-                    return nil
-                }
-            }, show: { .text(show($0)) })
+            name: name, show: { .text(show($0)) },
+            parse: { field, _ throws(Malformed) in try parse(field.text(like: example)) })
     }
 }
 
@@ -161,39 +158,31 @@ extension Kind<String> {
 
     /// The path of a file that can be read.
     static func file(_ privacy: FilePrivacy = .notNeeded) -> Kind {
-        Kind(
-            name: "path",
-            read: { field, _ in
-                let file = field.text(like: "/etc/prodha/...")
-                if let file { field.findings.checkFile(file, of: field.path, privacy) }
-                return file
-            }, show: { .text($0) })
+        Kind(name: "path", show: ShownValue.text) { field, _ throws(Malformed) in
+            let file = try field.text(like: "/etc/prodha/...")
+            field.findings.checkFile(file, of: field.path, privacy)
+            return file
+        }
     }
 
-    /// The path of a file that counts only with another key. Taurus takes empty text as not given.
-    static var conditionalFile: Kind {
-        Kind(
-            name: "path",
-            read: { field, _ in
-                if case .string("") = field.node.value { "" } else { field.text(like: "/etc/prodha/...pem") }
-            }, show: { .text($0) })
+    /// The path of a file that is only used together with another key. Taurus treats an empty path as not given.
+    static let conditionalFile = Kind(name: "path", show: ShownValue.text) { field, _ throws(Malformed) in
+        field.node.value == .string("") ? "" : try field.text(like: "/etc/prodha/...pem")
     }
 
     /// The chain's rule for names; a 13th character, from a smaller alphabet, is allowed.
-    static var account: Kind {
-        .text("account name", like: "myproducer1") { name throws(Malformed) in
-            let isRight = name.unicodeScalars.enumerated().allSatisfy { index, letter in
-                switch letter {
-                case "1"..."5", ".", "a"..."j": index < 13
-                case "k"..."z": index < 12
-                default: false
-                }
+    static let account = Kind.text("account name", like: "myproducer1") { name throws(Malformed) in
+        let isRight = name.unicodeScalars.enumerated().allSatisfy { index, letter in
+            switch letter {
+            case "1"..."5", ".", "a"..."j": index < 13
+            case "k"..."z": index < 12
+            default: false
             }
-            if isRight, name.last != "." { return name }
-            throw Malformed(
-                "\(name.quoted) is not an account name",
-                "those have up to 12 of a-z, 1-5 and '.', and do not end in '.'")
         }
+        if isRight, name.last != "." { return name }
+        throw Malformed(
+            "\(name.quoted) is not an account name",
+            "those have up to 12 of a-z, 1-5 and '.', and do not end in '.'")
     }
 
     /// The name of a region or site, which is part of paths and labels.
@@ -208,11 +197,9 @@ extension Kind<String> {
     }
 
     /// Without a port: a web page cannot make the API's own name stand for another address.
-    static var hostName: Kind {
-        .text(like: "bp1.example.com") { name throws(Malformed) in
-            guard let problem = Host.problem(with: name) else { return name }
-            throw Malformed("\(name.quoted): \(problem)", "write a host's name, without a port")
-        }
+    static let hostName = Kind.text(like: "bp1.example.com") { name throws(Malformed) in
+        guard let problem = Host.problem(with: name) else { return name }
+        throw Malformed("\(name.quoted): \(problem)", "write a host's name, without a port")
     }
 }
 
@@ -228,17 +215,12 @@ extension Kind where Value: RawRepresentable<String> & CaseIterable {
 }
 
 extension Kind<HostPort> {
-    static var address: Kind {
-        .text("address", like: "127.0.0.1:8988") { text throws(Malformed) in try HostPort(parsing: text) }
-    }
+    static let address = text("address", like: "127.0.0.1:8988", parse: HostPort.init(parsing:))
 }
 
 extension Kind<ServiceURL> {
-    static func url(mayHavePath: Bool = false) -> Kind {
-        .text("URL", like: "http://127.0.0.1:8888") { text throws(Malformed) in
-            mayHavePath ? try ServiceURL(parsing: text) : try ServiceURL(withoutPath: text)
-        }
-    }
+    static let url = text("URL", like: "http://127.0.0.1:8888", parse: ServiceURL.init(withoutPath:))
+    static let urlWithPath = text("URL", like: "http://127.0.0.1:8888", parse: ServiceURL.init(parsing:))
 }
 
 // MARK: - Lists and objects
@@ -248,20 +230,19 @@ extension Kind {
     static func list<Element>(of kind: Kind<Element>, isShownEmpty: Bool = false) -> Kind where Value == [Element] {
         Kind(
             name: "list of \(kind.name)\(kind.name.hasSuffix("s") ? "es" : "s")", isList: true, members: kind.members,
-            read: { field, _ in field.list()?.compactMap { kind.read($0, nil) } },
-            show: { $0.isEmpty && !isShownEmpty ? nil : .list($0.compactMap(kind.show)) })
+            show: { $0.isEmpty && !isShownEmpty ? nil : .list($0.compactMap(kind.show)) },
+            parse: { field, _ throws(Malformed) in try field.list().compactMap { kind.read($0) } })
     }
 
     /// A list in which nothing may stand twice.
     static func set<Element: Hashable>(of kind: Kind<Element>) -> Kind where Value == [Element] {
         var set = list(of: kind, isShownEmpty: true)
-        set.read = { field, _ in
+        set.parse = { field, _ throws(Malformed) in
             var places: [Element: Position] = [:]
-            return field.list()?.compactMap { item in
-                guard let value = kind.read(item, nil) else { return nil }
+            return try field.list().compactMap { item in
+                guard let value = kind.read(item) else { return nil }
                 guard let first = places.add(item.node.position, for: value) else { return value }
-                item.error(
-                    "\(kind.show(value)?.description ?? "it") is listed twice, first at \(first)", "keep one")
+                item.error("\(kind.show(value)?.description ?? "it") is listed twice, first at \(first)", "keep one")
                 return nil
             }
         }
@@ -276,13 +257,13 @@ extension Kind where Value: FileObject {
     static func object(_ keys: [FileKey<Value>]) -> Kind {
         Kind(
             name: "object", members: keys.map(\.known),
-            read: { field, usual in
-                var value = usual ?? Value()
+            show: { .object($0.shown(keys)) },
+            parse: { field, fallback in
+                var value = fallback ?? Value()
                 field.read(keys, into: &value)
                 return value
             },
-            show: { .object($0.shown(keys)) },
             secrets: { value in keys.flatMap { $0.secrets(value) } },
-            reload: { $0.reload(keys, from: $1) })
+            reload: { value, new in for key in keys { key.reload(&value, new) } })
     }
 }

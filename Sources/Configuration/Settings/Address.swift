@@ -45,7 +45,7 @@ public struct HostPort: Hashable, Sendable, Codable, CustomStringConvertible {
         } else if let problem = Host.problem(with: host) {
             throw Malformed("\(text.quoted): \(problem)", example)
         }
-        guard let number = Port.parse(portText) else {
+        guard portText.allSatisfy(\.isNumber), let number = Int(portText), Port.range.contains(number) else {
             throw Malformed("\(text.quoted): the port \(portText.quoted) is not a number from 1 to 65535", example)
         }
         port = number
@@ -152,13 +152,6 @@ public struct ServiceURL: Hashable, Sendable, Codable, CustomStringConvertible {
 enum Port {
     static let range = 1...65535
 
-    /// Decimal digits only, 1 to 65535.
-    static func parse(_ text: some StringProtocol) -> Int? {
-        guard text.utf8.allSatisfy({ (UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0) }),
-            let number = Int(text), range.contains(number)
-        else { return nil }
-        return number
-    }
 }
 
 enum Host {
@@ -205,13 +198,9 @@ enum Host {
     /// An IPv6 address, with or without a zone (`fe80::1%eth0`).
     static func isIPv6(_ text: String) -> Bool {
         let parts = text.split(separator: "%", maxSplits: 1, omittingEmptySubsequences: false)
-        guard let first = parts.first else { return false }
-        if parts.count == 2 {
-            let zone = parts[1].unicodeScalars
-            let isName = zone.allSatisfy { $0.isASCII && ($0.properties.isAlphabetic || ("0"..."9").contains($0)) }
-            if zone.isEmpty || !isName { return false }
+        let isZoneValid = parts.dropFirst().allSatisfy { zone in
+            !zone.isEmpty && zone.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber) }
         }
-        var address = in6_addr()
-        return !first.utf8.contains(0) && inet_pton(AF_INET6, String(first), &address) == 1
+        return isZoneValid && shortestIPv6(String(parts[0])) != nil
     }
 }

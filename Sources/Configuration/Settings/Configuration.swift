@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 /// Everything a peer needs to know to run.
-public struct Configuration: Hashable, Sendable {
+public struct Configuration: FileObject, Hashable, Sendable {
     /// The path of the file as it was given to the loader.
     public var file = ""
     /// Whether the file has none of prodha's own keys.
@@ -73,7 +73,7 @@ public struct Configuration: Hashable, Sendable {
     }
 
     /// In the form of its file, with all defaults and without secrets.
-    public var shown: [String: ShownValue] { shown() }
+    public var shown: [String: ShownValue] { shown(Self.keys) }
 
     /// What must not be in any text that leaves this machine.
     public var secrets: [String] { Self.keys.flatMap { $0.secrets(self) } }
@@ -81,12 +81,10 @@ public struct Configuration: Hashable, Sendable {
     /// With those values of `new` that SIGHUP may change.
     public func reloaded(from new: Configuration) -> Configuration {
         var result = self
-        result.reload(from: new)
+        for key in Self.keys { key.reload(&result, new) }
         return result
     }
-}
 
-extension Configuration: FileObject {
     static let keys: [FileKey<Configuration>] = [
         FileKey(
             "is_active_raft_cluster", \.isActive, .flag, is: [.taurus, .reloaded],
@@ -228,20 +226,13 @@ public struct PeerTLS: Hashable, Sendable {
     public var allowedSubjectNames: [String] = []
 }
 
-extension PeerTLS: FileObject {
-    /// They are among those of `Configuration`.
-    static let keys: [FileKey<PeerTLS>] = []
-}
-
 /// TLS of the HTTP API. Paths as in `PeerTLS`.
-public struct APITLS: Hashable, Sendable {
+public struct APITLS: FileObject, Hashable, Sendable {
     public var certificateFile = ""
     public var keyFile = ""
     public var clientCAFile: String?
     public var caFile: String?
-}
 
-extension APITLS: FileObject {
     static let keys: [FileKey<APITLS>] = [
         FileKey(
             "cert_file", \.certificateFile, .file(), is: .reloaded, required: "give cert_file and key_file",
@@ -271,52 +262,42 @@ public struct UnixSocket: Hashable, Sendable {
     public var mode: UInt32 = 0o600
 }
 
-extension UnixSocket: FileObject {
-    /// They are among those of `api`.
-    static let keys: [FileKey<UnixSocket>] = []
-}
-
 // MARK: - Kinds of values that one key has
 
 extension Kind<UnixSocket> {
-    static var unixSocket: Kind {
-        .text("path", like: "/run/prodha/1.sock", show: \.path) { path throws(Malformed) in
-            if UnixSocket.isPath(path) { return UnixSocket(path: path) }
-            throw Malformed(
-                "\(path.quoted) is no absolute path of at most \(UnixSocket.longestPath) bytes",
-                "write it like \"/run/prodha/1.sock\"")
-        }
+    static let unixSocket = Kind.text("path", like: "/run/prodha/1.sock", show: \.path) { path throws(Malformed) in
+        if UnixSocket.isPath(path) { return UnixSocket(path: path) }
+        throw Malformed(
+            "\(path.quoted) is no absolute path of at most \(UnixSocket.longestPath) bytes",
+            "write it like \"/run/prodha/1.sock\"")
     }
 }
 
 extension Kind<UInt32> {
     /// The permissions of a socket, which its owner must be able to write to.
-    static var socketMode: Kind {
-        .text(
-            like: "0660", show: { "0" + String($0, radix: 8) },
-            parse: { text throws(Malformed) in
-                if let mode = UInt32(text, radix: 8), text.utf8.count <= 4, mode & ~0o777 == 0, mode & 0o200 != 0 {
-                    return mode
-                }
-                throw Malformed(
-                    "\(text.quoted) is no mode of a socket",
-                    "write the permissions in octal, like \"0660\"; the owner must be able to write")
-            })
-    }
+    static let socketMode = Kind.text(
+        like: "0660", show: { "0" + String($0, radix: 8) },
+        parse: { text throws(Malformed) in
+            if let mode = UInt32(text, radix: 8), text.utf8.count <= 4, mode & ~0o777 == 0, mode & 0o200 != 0 {
+                return mode
+            }
+            throw Malformed(
+                "\(text.quoted) is no mode of a socket",
+                "write the permissions in octal, like \"0660\"; the owner must be able to write")
+        })
 }
 
 extension Kind<[String]> {
     /// `["/path/of/program", "argument"]`. Arguments may be secrets, such as the address of a web hook.
     static var program: Kind {
         var program = Kind.list(of: .text(like: "/usr/local/bin/notify"))
-        let list = program.read
-        program.read = { field, _ in
-            guard let words = list(field, nil), field.findings.isRight(field.path) else { return nil }
-            guard let path = words.first, path.hasPrefix("/") else {
-                field.error(
-                    words.first.map { "\($0.quoted) is no absolute path" } ?? "it names no program",
+        program.parse = { [list = program.parse] field, _ throws(Malformed) in
+            let command = try list(field, nil)
+            guard field.findings.isRight(field.path) else { return [] }
+            guard let path = command.first, path.hasPrefix("/") else {
+                throw Malformed(
+                    command.first.map { "\($0.quoted) is no absolute path" } ?? "it names no program",
                     "write the program's absolute path first, then its arguments, each as a text of its own")
-                return nil
             }
             // A peer must not stop because its pager does not work.
             if field.findings.checksFiles, !FileAccess.isExecutable(path) {
@@ -324,14 +305,14 @@ extension Kind<[String]> {
                     "\(path.quoted) cannot be run by this user, so nobody will be told of changes",
                     "check the path and its permissions")
             }
-            return words
+            return command
         }
-        program.show = { words in
-            words.first.map { .list([.text($0)] + words.dropFirst().map { _ in .text(String.hidden) }) }
+        program.show = { command in
+            command.first.map { .list([.text($0)] + command.dropFirst().map { _ in .text(String.hidden) }) }
         }
         // Short words in lower case, such as `production`, are no secrets.
-        program.secrets = { words in
-            words.dropFirst().filter { $0.utf8.count >= 16 || !$0.utf8.allSatisfy { (0x61...0x7A).contains($0) } }
+        program.secrets = { command in
+            command.dropFirst().filter { $0.utf8.count >= 16 || !$0.utf8.allSatisfy { (0x61...0x7A).contains($0) } }
         }
         return program
     }

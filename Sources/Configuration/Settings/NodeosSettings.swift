@@ -3,7 +3,7 @@
 import Keys
 
 /// The `nodeos` object: the nodeos beside this peer, and the gates around it. Every part may be missing.
-public struct NodeosSettings: Hashable, Sendable {
+public struct NodeosSettings: FileObject, Hashable, Sendable {
     /// Whose blocks the group guards.
     public enum Producers: Hashable, Sendable {
         case all
@@ -72,13 +72,11 @@ public struct NodeosSettings: Hashable, Sendable {
     public var p2p: P2P?
     public var signer: Signer?
     public var finalizer: Finalizer?
-}
 
-extension NodeosSettings: FileObject {
     static let keys: [FileKey<NodeosSettings>] = [
         FileKey("http", \.http, .nodeosURL, "The HTTP API of the local nodeos, with chain_api and producer_api."),
         FileKey(
-            "producer_http", \.producerHTTP, .url(), usual: "the one of nodeos.http",
+            "producer_http", \.producerHTTP, .url, usual: "the one of nodeos.http",
             "Where its producer API is, if that has an address of its own by `http-category-address`."),
         FileKey(
             "producers", \.producers, .producers, usual: "all",
@@ -113,7 +111,7 @@ extension NodeosSettings.Signer: FileObject {
             "Where nodeos asks for signatures, on loopback only."),
         FileKey("public_key", \.first.publicKey, .publicKey, required: Entry.sample, Entry.publicKeyHelp),
         FileKey("key_file", \.first.keyFile, .file(), Entry.keyFileHelp),
-        FileKey("keosd_url", \.first.keosdURL, .url(mayHavePath: true), Entry.keosdHelp),
+        FileKey("keosd_url", \.first.keosdURL, .urlWithPath, Entry.keosdHelp),
         FileKey(
             "keys", \.others, .list(of: .object),
             "Further keys of this nodeos: the next one of a producer whose key is being changed, or those of other producers."
@@ -130,7 +128,7 @@ extension NodeosSettings.Signer.Entry: FileObject {
     static let keys: [FileKey<Self>] = [
         FileKey("public_key", \.publicKey, .publicKey, required: sample, publicKeyHelp),
         FileKey("key_file", \.keyFile, .file(), keyFileHelp),
-        FileKey("keosd_url", \.keosdURL, .url(mayHavePath: true), keosdHelp),
+        FileKey("keosd_url", \.keosdURL, .urlWithPath, keosdHelp),
     ]
 }
 
@@ -157,13 +155,11 @@ extension NodeosSettings.Finalizer: FileObject {
 private let copyFinalizerKey = "copy it from signature-provider in nodeos's config.ini: PUB_BLS_..."
 
 extension Kind<ServiceURL> {
-    static var nodeosURL: Kind {
-        .text("URL", like: "http://127.0.0.1:8888") { text throws(Malformed) in
-            guard text.hasPrefix("unix:") else { return try ServiceURL(withoutPath: text) }
-            throw Malformed(
-                "prodha reaches nodeos by TCP only", "give nodeos an http-server-address on loopback, and write it here"
-            )
-        }
+    static let nodeosURL = Kind.text("URL", like: "http://127.0.0.1:8888") { text throws(Malformed) in
+        guard text.hasPrefix("unix:") else { return try ServiceURL(withoutPath: text) }
+        throw Malformed(
+            "prodha reaches nodeos by TCP only", "give nodeos an http-server-address on loopback, and write it here"
+        )
     }
 }
 
@@ -172,57 +168,49 @@ extension Kind<NodeosSettings.Producers> {
         let names = Kind<[String]>.set(of: .account)
         return Kind(
             name: names.name, isList: true,
-            read: { field, _ in
-                guard let names = names.read(field, nil) else { return nil }
-                if names.isEmpty, field.findings.isRight(field.path) {
-                    field.error("the list is empty: no block would be guarded", "leave it out to guard every producer")
-                }
-                return .only(names)
-            },
-            show: { if case .only(let list) = $0 { names.show(list) } else { nil } })
+            show: { if case .only(let list) = $0 { names.show(list) } else { nil } },
+            parse: { field, _ throws(Malformed) in
+                let list = try names.parse(field, nil)
+                guard list.isEmpty, field.findings.isRight(field.path) else { return .only(list) }
+                throw Malformed("the list is empty: no block would be guarded", "leave it out to guard every producer")
+            })
     }
 }
 
 extension Kind<HostPort> {
-    static var p2pPeer: Kind {
-        .text("address", like: "seed.example.org:9876") { text throws(Malformed) in
-            // nodeos's p2p-peer-address may end in what the link is for.
-            guard [":trx", ":blk"].contains(where: text.hasSuffix) else { return try HostPort(parsing: text) }
-            throw Malformed(
-                "\(text.quoted): the gate passes both blocks and transactions",
-                "write \(String(text.dropLast(4)).quoted)")
-        }
+    static let p2pPeer = Kind.text("address", like: "seed.example.org:9876") { text throws(Malformed) in
+        // nodeos's p2p-peer-address may end in what the link is for.
+        guard [":trx", ":blk"].contains(where: text.hasSuffix) else { return try HostPort(parsing: text) }
+        throw Malformed(
+            "\(text.quoted): the gate passes both blocks and transactions",
+            "write \(String(text.dropLast(4)).quoted)")
     }
 }
 
 extension Kind<PublicKey> {
-    static var publicKey: Kind {
-        .text(like: "EOS...") { text throws(Malformed) in
-            do throws(InvalidKey) {
-                return try PublicKey(text: text)
-            } catch {
-                guard !text.hasPrefix("5"), !text.hasPrefix("PVT_") else {
-                    throw Malformed(
-                        "this looks like a private key", "remove it from this file; it belongs in key_file, or in keosd"
-                    )
-                }
+    static let publicKey = Kind.text(like: "EOS...") { text throws(Malformed) in
+        do throws(InvalidKey) {
+            return try PublicKey(text: text)
+        } catch {
+            guard !text.hasPrefix("5"), !text.hasPrefix("PVT_") else {
                 throw Malformed(
-                    "\(text.quoted) is not a public key for blocks: \(error)",
-                    "copy it from signature-provider in nodeos's config.ini: EOS..., PUB_K1_... or PUB_R1_...")
+                    "this looks like a private key", "remove it from this file; it belongs in key_file, or in keosd"
+                )
             }
+            throw Malformed(
+                "\(text.quoted) is not a public key for blocks: \(error)",
+                "copy it from signature-provider in nodeos's config.ini: EOS..., PUB_K1_... or PUB_R1_...")
         }
     }
 }
 
 extension Kind<String> {
     /// A key may have padding at its end, which the value has not.
-    static var finalizerKey: Kind {
-        .text(like: "PUB_BLS_...") { text throws(Malformed) in
-            if let key = FinalizerKey(text: text) { return key.description }
-            guard !text.hasPrefix("PVT_") else {
-                throw Malformed("this looks like a private key", "remove it from this file; only nodeos needs it")
-            }
-            throw Malformed("\(text.quoted) is not the public key of a finalizer", copyFinalizerKey)
+    static let finalizerKey = Kind.text(like: "PUB_BLS_...") { text throws(Malformed) in
+        if let key = FinalizerKey(text: text) { return key.description }
+        guard !text.hasPrefix("PVT_") else {
+            throw Malformed("this looks like a private key", "remove it from this file; only nodeos needs it")
         }
+        throw Malformed("\(text.quoted) is not the public key of a finalizer", copyFinalizerKey)
     }
 }

@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 /// A member of the group.
-public struct Peer: Hashable, Sendable {
+public struct Peer: FileObject, Hashable, Sendable {
     public var id = 0
     public var address = HostPort.unknown
     public var listeningPort = 0
@@ -12,12 +12,10 @@ public struct Peer: Hashable, Sendable {
     public var isWitness = false
 
     public init() {}
-}
 
-extension Peer: FileObject {
     static let keys: [FileKey<Peer>] = [
         FileKey(
-            "id", \.id, .id, is: .taurus, required: "give it a whole number from 0 that no other peer has",
+            "id", \.id, .peerID, is: .taurus, required: "give it a whole number from 0 that no other peer has",
             "0 to 2147483647, unique."),
         FileKey(
             "address", \.address, .address, is: .taurus, required: "write \"address\": \"host:port\"",
@@ -40,14 +38,23 @@ extension Peer: FileObject {
 }
 
 /// A group as other regions and tools see it.
-public struct Region: Hashable, Sendable {
-    public struct Member: Hashable, Sendable {
+public struct Region: FileObject, Hashable, Sendable {
+    public struct Member: FileObject, Hashable, Sendable {
         /// Unique in its region.
         public var id = 0
         public var api = ServiceURL(scheme: .http, endpoint: .unknown)
 
         public init(id: Int, api: ServiceURL) { (self.id, self.api) = (id, api) }
         init() {}
+
+        static let keys: [FileKey<Region.Member>] = [
+            FileKey(
+                "id", \.id, .peerID, required: "write {\"id\": 1, \"api\": \"https://host:port\"}",
+                "The id that the peer has in its own region."),
+            FileKey(
+                "api", \.api, .url, required: "write {\"id\": 1, \"api\": \"https://host:port\"}",
+                "Where its HTTP API is reached."),
+        ]
     }
 
     public var name = ""
@@ -55,9 +62,7 @@ public struct Region: Hashable, Sendable {
 
     public init(name: String, peers: [Member]) { (self.name, self.peers) = (name, peers) }
     init() {}
-}
 
-extension Region: FileObject {
     static let keys: [FileKey<Region>] = [
         FileKey(
             "name", \.name, .place("region"), required: "write \"name\": \"west\"",
@@ -66,17 +71,6 @@ extension Region: FileObject {
             "peers", \.peers, .list(of: .object),
             required: "write \"peers\": [{\"id\": 1, \"api\": \"https://host:port\"}, ...]", "The peers of that region."
         ),
-    ]
-}
-
-extension Region.Member: FileObject {
-    static let keys: [FileKey<Region.Member>] = [
-        FileKey(
-            "id", \.id, .id, required: "write {\"id\": 1, \"api\": \"https://host:port\"}",
-            "The id that the peer has in its own region."),
-        FileKey(
-            "api", \.api, .url(), required: "write {\"id\": 1, \"api\": \"https://host:port\"}",
-            "Where its HTTP API is reached."),
     ]
 }
 
@@ -96,16 +90,11 @@ public struct PeerDirectory: Hashable, Sendable {
 
 extension Kind<ServiceURL> {
     /// Without a scheme it is https if the API of this file is.
-    static var peerAPI: Kind {
-        var result = Kind.url()
-        let read = result.read
-        result.read = { field, _ in
-            var url = read(field, nil)
-            if case .string(let text) = field.node.value, !text.contains("://"), field.findings.has("api.tls") {
-                url?.scheme = .https
-            }
-            return url
+    static let peerAPI = Kind(name: url.name, show: url.show) { field, _ throws(Malformed) in
+        var api = try url.parse(field, nil)
+        if case .string(let text) = field.node.value, !text.contains("://"), field.findings.has("api.tls") {
+            api.scheme = .https
         }
-        return result
+        return api
     }
 }

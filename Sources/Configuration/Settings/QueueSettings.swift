@@ -4,7 +4,7 @@ import Vocabulary
 
 /// The `amqp` object: the message queue that transactions come from. The keys are those of EOSIO-Taurus's amqp_trx_plugin,
 /// without their `amqp-trx-` and with `_` for `-`.
-public struct QueueSettings: Hashable, Sendable {
+public struct QueueSettings: FileObject, Hashable, Sendable {
     public enum ReplyFormat: String, Hashable, Sendable, CaseIterable {
         case json
         /// The binary form of EOSIO-Taurus.
@@ -29,9 +29,7 @@ public struct QueueSettings: Hashable, Sendable {
     public var startsStopped = false
     /// Nil: plaintext.
     public var tls: TLS? = TLS()
-}
 
-extension QueueSettings: FileObject {
     static let keys: [FileKey<Self>] = [
         FileKey(
             "address", \.address, .broker, usual: "the one in the environment variable EOSIO_AMQP_ADDRESS",
@@ -69,25 +67,17 @@ extension QueueSettings: FileObject {
     ]
 }
 
-extension QueueSettings.TLS: FileObject {
-    /// They are among those of `QueueSettings`.
-    static let keys: [FileKey<Self>] = []
-}
-
 extension Kind<String> {
-    fileprivate static var queueName: Kind {
-        .text(like: "trx") { name throws(Malformed) in
-            if name.utf8.count <= 255 { return name }
-            throw Malformed("the name of a queue has 255 bytes at most", "write the name of a queue that exists")
-        }
+    fileprivate static let queueName = Kind.text(like: "trx") { name throws(Malformed) in
+        if name.utf8.count <= 255 { return name }
+        throw Malformed("the name of a queue has 255 bytes at most", "write the name of a queue that exists")
     }
 }
 
 extension Kind<BrokerAddress> {
     fileprivate static var broker: Kind {
-        var broker = Kind.text(
-            like: "amqp://user:password@127.0.0.1:5672", show: \.shown
-        ) { text throws(Malformed) in try BrokerAddress(parsing: text) }
+        var broker = text(
+            like: "amqp://user:password@127.0.0.1:5672", show: \.shown, parse: BrokerAddress.init(parsing:))
         broker.secrets = { [$0.password] }
         return broker
     }

@@ -23,8 +23,8 @@ struct Position: Hashable, Sendable, CustomStringConvertible {
 }
 
 /// A value of a JSON or YAML file with its position.
-struct DocumentNode: Sendable {
-    enum Value: Sendable {
+struct DocumentNode: Equatable, Sendable {
+    enum Value: Equatable, Sendable {
         case null
         case bool(Bool)
         /// The literal as it stands in the file; it fits JSON's number grammar.
@@ -35,28 +35,19 @@ struct DocumentNode: Sendable {
         case object([Member])
     }
 
-    struct Member: Sendable {
+    struct Member: Equatable, Sendable {
         var key: String
         var keyPosition: Position
         var value: DocumentNode
+
+        static func == (left: Self, right: Self) -> Bool { left.key == right.key && left.value == right.value }
     }
 
     var value: Value
     var position: Position
 
-    /// Whether both have the same value, at any position.
-    func isSame(as other: DocumentNode) -> Bool {
-        switch (value, other.value) {
-        case (.null, .null): true
-        case (.bool(let one), .bool(let two)): one == two
-        case (.number(let one), .number(let two)), (.string(let one), .string(let two)): one == two
-        case (.list(let one), .list(let two)):
-            one.count == two.count && zip(one, two).allSatisfy { $0.isSame(as: $1) }
-        case (.object(let one), .object(let two)):
-            one.count == two.count && zip(one, two).allSatisfy { $0.key == $1.key && $0.value.isSame(as: $1.value) }
-        case (.null, _), (.bool, _), (.number, _), (.string, _), (.list, _), (.object, _): false
-        }
-    }
+    /// Positions are not compared.
+    static func == (left: Self, right: Self) -> Bool { left.value == right.value }
 
     /// For a message: `the text "abc"`.
     var found: String {

@@ -25,7 +25,7 @@ public struct Setup: Sendable {
                     config: String(decoding: data, as: UTF8.self), signerPort: machine.address.port + 2000,
                     keepsFinalizers: index == 0 || nodeosFiles.count > 1)
             } catch {
-                findings.append(Diagnostic(severity: .error, file: file, line: 1, column: 1, message: "\(error)"))
+                findings.append(Diagnostic(file: file, error: "\(error)"))
                 isUsable = false
                 return
             }
