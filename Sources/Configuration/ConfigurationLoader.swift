@@ -6,20 +6,18 @@
 //   errors, each with its line, its column and what to write instead.
 // - Each object of the file is a `FileObject`, a struct with a table of its keys.
 // - `ConfigurationRules` has the rules between several keys.
-// - A file without any of prodha's own keys is an EOSIO-Taurus file. It runs unchanged: where Taurus would accept a value,
-//   there is only a warning, which says what is used instead.
+// - A file without any of prodha's own keys is an EOSIO-Taurus file. It runs unchanged: where Taurus would accept a
+//   value, there is only a warning, which says what is used instead.
 
-/// Checks that a certificate, its key and the authority's certificate fit together, and that the certificate is valid for this
-/// use. Returns what is wrong, or nil. An API without `client_ca_file` has no authority.
+/// Checks that a certificate, its key and the authority's certificate fit together, and that the certificate is valid
+/// for this use. Returns what is wrong, or nil. An API without `client_ca_file` has no authority.
 public typealias TLSCheck = (_ certificate: String, _ key: String, _ root: String?, _ use: TLSUse) -> String?
 
-/// Which connections a certificate is for.
+/// Whether a certificate is used as a server, as a client, or both.
 public struct TLSUse: OptionSet, Hashable, Sendable {
     public let rawValue: Int
 
-    /// Incoming ones.
     public static let accepting = TLSUse(rawValue: 1)
-    /// Outgoing ones.
     public static let dialling = TLSUse(rawValue: 2)
 
     public init(rawValue: Int) { self.rawValue = rawValue }
@@ -39,10 +37,9 @@ public struct LoadResult: Sendable {
     public var directory: PeerDirectory?
     /// Errors and warnings, by position.
     public var diagnostics: [Diagnostic]
-    /// Where the keys of the file's outermost object stand.
-    var places: [String: Position] = [:]
+    /// The positions of the top-level keys.
+    var positions: [String: Position] = [:]
 
-    /// Whether the file cannot be used.
     public var hasErrors: Bool { diagnostics.contains { $0.severity == .error } }
 }
 
@@ -60,7 +57,6 @@ public enum ConfigurationLoader {
         }
     }
 
-    /// What the configuration is for.
     public enum Purpose: Hashable, Sendable {
         /// To run a peer here: the file must say which one, and the files that it names must be readable.
         case peer
@@ -70,8 +66,8 @@ public enum ConfigurationLoader {
 
     /// Reads `file` and applies every default and rule.
     ///
-    /// Relative paths in the file count from the working directory, as with Taurus. A file that is neither JSON nor YAML gives
-    /// one error; for any other file, all findings are returned.
+    /// Relative paths in the file count from the working directory, as with Taurus. A file that is neither JSON nor
+    /// YAML gives one error; for any other file, all findings are returned.
     /// - Parameters:
     ///   - environment: of the process; `STATE_DIRECTORY` and `EOSIO_AMQP_ADDRESS` are read.
     ///   - tlsCheck: called once for the peers' TLS files and once for the API's, when all of them are readable.
@@ -117,6 +113,6 @@ public enum ConfigurationLoader {
         if findings.hasErrors { return LoadResult(diagnostics: findings.sorted) }
         return LoadResult(
             configuration: isSelfGiven ? rules.configuration : nil, directory: rules.configuration.directory,
-            diagnostics: findings.sorted, places: Dictionary(members.map { ($0.key, $0.keyPosition) }) { $1 })
+            diagnostics: findings.sorted, positions: Dictionary(members.map { ($0.key, $0.keyPosition) }) { $1 })
     }
 }

@@ -3,7 +3,7 @@
 import Glibc
 import Keys
 
-/// Why a file could not be read, in the system's words.
+/// The reason why a configuration file, or a file that it refers to, cannot be read.
 struct FileProblem: Error, Hashable {
     var reason = String(cString: strerror(errno))
 
@@ -16,7 +16,7 @@ struct FileProblem: Error, Hashable {
 enum FileAccess {
     static func isExecutable(_ path: String) -> Bool { access(path, X_OK) == 0 }
 
-    /// Up to `limit` bytes of a file.
+    /// Reads at most one byte more than the size limit, so that the caller can detect a file that is too large.
     static func read(_ path: String) throws(FileProblem) -> [UInt8] {
         guard let file = fopen(path, "re") else { throw FileProblem() }
         defer { fclose(file) }
@@ -36,7 +36,7 @@ enum FileAccess {
     }
 }
 
-/// Who else may read a file with a secret in it.
+/// How strict the permissions of a file must be.
 enum FilePrivacy {
     case notNeeded
     /// Warns when everyone on the machine can read it.

@@ -112,7 +112,7 @@ import Testing
         let taurus = load(Samples.taurus(peers: list))
         let configuration = try #require(taurus.configuration, "\(taurus.errors)")
         #expect(taurus.warnings.contains { $0.message.contains(part) }, "\(taurus.warnings)")
-        let apis = configuration.peers.map { "\(Host.key($0.api.host)):\($0.api.port)" }
+        let apis = configuration.peers.map { "\(Host.canonical($0.api.host)):\($0.api.port)" }
         #expect(Set(apis).count == 3, "every API has a port of its own: \(apis)")
         #expect(configuration.peers.allSatisfy { Port.range.contains($0.api.port) })
         for id in 0..<3 {

@@ -41,22 +41,22 @@ extension Diagnostic {
     }
 }
 
-/// The findings about one file, and where its keys stand.
+/// Collects the diagnostics for one file, and the positions of its keys.
 final class Findings {
     /// Further findings are counted, not kept.
     static let maximumCount = 1000
 
     let file: String
-    /// EOSIO-Taurus runs with this file. A value that breaks only a rule of prodha then gets a warning.
+    /// In an EOSIO-Taurus file, a value that breaks only one of prodha's own rules gets a warning, not an error.
     var isTaurusFile = false
-    /// Whether the files that the configuration names must be readable. Not so for tools, which run on any machine.
+    /// Whether referenced files must be readable. False for tools, which may run on any machine.
     var checksFiles = false
     private(set) var hasErrors = false
     private var diagnostics: [Diagnostic] = []
     private var leftOut = 0
-    private var places: [String: Position] = [:]
+    private var positions: [String: Position] = [:]
     /// Keys with errors, and the objects and lists around them.
-    private var wrong: Set<String> = []
+    private var invalid: Set<String> = []
 
     init(file: String) {
         self.file = file
@@ -77,7 +77,7 @@ final class Findings {
         if severity == .error {
             hasErrors = true
             var path = key
-            while let inner = path, wrong.insert(inner).inserted { path = Self.container(of: inner) }
+            while let inner = path, invalid.insert(inner).inserted { path = Self.container(of: inner) }
         }
         guard diagnostics.count < Findings.maximumCount else {
             leftOut += 1
@@ -102,44 +102,43 @@ final class Findings {
     }
 }
 
-/// Findings about keys by their paths, such as `peers[1].address`. They stand at the key's value, or if the key is not
-/// given, at the object that lacks it.
+/// Reporting by key path, such as `peers[1].address`. A missing key is reported at the enclosing object.
 extension Findings {
-    func note(_ path: String, at position: Position) { places[path] = position }
+    func note(_ path: String, at position: Position) { positions[path] = position }
 
-    /// Whether the key is there with a value, right or wrong.
-    func has(_ path: String) -> Bool { places[path] != nil }
+    /// Whether the key is present, valid or not.
+    func has(_ path: String) -> Bool { positions[path] != nil }
 
-    /// Whether no error was found in the value. Rules about several keys need this, so that one fault gives one error.
-    func isRight(_ paths: String...) -> Bool { wrong.isDisjoint(with: paths) }
+    /// Whether these keys have no errors. Rules check this first, so that one mistake produces one error.
+    func isValid(_ paths: String...) -> Bool { invalid.isDisjoint(with: paths) }
 
-    /// Whether the key is there with a right value.
-    func isGiven(_ path: String) -> Bool { has(path) && isRight(path) }
+    /// Whether the key is present and valid.
+    func hasValid(_ path: String) -> Bool { has(path) && isValid(path) }
 
-    func place(of path: String) -> Position {
-        places[path] ?? Self.container(of: path).map(place(of:)) ?? places[""] ?? .start
+    func position(of path: String) -> Position {
+        positions[path] ?? Self.container(of: path).map(position(of:)) ?? positions[""] ?? .start
     }
 
     func error(_ path: String, _ message: String, _ suggestion: String? = nil) {
-        report(.error, place(of: path), path, message, suggestion)
+        report(.error, position(of: path), path, message, suggestion)
     }
 
     func warn(_ path: String, _ message: String, _ suggestion: String? = nil) {
-        report(.warning, place(of: path), path, message, suggestion)
+        report(.warning, position(of: path), path, message, suggestion)
     }
 
     /// Reports a value that EOSIO-Taurus would run with: a warning in a file of Taurus, otherwise an error.
     func errorUnlessTaurus(_ path: String, _ message: String, _ suggestion: String? = nil) {
-        report(isTaurusFile ? .warning : .error, place(of: path), path, message, suggestion)
+        report(isTaurusFile ? .warning : .error, position(of: path), path, message, suggestion)
     }
 
-    /// Reports a value that an earlier key has, too.
+    /// Reports a value that an earlier key already uses.
     func requireUnique<Value: Hashable>(
         _ value: Value, _ name: String, at path: String, in paths: inout [Value: String], unlessTaurus: Bool = false
     ) {
-        guard isGiven(path), let first = paths.add(path, for: value) else { return }
-        let message = "\(name) is taken, at \(place(of: first))"
-        report(unlessTaurus && isTaurusFile ? .warning : .error, place(of: path), path, message, "write another one")
+        guard hasValid(path), let first = paths.add(path, for: value) else { return }
+        let message = "\(name) is taken, at \(position(of: first))"
+        report(unlessTaurus && isTaurusFile ? .warning : .error, position(of: path), path, message, "write another one")
     }
 
     /// `peers[1]` for `peers[1].address`, `peers` for `peers[1]`.

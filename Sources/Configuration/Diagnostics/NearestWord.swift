@@ -1,17 +1,17 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-/// The candidate that was probably meant by an unknown word. Nil if none is similar.
+/// Finds the candidate for "did you mean": the one of which `word` is probably a misspelling.
 public func likelyWord(for word: String, among candidates: [String]) -> String? {
-    Nearest.candidate(to: word, among: candidates).flatMap { $0.edits <= Nearest.slip ? $0.word : nil }
+    Nearest.candidate(to: word, among: candidates).flatMap { $0.edits <= Nearest.typoEdits ? $0.word : nil }
 }
 
 enum Nearest {
-    /// Longer words are cut: no known key is so long.
+    /// Longer words are truncated; no known key is that long.
     static let maximumLength = 64
 
-    /// So few edits are a typing error. With more, a common beginning and end count, too, so that `heart_beat_ms` is nearer to
-    /// `heart_beat_interval_ms` than to `return_gate_ms`.
-    static let slip = 2
+    /// Up to this many edits count as a typo. Beyond that, a common prefix and suffix also count, so that
+    /// `heart_beat_ms` is nearer to `heart_beat_interval_ms` than to `return_gate_ms`.
+    static let typoEdits = 2
 
     struct Match {
         var word: String
@@ -19,9 +19,9 @@ enum Nearest {
         /// How many letters the words have in common at both ends.
         var shared: Int
 
-        fileprivate var rank: (Int, Int) { edits <= Nearest.slip ? (0, edits) : (1, 2 * edits - shared) }
+        fileprivate var rank: (Int, Int) { edits <= Nearest.typoEdits ? (0, edits) : (1, 2 * edits - shared) }
         /// Whether the operator probably meant this word.
-        var isLikely: Bool { edits <= Nearest.slip || edits * 4 <= word.utf8.count || shared > edits }
+        var isLikely: Bool { edits <= Nearest.typoEdits || edits * 4 <= word.utf8.count || shared > edits }
     }
 
     /// The candidate that is nearest to `word`; the first of several.
@@ -37,7 +37,7 @@ enum Nearest {
         }.min { $0.rank < $1.rank }
     }
 
-    /// Edits between two words: insert, delete, replace, or swap two neighbours.
+    /// The edit distance: insertions, deletions, substitutions and swaps of adjacent characters.
     static func distance(_ left: [Unicode.Scalar], _ right: [Unicode.Scalar]) -> Int {
         var beforeLast: [Int] = []
         var last = Array(0...right.count)

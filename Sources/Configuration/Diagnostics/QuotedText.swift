@@ -3,7 +3,7 @@
 // How messages quote the text of a file: short, without control characters and without secrets.
 
 extension String {
-    /// No message quotes more than this many characters of a file.
+    /// The text, truncated to fit into a message.
     var shortened: String { shortened(to: 60) }
 
     /// Truncates the text, and replaces characters that a terminal might interpret with their code points.
@@ -51,11 +51,10 @@ extension Set<Int> {
 extension String {
     /// Replaces a secret.
     static let hidden = "***"
-    /// Private keys have 51 letters and more. They have capitals, unlike long names of options and hosts.
+    /// Private keys have at least 51 characters and, unlike long option and host names, contain capitals.
     private static let longestWord = 39
 
-    /// Without private keys and passwords in URLs. They are recognized by their form, so a key in the wrong place is found, too.
-    /// Public keys stay.
+    /// Masks private keys and URL passwords, but not public keys. Matching by form also finds a misplaced key.
     var withoutSecrets: String {
         var result = ""
         var word = ""

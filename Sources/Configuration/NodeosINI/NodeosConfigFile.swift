@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-// nodeos reads its config.ini with boost::program_options: `#` begins a comment anywhere in a line, blanks and CR around names
-// and values are dropped, and quotes are a part of the value.
+// nodeos reads its config.ini with boost::program_options: `#` begins a comment anywhere in a line, blanks and CR
+// around names and values are dropped, and quotes are a part of the value.
 
 /// The options of a `config.ini`. Secrets are removed while it is read, so no message can quote one.
 struct NodeosConfigFile {
@@ -18,22 +18,22 @@ struct NodeosConfigFile {
     /// Every line for this option.
     subscript(name: String) -> [Entry] { entries.filter { $0.name == name } }
 
-    /// The line that counts for an option that is given once.
+    /// The effective line of a single-valued option.
     func last(_ name: String) -> Entry? { entries.last { $0.name == name } }
 
-    /// The suggestion to write this line in place of one that is there.
+    /// The suggestion to replace an existing line.
     static func write(_ name: String, _ value: String) -> String { "write: \(line(name, value))" }
 
     /// The suggestion to add this line.
     static func add(_ name: String, _ value: String) -> String { "add: \(line(name, value))" }
 
     private static func line(_ name: String, _ value: String) -> String {
-        // A longer line would be of no use, cut or not.
+        // A longer suggestion would be of no use.
         "\(name.shortened) = \(value.shortened(to: 300))"
     }
 }
 
-/// Reads a file and reports what keeps nodeos from reading it.
+/// Parses a `config.ini` and reports the syntax errors that would stop nodeos.
 struct NodeosConfigReader {
     private static let byteOrderMark: [UInt8] = [0xEF, 0xBB, 0xBF]
 
@@ -42,7 +42,7 @@ struct NodeosConfigReader {
     /// The last `[section]`, until an option follows it.
     private var section: (name: String, position: Position)?
 
-    /// Nil if the file is no text.
+    /// Returns nil if the file is too large or is not text.
     static func read(_ bytes: [UInt8], findings: Findings) -> NodeosConfigFile? {
         guard bytes.count <= DocumentReader.maximumBytes else {
             findings.error(

@@ -1,13 +1,14 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-// Whether prodha reaches nodeos's HTTP API, and all of it at one address.
+// Checks that nodeos serves every HTTP API that prodha calls, at the address where prodha expects it.
 
 extension HostPort {
     /// Whether connections to `target` reach a server that listens here. Names other than `localhost` may stand for any
     /// address.
     func serves(_ target: HostPort) -> Bool {
         guard port == target.port else { return false }
-        return isWildcard || Host.key(host) == Host.key(target.host) || hasUnknownAddress || target.hasUnknownAddress
+        return isWildcard || Host.canonical(host) == Host.canonical(target.host) || hasUnknownAddress
+            || target.hasUnknownAddress
     }
 
     fileprivate var hasUnknownAddress: Bool { !isLoopback && !Host.isIPv4(host) && !Host.isIPv6(host) }
@@ -23,7 +24,7 @@ extension NodeosConfigRules {
     private static let option = "http-server-address"
     private static let categoryOption = "http-category-address"
     /// nodeos's default.
-    private static let usualServer = HostPort(host: "127.0.0.1", port: 8888)
+    private static let defaultServer = HostPort(host: "127.0.0.1", port: 8888)
     /// The categories of the calls that prodha makes.
     private static let neededCategories = ["chain_ro", "chain_rw", "producer_ro", "producer_rw"]
 
@@ -44,12 +45,12 @@ extension NodeosConfigRules {
     }
 
     private func checkServer() {
-        let wanted = peer?.nodeos.http?.endpoint ?? Self.usualServer
+        let wanted = peer?.nodeos.http?.endpoint ?? Self.defaultServer
         guard let entry = config.last(Self.option) else {
-            if !Self.usualServer.serves(wanted) {
+            if !Self.defaultServer.serves(wanted) {
                 add(
                     Self.option, wanted.description, near: ["plugin"],
-                    "nodeos serves HTTP at \(Self.usualServer), and nodeos.http in prodha's file is \(wanted)")
+                    "nodeos serves HTTP at \(Self.defaultServer), and nodeos.http in prodha's file is \(wanted)")
             }
             return
         }
@@ -81,7 +82,7 @@ extension NodeosConfigRules {
             return (parts[0], parts[1], endpoint)
         }
         let needed = served.first { Self.neededCategories.contains($0.category) }
-        let wanted = peer?.nodeos.http?.endpoint ?? needed?.endpoint ?? Self.usualServer
+        let wanted = peer?.nodeos.http?.endpoint ?? needed?.endpoint ?? Self.defaultServer
         let producer = peer?.nodeos.producerHTTP?.endpoint
         for category in Self.neededCategories {
             let wanted = category.hasPrefix("producer") ? producer ?? wanted : wanted
@@ -107,8 +108,8 @@ extension NodeosConfigRules {
             "nodeos refuses requests for the name \(target.host.quoted), which nodeos.http in prodha's file has")
     }
 
-    /// A port that prodha listens on as well, on one machine.
-    func checkCollision(of listener: HostPort, _ entry: NodeosConfigFile.Entry) {
+    /// Reports a port of nodeos on which prodha also listens on the same machine.
+    func checkCollision(of listener: HostPort, _ entry: Entry) {
         guard let peer, peer.nodeos.http?.endpoint.isLoopback == true else { return }
         let own = [
             ("API", peer.apiListen), ("signature gate", peer.nodeos.signer?.listen),

@@ -1,11 +1,11 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-// Whether every p2p link of nodeos runs through the gate, and whether nodeos takes them all.
+// Checks that every p2p link of nodeos runs through the gate, and that nodeos accepts all of the gate's links.
 
 /// `host:port[:trx|:blk][:rate]`, as nodeos writes p2p addresses.
 public struct NodeosP2PAddress {
     public var endpoint: HostPort
-    /// `trx` or `blk`: nodeos wants nothing else on this link.
+    /// `trx` or `blk` if the link carries only transactions or only blocks.
     var only: String?
 
     public init?(_ text: String) {
@@ -24,17 +24,16 @@ public struct NodeosP2PAddress {
 extension NodeosConfigRules {
     private static let listenOption = "p2p-listen-endpoint"
     private static let peerOption = "p2p-peer-address"
-    private static let usualPort = 9876
-    private static let usualListener = HostPort(host: "127.0.0.1", port: usualPort)
-    /// nodeos's default for links from everywhere.
-    private static let usualClients = 25
+    private static let defaultPort = 9876
+    private static let defaultListener = HostPort(host: "127.0.0.1", port: defaultPort)
+    /// nodeos's default for `max-clients`.
+    private static let defaultClients = 25
 
-    /// Nil: prodha's file is not known.
     private var gate: NodeosSettings.P2P? { peer?.nodeos.p2p }
 
-    /// Where prodha feeds nodeos the blocks of the group, also without a gate. Nil: prodha's file is not known.
+    /// Where prodha feeds committed blocks to nodeos, even without a gate. Nil if prodha's file is not known.
     private var feedAddress: HostPort? {
-        gate?.node ?? peer?.nodeos.http.map { HostPort(host: $0.endpoint.host, port: Self.usualPort) }
+        gate?.node ?? peer?.nodeos.http.map { HostPort(host: $0.endpoint.host, port: Self.defaultPort) }
     }
 
     func checkLinks() {
@@ -44,7 +43,7 @@ extension NodeosConfigRules {
             return
         }
         checkOutgoing()
-        checkLimit("max-clients", missing: Self.usualClients, unlimited: "0") { $0 == 0 }
+        checkLimit("max-clients", missing: Self.defaultClients, unlimited: "0") { $0 == 0 }
         checkLimit("p2p-max-nodes-per-host", missing: 1, unlimited: "100") { $0 < 0 }
         checkListening()
     }
@@ -66,11 +65,12 @@ extension NodeosConfigRules {
                     "nodeos connects to \(address.endpoint), which must be nodeos.p2p.local_listen of prodha's file",
                     "remove this line if it is another address")
             } else {
-                reportPast(entry, address.endpoint)
+                reportBypass(entry, address.endpoint)
             }
         }
         for entry in config["p2p-auto-bp-peer"] {
-            reportPast(entry, entry.value.split(separator: ",").last.flatMap { NodeosP2PAddress(String($0)) }?.endpoint)
+            reportBypass(
+                entry, entry.value.split(separator: ",").last.flatMap { NodeosP2PAddress(String($0)) }?.endpoint)
         }
         for entry in config["p2p-bp-gossip-endpoint"] {
             report(
@@ -85,7 +85,7 @@ extension NodeosConfigRules {
         }
     }
 
-    private func reportPast(_ entry: NodeosConfigFile.Entry, _ endpoint: HostPort?) {
+    private func reportBypass(_ entry: Entry, _ endpoint: HostPort?) {
         let suggestion =
             switch endpoint {
             case nil: "remove this line"
@@ -101,10 +101,10 @@ extension NodeosConfigRules {
 
     // MARK: - Incoming links
 
-    /// prodha has no key for nodeos's `allowed-connection`.
+    /// prodha has no peer key to authenticate with, so `allowed-connection` must be `any`.
     private func checkAllowed() {
         let entries = config["allowed-connection"]
-        // `none` takes back what stands before it; words that nodeos does not know count for nothing.
+        // `none` cancels the earlier values, and nodeos ignores unknown ones.
         var allowed: Set<String> = entries.isEmpty ? ["any"] : []
         for entry in entries {
             switch entry.value {
@@ -125,7 +125,7 @@ extension NodeosConfigRules {
         guard let limit = number(name, default: missing), !isUnlimited(limit) else { return }
         // The links that the gate opens, one from outside, and the one over which prodha feeds blocks.
         let needed = (gate?.peers.count ?? 0) + 2
-        guard limit <= max(needed, Self.usualClients) else { return }
+        guard limit <= max(needed, Self.defaultClients) else { return }
         require(
             name, unlimited, near: [Self.listenOption, "plugin"], as: limit < needed ? .error : .warning,
             "nodeos takes \(limit) link\(limit == 1 ? "" : "s") through the gate\(entry == nil ? " by default" : "")"
@@ -138,14 +138,14 @@ extension NodeosConfigRules {
         let entries = config[Self.listenOption]
         guard !entries.isEmpty else {
             return add(
-                Self.listenOption, (feedAddress ?? Self.usualListener).description, near: ["plugin"],
-                "nodeos listens on 0.0.0.0:\(Self.usualPort) by default, where others reach it past the gate")
+                Self.listenOption, (feedAddress ?? Self.defaultListener).description, near: ["plugin"],
+                "nodeos listens on 0.0.0.0:\(Self.defaultPort) by default, where others reach it past the gate")
         }
         guard checkFeed() else { return }
         for entry in entries { checkListener(entry, NodeosP2PAddress(entry.value)) }
     }
 
-    /// Whether nodeos listens where prodha connects to it. The file says where it listens.
+    /// Checks that nodeos listens where prodha connects to it. The file must have a `p2p-listen-endpoint`.
     private func checkFeed() -> Bool {
         let entries = config[Self.listenOption]
         let message: String
@@ -160,15 +160,15 @@ extension NodeosConfigRules {
         } else {
             return true
         }
-        report(entries[0], message, write: (feedAddress ?? Self.usualListener).description)
+        report(entries[0], message, write: (feedAddress ?? Self.defaultListener).description)
         return false
     }
 
-    private func checkListener(_ entry: NodeosConfigFile.Entry, _ address: NodeosP2PAddress?) {
+    private func checkListener(_ entry: Entry, _ address: NodeosP2PAddress?) {
         guard let address else {
             return report(
                 entry, "\(entry.value.quoted) is no host:port, and nodeos does not start",
-                write: Self.usualListener.description)
+                write: Self.defaultListener.description)
         }
         let endpoint = address.endpoint
         checkCollision(of: endpoint, entry)

@@ -1,12 +1,12 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-// What nodeos itself refuses: options and plugins that it does not know, values that it cannot read.
+// Checks for what nodeos itself rejects: unknown options and plugins, and values that it cannot parse.
 
-/// The rules for one `config.ini`. They are in the files NodeosConfig...Rules.swift.
+/// The rules for one `config.ini`. The other files of this folder add rules by topic.
 struct NodeosConfigRules {
     let config: NodeosConfigFile
     let findings: Findings
-    /// The configuration of the prodha beside this nodeos. Nil: unknown, so ports and keys are not compared.
+    /// The configuration of the prodha beside this nodeos. If it is nil, ports and keys are not compared.
     let peer: Configuration?
 
     typealias Entry = NodeosConfigFile.Entry
@@ -22,8 +22,8 @@ struct NodeosConfigRules {
         report(entry, as: severity, message, NodeosConfigFile.write(entry.name, value))
     }
 
-    /// Reports an option that is wrong or missing, and the value that it should have. A missing one is reported at the first
-    /// option of `near` that the file has, otherwise at its beginning.
+    /// Reports an option that is wrong or missing, and the value that it should have. A missing one is reported at the
+    /// first option of `near` that the file has, otherwise at its beginning.
     func require(
         _ name: String, _ value: String, near: [String], as severity: Diagnostic.Severity = .error, _ message: String
     ) {
@@ -41,7 +41,7 @@ struct NodeosConfigRules {
     /// The effective value of a numeric option. Nil if it is not a number, which `checkOptions` reports.
     func number(_ name: String, default fallback: Int) -> Int? { config.last(name).map { Int($0.value) } ?? fallback }
 
-    /// The flag that counts; nodeos takes one that is not given for `missing`.
+    /// The effective value of a boolean option, whose default in nodeos is `missing`.
     func flag(_ name: String, missing: Bool = false) -> Bool {
         config.last(name).map { NodeosOptions.flag($0.value) ?? missing } ?? missing
     }
@@ -74,7 +74,7 @@ struct NodeosConfigRules {
         }
     }
 
-    private func checkValue(_ entry: NodeosConfigFile.Entry, _ kind: NodeosOptions.Kind) {
+    private func checkValue(_ entry: Entry, _ kind: NodeosOptions.Kind) {
         switch kind {
         case .flag where NodeosOptions.flag(entry.value) == nil:
             report(
@@ -88,7 +88,7 @@ struct NodeosConfigRules {
         }
     }
 
-    private func unknown(_ entry: NodeosConfigFile.Entry, isForSpring: Bool) {
+    private func unknown(_ entry: Entry, isForSpring: Bool) {
         let name = entry.name.shortened
         if let refused = NodeosOptions.refused[entry.name] {
             let message = "Spring does not start with \(name); \(refused.last) was the last version that accepted it"
@@ -133,7 +133,7 @@ struct NodeosConfigRules {
         }
     }
 
-    /// The plugin that is meant, without `eosio::`.
+    /// Returns the name of the plugin that was probably meant, without `eosio::`.
     private func checkPlugin(_ name: String, _ entry: Entry) -> String {
         let prefix = "eosio::"
         let bare = name.hasPrefix(prefix) ? String(name.dropFirst(prefix.count)) : name

@@ -74,13 +74,13 @@ enum NodeosOptions {
         """,
     ]
 
-    /// An option that Spring 1.2 refuses: nodeos ends at start.
+    /// An option of an older version, with which Spring 1.2 does not start.
     struct Refused {
-        /// The last version that takes it.
+        /// The last version that accepts it.
         var last: String
-        /// What does its work now.
+        /// Its replacement.
         var instead: String?
-        /// Whether a version that prodha can guard takes it.
+        /// Whether a version that prodha supports still accepts it.
         var isTakenByLeap: Bool { last == "Leap 4" || last == "Leap 5" }
     }
 
@@ -150,7 +150,7 @@ enum NodeosOptions {
         ],
     ]
 
-    /// The words that nodeos takes for a flag, in any case; no value is true as well.
+    /// Parses a boolean as nodeos does: case-insensitive, and an empty value is true.
     static func flag(_ value: String) -> Bool? {
         switch value.lowercased() {
         case "", "1", "on", "true", "yes": true

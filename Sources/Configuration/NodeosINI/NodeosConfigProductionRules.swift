@@ -2,7 +2,7 @@
 
 import Keys
 
-// Who signs nodeos's blocks, when nodeos produces, and what its finalizer needs.
+// Checks nodeos's options for signing, block production and finality.
 
 /// A value of `signature-provider`: `KEY=TYPE:DATA`.
 public struct NodeosSignatureProvider {
@@ -29,11 +29,11 @@ extension NodeosConfigRules {
     private static let option = "signature-provider"
     private static let signPath = "/v1/wallet/sign_digest"
     private static let near = ["producer-name", "plugin"]
-    /// Where the signature gate is with the ports of the documentation.
-    private static let usualGate = HostPort(host: "127.0.0.1", port: 10988)
+    /// The signature gate's address with the default ports.
+    private static let defaultGate = HostPort(host: "127.0.0.1", port: 10988)
 
     private var signer: NodeosSettings.Signer? { peer?.nodeos.signer }
-    private var gateURL: String { "http://\(signer?.listen ?? Self.usualGate)\(Self.signPath)" }
+    private var gateURL: String { "http://\(signer?.listen ?? Self.defaultGate)\(Self.signPath)" }
 
     // MARK: - Signatures
 
@@ -88,8 +88,8 @@ extension NodeosConfigRules {
 
     private func checkTimeout() {
         let name = "keosd-provider-timeout"
-        // In milliseconds. Below the first, signatures are late wherever peers are some way apart; prodha may hold one
-        // back for a while until an earlier block is committed. A negative number is no limit.
+        // In milliseconds. Below `least`, signatures are late if the peers are far apart, because prodha may hold one
+        // back until an earlier block is committed. A negative value means no limit.
         let least = 100
         let wanted = 300
         let entry = config.last(name)

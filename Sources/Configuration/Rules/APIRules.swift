@@ -1,6 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-// The rules of what this peer opens and keeps on its own machine.
+// The rules for this peer's API, listening ports and data directory.
 
 extension ConfigurationRules {
     mutating func checkAPI() {
@@ -9,7 +9,7 @@ extension ConfigurationRules {
         let hasToken =
             findings.has("api.token_file") || findings.has("api.read_token_file")
             || configuration.apiTLS?.clientCAFile != nil
-        if findings.isGiven("api.listen"), !listen.isLoopback {
+        if findings.hasValid("api.listen"), !listen.isLoopback {
             if !findings.has("api.tls") {
                 findings.error(
                     "api.listen", "\(listen) is not loopback and the API has no TLS",
@@ -29,7 +29,7 @@ extension ConfigurationRules {
                 "api.read_token_file", "the same file as token_file: who may read could also operate",
                 "give readers a token of their own")
         }
-        if let tls = configuration.apiTLS, findings.checksFiles, findings.isRight("api.tls"),
+        if let tls = configuration.apiTLS, findings.checksFiles, findings.isValid("api.tls"),
             let problem = tlsCheck?(tls.certificateFile, tls.keyFile, tls.clientCAFile, .accepting)
         {
             findings.error("api.tls.cert_file", problem, "check cert_file, key_file and client_ca_file")
@@ -51,10 +51,10 @@ extension ConfigurationRules {
         }
     }
 
-    /// Reports the later one of two listeners on one port.
+    /// If two listeners share a port, reports the less important one.
     func checkListeners() {
         guard selfPeer != nil else { return }
-        for (index, listener) in listeners.enumerated() where findings.isRight(listener.key) {
+        for (index, listener) in listeners.enumerated() where findings.isValid(listener.key) {
             guard let earlier = listeners[..<index].first(where: { $0.endpoint.collides(with: listener.endpoint) })
             else { continue }
             findings.error(
@@ -64,7 +64,7 @@ extension ConfigurationRules {
         }
     }
 
-    /// The first that is given: `--data-dir`, `data_dir`, a folder in `$STATE_DIRECTORY`, a folder in `./data`.
+    /// In order of precedence: `--data-dir`, `data_dir`, a folder in `$STATE_DIRECTORY`, a folder in `./data`.
     mutating func findDataDirectory() {
         if let folder = overrides.dataDirectory, !folder.isEmpty {
             configuration.dataDirectory = folder

@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-/// The rules between several keys, and defaults that depend on more than one. They are those of EOSIO-Taurus unless
-/// said otherwise.
+/// Checks the rules that involve several keys, and computes the defaults that depend on several. The rules are those of
+/// EOSIO-Taurus unless noted otherwise.
 struct ConfigurationRules {
     var configuration: Configuration
     let findings: Findings
@@ -39,8 +39,8 @@ struct ConfigurationRules {
             configuration.shortestLease = min(
                 configuration.leadershipExpiry, max(.milliseconds(300), configuration.heartbeat * 6))
         }
-        if findings.isRight("heart_beat_interval_ms", "leadership_expiry_ms") { checkLease() }
-        if findings.isRight("election_timeout_lower_bound_ms", "election_timeout_upper_bound_ms") {
+        if findings.isValid("heart_beat_interval_ms", "leadership_expiry_ms") { checkLease() }
+        if findings.isValid("election_timeout_lower_bound_ms", "election_timeout_upper_bound_ms") {
             checkElectionTimer()
         }
         if configuration.maxClockDrift == 0 {
@@ -69,8 +69,8 @@ struct ConfigurationRules {
         }
     }
 
-    /// Taurus itself only requires that the lower bound is below the upper one and above leadership_expiry_ms. prodha's lease does
-    /// not need the latter.
+    /// Taurus itself only requires that the lower bound is below the upper one and above leadership_expiry_ms. prodha's
+    /// lease does not need the latter.
     private mutating func checkElectionTimer() {
         let (lowerKey, upperKey) = ("election_timeout_lower_bound_ms", "election_timeout_upper_bound_ms")
         let (lower, upper) = (configuration.electionLower.inMilliseconds, configuration.electionUpper.inMilliseconds)
@@ -91,13 +91,13 @@ struct ConfigurationRules {
             configuration.electionLower = .milliseconds(instead)
         }
         if configuration.electionLower < configuration.heartbeat * 3,
-            findings.isRight("heart_beat_interval_ms", upperKey)
+            findings.isValid("heart_beat_interval_ms", upperKey)
         {
             findings.warn(
                 findings.has(lowerKey) ? lowerKey : upperKey,
                 "an election timer of \(configuration.electionLower.inMilliseconds) ms is less than three heartbeats of "
                     + "\(configuration.heartbeat.inMilliseconds) ms: a short delay starts an election",
-                "write \(configuration.usualElectionLower.inMilliseconds), or leave it out")
+                "write \(configuration.defaultElectionLower.inMilliseconds), or leave it out")
         }
     }
 
@@ -106,7 +106,7 @@ struct ConfigurationRules {
     private func checkPeers() {
         let (count, key) = (configuration.peers.count, "leader_election_quorum_size")
         guard Self.groupSize.contains(count) else {
-            if findings.isRight("peers") || count > 0 {
+            if findings.isValid("peers") || count > 0 {
                 findings.error(
                     "peers",
                     "\(count) peer\(count == 1 ? "" : "s"), a group has "
@@ -115,11 +115,12 @@ struct ConfigurationRules {
             }
             return
         }
-        let (quorum, usual) = (configuration.quorumSize, count / 2 + 1)
-        if findings.isRight(key), quorum < usual {
-            findings.error(key, "\(quorum) is not more than half of \(count) peers", "write \(usual)")
-        } else if findings.isRight(key), quorum >= count {
-            findings.error(key, "\(quorum) of \(count) peers: a quorum of all stops when one fails", "write \(usual)")
+        let (quorum, majority) = (configuration.quorumSize, count / 2 + 1)
+        if findings.isValid(key), quorum < majority {
+            findings.error(key, "\(quorum) is not more than half of \(count) peers", "write \(majority)")
+        } else if findings.isValid(key), quorum >= count {
+            findings.error(
+                key, "\(quorum) of \(count) peers: a quorum of all stops when one fails", "write \(majority)")
         }
     }
 
@@ -131,8 +132,8 @@ struct ConfigurationRules {
             findings.error(
                 "self", "the file does not say which peer this is",
                 "give \"self\" in the file, or --self on the command line; the peers have the ids \(list)")
-        } else if !ids.contains(configuration.selfID), findings.isRight("self"),
-            ids.indices.allSatisfy({ findings.isGiven("peers[\($0)].id") }), !ids.isEmpty
+        } else if !ids.contains(configuration.selfID), findings.isValid("self"),
+            ids.indices.allSatisfy({ findings.hasValid("peers[\($0)].id") }), !ids.isEmpty
         {
             let isOverridden = overrides.selfID != nil
             findings.error(
@@ -142,7 +143,7 @@ struct ConfigurationRules {
         }
     }
 
-    /// Checks that peers differ, and finds the APIs that the file does not give.
+    /// Checks that ids and addresses are unique, and assigns a default API address to each peer without one.
     private mutating func findAPIs() {
         var ids: [Int: String] = [:]
         var addresses: [HostPort: String] = [:]
@@ -161,7 +162,7 @@ struct ConfigurationRules {
             }
         }
         let peers = configuration.peers.enumerated().map { (path: "peers[\($0)]", peer: $1) }
-            .filter { findings.isRight($0.path) }
+            .filter { findings.isValid($0.path) }
         for (path, peer) in peers { claimLinks(of: peer, path, &ports) }
         for (path, peer) in peers where findings.has("\(path).api") {
             if let owner = ports.claim(peer.api.endpoint, "the API of peer \(peer.id)") {
@@ -169,12 +170,12 @@ struct ConfigurationRules {
             }
         }
         for (index, peer) in configuration.peers.enumerated()
-        where findings.isRight("peers[\(index)]") && !findings.has("peers[\(index)].api") {
+        where findings.isValid("peers[\(index)]") && !findings.has("peers[\(index)].api") {
             configuration.peers[index].api = defaultAPI(of: peer, "peers[\(index)]", &ports)
         }
     }
 
-    /// Two peers with one listening port on one host may be right behind a NAT address, but never on one machine.
+    /// Two peers may share a host and listening port behind NAT, but never on loopback.
     private func claimLinks(of peer: Peer, _ path: String, _ ports: inout Ports) {
         if let owner = ports.claim(peer.address, "the Raft link of peer \(peer.id)"), !owner.hasPrefix("the Raft link")
         {
@@ -192,8 +193,8 @@ struct ConfigurationRules {
         }
     }
 
-    /// A port over 65535 or taken twice is an error. A Taurus file cannot say where the API is, so it gets the next free port,
-    /// which is the same on every peer with the same list.
+    /// A port over 65535 or taken twice is an error. A Taurus file cannot say where the API is, so it gets the next
+    /// free port, which is the same on every peer with the same list.
     private func defaultAPI(of peer: Peer, _ path: String, _ ports: inout Ports) -> ServiceURL {
         var endpoint = HostPort(host: peer.address.host, port: peer.listeningPort + defaultPortStep)
         let name = "the API of peer \(peer.id)"
@@ -220,7 +221,7 @@ struct ConfigurationRules {
             ("root_cert_file", \.rootFile),
         ]
         let names = files.map(\.0).enumeration
-        guard findings.isRight("enable_ssl") else { return }
+        guard findings.isValid("enable_ssl") else { return }
         guard let tls = configuration.tls else {
             let given = files.map(\.0).filter(findings.has)
             let unused = given.isEmpty ? "" : " (\(given.enumeration) not used)"
@@ -232,23 +233,23 @@ struct ConfigurationRules {
             }
             return
         }
-        for (key, path) in files where findings.isRight(key) {
+        for (key, path) in files where findings.isValid(key) {
             if tls[keyPath: path].isEmpty {
                 findings.error(
-                    findings.place(of: findings.has(key) ? key : "enable_ssl"), key,
+                    findings.position(of: findings.has(key) ? key : "enable_ssl"), key,
                     "enable_ssl is true, but \(key) is not given", "write \"\(key)\": \"/etc/prodha/...pem\"")
             } else {
                 findings.checkFile(tls[keyPath: path], of: key, key == "server_key_file" ? .advised : .notNeeded)
             }
         }
         let allowed = "allowed_ssl_subject_names"
-        if tls.allowedSubjectNames.isEmpty, findings.isRight(allowed) {
+        if tls.allowedSubjectNames.isEmpty, findings.isValid(allowed) {
             findings.warn(
                 findings.has(allowed) ? allowed : "enable_ssl", "\(allowed) is empty: no peer can connect",
                 "list the peers' subjects, like \"/CN=bp01\"")
         }
         let use = isSelfGiven ? TLSUse(ofPeer: configuration.selfID, among: configuration.peers.map(\.id)) : []
-        if findings.checksFiles, files.allSatisfy({ findings.isRight($0.0) }),
+        if findings.checksFiles, files.allSatisfy({ findings.isValid($0.0) }),
             let problem = tlsCheck?(tls.certificateFile, tls.keyFile, tls.rootFile, use)
         {
             findings.error("server_cert_file", problem, "check \(names)")
@@ -266,7 +267,7 @@ struct ConfigurationRules {
         for (index, region) in configuration.regions.enumerated() {
             let (name, peers) = ("regions[\(index)].name", "regions[\(index)].peers")
             findings.requireUnique(region.name, "the region \(region.name.quoted)", at: name, in: &names)
-            if region.peers.isEmpty, findings.isRight(peers) {
+            if region.peers.isEmpty, findings.isValid(peers) {
                 findings.error(peers, "this region has no peers", "list every peer with its id and api")
             }
             var ids: [Int: String] = [:]
@@ -276,7 +277,7 @@ struct ConfigurationRules {
                 findings.requireUnique(peer.api.endpoint.key, "\(peer.api.endpoint)", at: api, in: &apis)
                 owners[peer.api.endpoint.key] = "peer \(peer.id) of region \(region.name.quoted)"
             }
-            if region.name == ownName, findings.isRight(peers, "peers") { compare(region, peers) }
+            if region.name == ownName, findings.isValid(peers, "peers") { compare(region, peers) }
         }
         if !findings.hasErrors, names[ownName] == nil { addOwnRegion(owners) }
     }
@@ -313,24 +314,24 @@ struct ConfigurationRules {
     }
 }
 
-/// From a peer's listening port to its API, and from its API to its signature gate.
+/// The default offset from a peer's listening port to its API port, and from there to its signature gate.
 let defaultPortStep = 1000
 
 extension HostPort {
     /// The same for all spellings of the host.
-    fileprivate var key: HostPort { HostPort(host: Host.key(host), port: port) }
+    fileprivate var key: HostPort { HostPort(host: Host.canonical(host), port: port) }
 }
 
-/// Who uses which port of which host.
+/// Tracks which listener uses each port of each host.
 private struct Ports {
     private var owners: [HostPort: String] = [:]
 
-    /// Takes the port, or returns who has it already.
+    /// Claims the port, or returns its present owner.
     mutating func claim(_ endpoint: HostPort, _ owner: String) -> String? { owners.add(owner, for: endpoint.key) }
 
     /// The first free port above `start`, else the first from 1024 on.
     func free(on host: String, above start: Int) -> Int {
-        let key = Host.key(host)
+        let key = Host.canonical(host)
         let isFree = { (port: Int) in owners[HostPort(host: key, port: port)] == nil }
         let unprivileged = 1024...Port.range.upperBound
         return unprivileged.first { $0 > start && isFree($0) } ?? unprivileged.first(where: isFree)

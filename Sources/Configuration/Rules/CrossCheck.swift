@@ -1,12 +1,12 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-/// Whether files that belong together agree. Timings, ports and the nodeos of a peer may differ.
+/// Checks that the files of several peers are consistent. Timings, ports and nodeos settings may differ.
 public enum CrossCheck {
     /// Each difference is reported once, in the file that differs from the first one of its region.
     /// - Parameter areForTheirPeers: each file says which peer it is for, so two files for one peer can be found.
     public static func findings(_ results: [LoadResult], areForTheirPeers: Bool = true) -> [Diagnostic] {
         let files = results.compactMap { result in
-            result.configuration.map { File(configuration: $0, places: result.places) }
+            result.configuration.map { File(configuration: $0, positions: result.positions) }
         }
         let differences = files.flatMap { file in compare(file, with: files.first { $0.region == file.region } ?? file)
         }
@@ -15,7 +15,7 @@ public enum CrossCheck {
 
     private struct File {
         var configuration: Configuration
-        var places: [String: Position]
+        var positions: [String: Position]
 
         var region: String { configuration.regionName }
         var name: String { configuration.file }
@@ -23,14 +23,14 @@ public enum CrossCheck {
         func finding(
             _ severity: Diagnostic.Severity, _ key: String, _ message: String, _ suggestion: String
         ) -> Diagnostic {
-            let place = places[key] ?? .start
+            let place = positions[key] ?? .start
             return Diagnostic(
                 severity: severity, file: name, line: place.line, column: place.column, key: key, message: message,
                 suggestion: suggestion)
         }
     }
 
-    /// Those that the file of a new peer takes over from another one, apart from who is in the group.
+    /// The keys, other than membership, that a new peer's file must copy from an existing peer's.
     public static var keysInCommon: [String] {
         common.map(\.key).filter { $0 != "leader_election_quorum_size" } + ["nodeos.producers", "regions"]
     }
@@ -47,7 +47,7 @@ public enum CrossCheck {
         ("preferred_site", .error, "leadership would go to and fro"),
     ]
 
-    /// Two files of one region.
+    /// Compares two files of one region.
     private static func compare(_ file: File, with reference: File) -> [Diagnostic] {
         let (mine, theirs) = (file.configuration, reference.configuration)
         var findings: [Diagnostic] = []
@@ -78,7 +78,7 @@ public enum CrossCheck {
             }
             if (peer.site, peer.isWitness) != (other.site, other.isWitness) {
                 differs(
-                    "peers", "peer \(peer.id) is \(peer.standing), and \(other.standing) in \(reference.name)",
+                    "peers", "peer \(peer.id) is \(peer.placement), and \(other.placement) in \(reference.name)",
                     "give the same site and witness in every file")
             }
         }
@@ -100,7 +100,7 @@ public enum CrossCheck {
         return findings
     }
 
-    /// Files for one peer.
+    /// Reports files that are for the same peer.
     private static func duplicates(_ files: [File]) -> [Diagnostic] {
         var seen: [String: File] = [:]
         return files.compactMap { file in
@@ -112,7 +112,7 @@ public enum CrossCheck {
         }
     }
 
-    /// What the files of different regions say of each other.
+    /// Checks that at most one region is active, and that each `regions` list matches the other regions' own files.
     private static func compareRegions(_ files: [File]) -> [Diagnostic] {
         var findings: [Diagnostic] = []
         let regions = Dictionary(grouping: files, by: \.region)

@@ -2,7 +2,7 @@
 
 import Keys
 
-// The rules of the `nodeos` object, and of what keeps nodeos from producing past its group.
+// The rules of the `nodeos` object: the p2p gate and the signature gate.
 
 extension ConfigurationRules {
     mutating func checkNodeos() {
@@ -16,7 +16,7 @@ extension ConfigurationRules {
         }
         if let p2p = nodeos.p2p { check(p2p) }
         if nodeos.signer != nil { checkSigner() }
-        if findings.checksFiles, findings.isRight("nodeos", "external_producer_control") { checkControl(nodeos) }
+        if findings.checksFiles, findings.isValid("nodeos", "external_producer_control") { checkControl(nodeos) }
     }
 
     private mutating func check(_ p2p: NodeosSettings.P2P) {
@@ -44,7 +44,7 @@ extension ConfigurationRules {
             }
         }
         guard let signer = configuration.nodeos.signer else { return }
-        if !signer.listen.isLoopback, findings.isRight(key) {
+        if !signer.listen.isLoopback, findings.isValid(key) {
             findings.error(
                 key, "\(signer.listen) is not loopback: whoever reaches the signature gate could have blocks signed",
                 "write \("127.0.0.1:\(signer.listen.port)".quoted)")
@@ -65,7 +65,7 @@ extension ConfigurationRules {
         }
     }
 
-    /// Finds a nodeos that can produce past its group: the file is valid, and guards less than it seems to.
+    /// Warns if the file is valid but lets nodeos produce without the group's permission.
     private func checkControl(_ nodeos: NodeosSettings) {
         if selfPeer?.isWitness == true { return }
         guard nodeos.http != nil else {

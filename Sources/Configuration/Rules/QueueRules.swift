@@ -20,7 +20,7 @@ extension ConfigurationRules {
         if configuration.amqp?.address != BrokerAddress() { checkQueueTLS() }
     }
 
-    /// As with Taurus, the address may come from the environment, so that no password has to stand in the file.
+    /// As in Taurus, the address may come from the environment, which keeps the password out of the file.
     private mutating func findAddress() {
         let variable = "EOSIO_AMQP_ADDRESS"
         guard let text = environment[variable], !text.isEmpty else {
@@ -62,7 +62,7 @@ extension ConfigurationRules {
                 "amqp.root_cert_file", "amqps needs to know who signs the broker's certificate",
                 "give the file of that authority, in PEM")
         }
-        for case (let key, let file?) in files where findings.isGiven(key) {
+        for case (let key, let file?) in files where findings.hasValid(key) {
             findings.checkFile(file, of: key, key == "amqp.key_file" ? .advised : .notNeeded)
         }
         if (tls.certificateFile == nil) != (tls.keyFile == nil) {

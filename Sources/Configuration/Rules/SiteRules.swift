@@ -5,13 +5,13 @@
 extension ConfigurationRules {
     func checkSites() {
         checkWitnesses()
-        guard findings.isRight("peers") else { return }
+        guard findings.isValid("peers") else { return }
         let peers = configuration.peers
         let sites = Dictionary(grouping: peers.filter { $0.site != nil }, by: { $0.site ?? "" })
         for (index, peer) in peers.enumerated() {
             let key = "peers[\(index)].site"
             if let site = peer.site, ([configuration.regionName] + configuration.regions.map(\.name)).contains(site),
-                findings.isRight(key)
+                findings.isValid(key)
             {
                 findings.error(
                     key, "\(site.quoted) is a region, too, so failover --region \(site) could mean both",
@@ -20,7 +20,7 @@ extension ConfigurationRules {
                 findings.warn(key, "peer \(peer.id) has no site, and other peers have", "say where it stands")
             }
         }
-        if let home = configuration.preferredSite, findings.isRight("preferred_site"),
+        if let home = configuration.preferredSite, findings.isValid("preferred_site"),
             sites[home]?.allSatisfy(\.isWitness) ?? true
         {
             let names = Set(peers.filter { !$0.isWitness }.compactMap(\.site)).sorted().map(\.quoted)
@@ -47,9 +47,9 @@ extension ConfigurationRules {
         }
     }
 
-    /// A group over several sites is there to survive the loss of one.
+    /// Warns of each site whose loss would leave the group without a quorum.
     private func warnOfLargeSites(_ sites: [String: [Peer]]) {
-        guard sites.count > 1, findings.isRight("leader_election_quorum_size") else { return }
+        guard sites.count > 1, findings.isValid("leader_election_quorum_size") else { return }
         for (name, peers) in sites.sorted(by: { $0.key < $1.key })
         where configuration.peers.count - peers.count < configuration.quorumSize {
             findings.warn(
@@ -63,8 +63,8 @@ extension ConfigurationRules {
 }
 
 extension Peer {
-    /// "a witness in site \"west\"", as messages say it.
-    var standing: String {
+    /// Describes the peer in a message: `a witness in site "west"`.
+    var placement: String {
         (isWitness ? "a witness " : "") + (site.map { "in site \($0.quoted)" } ?? "without a site")
     }
 }

@@ -23,7 +23,7 @@ struct Field {
     }
 
     func integer(orText mayBeText: Bool = false) throws(Malformed) -> Int {
-        let message = "found \(node.found), wanted a whole number\(mayBeText ? ", bare or as text" : "")"
+        let message = "found \(node.summary), wanted a whole number\(mayBeText ? ", bare or as text" : "")"
         // Taurus reads 2.0 and "2" as 2.
         if case .number(let literal) = node.value {
             if let number = Int(literal) { return number }
@@ -38,16 +38,16 @@ struct Field {
 
     func text(like example: String) throws(Malformed) -> String {
         guard case .string(let text) = node.value else {
-            throw Malformed("found \(node.found), wanted text", "write it in quotes, like \"\(example)\"")
+            throw Malformed("found \(node.summary), wanted text", "write it in quotes, like \"\(example)\"")
         }
         if text.isEmpty { throw Malformed("\(path) is empty", "write it like \"\(example)\", or leave the key out") }
-        if text.utf8.contains(0) { throw Malformed("found \(node.found) with a NUL character", "remove it") }
+        if text.utf8.contains(0) { throw Malformed("found \(node.summary) with a NUL character", "remove it") }
         return text
     }
 
     func list() throws(Malformed) -> [Field] {
         guard case .list(let items) = node.value else {
-            throw Malformed("found \(node.found), wanted a list", "write [ ... ]")
+            throw Malformed("found \(node.summary), wanted a list", "write [ ... ]")
         }
         return items.enumerated().map { Field(node: $1, path: "\(path)[\($0)]", findings: findings) }
     }
@@ -60,11 +60,11 @@ struct Field {
         for key in keys { key.read(given, self, &object) }
     }
 
-    /// The values of an object by their keys, without those that are null or unknown. Nil when it is no object.
+    /// Returns an object's members by key. Reports and omits those that are duplicate, unknown or null.
     private func members(_ keys: KnownKeys) -> [String: Field]? {
         findings.note(path, at: node.position)
         guard case .object(let given) = node.value else {
-            error("found \(node.found), wanted an object", "write {\"\(keys.names.first ?? "key")\": ...}")
+            error("found \(node.summary), wanted an object", "write {\"\(keys.names.first ?? "key")\": ...}")
             return nil
         }
         let names = Set(keys.names)

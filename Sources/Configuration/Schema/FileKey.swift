@@ -2,9 +2,9 @@
 
 /// An object of the configuration file, whose keys fill the properties of a value.
 protocol FileObject: Hashable, Sendable {
-    /// With all defaults.
+    /// Creates the object with all defaults.
     init()
-    /// In the order in which they are read. A default may depend on the keys before it.
+    /// The keys are read in this order, so a default may depend on earlier keys.
     static var keys: [FileKey<Self>] { get }
 }
 
@@ -13,7 +13,7 @@ struct KeyTraits: OptionSet, Sendable {
 
     /// EOSIO-Taurus has this key, too.
     static let taurus = KeyTraits(rawValue: 1)
-    /// SIGHUP takes over a new value. Other keys wait for the next start.
+    /// SIGHUP applies a new value. Other keys need a restart.
     static let reloaded = KeyTraits(rawValue: 2)
 }
 
@@ -25,27 +25,27 @@ struct FileKey<Object: FileObject>: Sendable {
     let known: KnownKey
     /// Fills the property from the file's value, if there is one.
     let read: @Sendable (_ given: [String: Field], _ object: Field, inout Object) -> Void
-    /// Nil: the key is left out.
+    /// Returns nil if the key is to be omitted.
     let show: @Sendable (Object) -> ShownValue?
     let secrets: @Sendable (Object) -> [String]
-    /// Takes over what SIGHUP may change.
+    /// Copies the value from `new` if the key is reloadable.
     let reload: @Sendable (inout Object, _ new: Object) -> Void
 
     /// - Parameters:
     ///   - path: the property. Its initial value is the default.
-    ///   - required: what to write if the key is missing; nil if it may be.
-    ///   - usual: the default as the manual describes it, if the property's initial value does not tell.
-    ///   - from: the default if it depends on other keys.
+    ///   - required: the suggestion if the key is missing; nil for an optional key.
+    ///   - defaultText: describes the default in the manual, if it is not the property's initial value.
+    ///   - from: computes a default that depends on other keys.
     ///   - help: one sentence for the manual.
     init<Value>(
         _ name: String, _ path: WritableKeyPath<Object, Value> & Sendable, _ kind: Kind<Value>,
-        is traits: KeyTraits = [], required: String? = nil, usual: String? = nil,
+        is traits: KeyTraits = [], required: String? = nil, defaultText: String? = nil,
         from: (@Sendable (Object) -> Value)? = nil, _ help: String
     ) {
         let initial = kind.show(Object()[keyPath: path])?.description ?? "none"
         let summary =
             required != nil
-            ? "required" : usual.map { $0.hasPrefix("required") ? $0 : "default: \($0)" } ?? "default \(initial)"
+            ? "required" : defaultText.map { $0.hasPrefix("required") ? $0 : "default: \($0)" } ?? "default \(initial)"
         known = KnownKey(
             name: name, isTaurus: traits.contains(.taurus), summary: "\(kind.name), \(summary)", help: help,
             isList: kind.isList, members: kind.members)
@@ -68,12 +68,12 @@ struct FileKey<Object: FileObject>: Sendable {
         }
     }
 
-    /// A key that may be missing without a default.
+    /// A key whose property is optional.
     init<Value>(
         _ name: String, _ path: WritableKeyPath<Object, Value?> & Sendable, _ kind: Kind<Value>,
-        is traits: KeyTraits = [], required: String? = nil, usual: String? = nil, _ help: String
+        is traits: KeyTraits = [], required: String? = nil, defaultText: String? = nil, _ help: String
     ) {
-        self.init(name, path, kind.optional, is: traits, required: required, usual: usual, help)
+        self.init(name, path, kind.optional, is: traits, required: required, defaultText: defaultText, help)
     }
 }
 
@@ -84,14 +84,14 @@ extension FileObject {
 }
 
 extension Optional {
-    /// A property of an object that may be missing; then it cannot be set.
+    /// Makes a writable key path through an optional. Writing has no effect while the optional is nil.
     subscript<Value>(_ path: WritableKeyPath<Wrapped, Value> & Sendable) -> Value? {
         get { self?[keyPath: path] }
         set { if let newValue { self?[keyPath: path] = newValue } }
     }
 }
 
-/// A value as a configuration file has it.
+/// A configuration value for display and comparison.
 public enum ShownValue: Hashable, Sendable, CustomStringConvertible {
     case flag(Bool)
     case integer(Int)

@@ -1,8 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-/// A kind of value: how it is read from the file, and shown again.
+/// The type of a key's value: how it is parsed and displayed.
 struct Kind<Value: Sendable>: Sendable {
-    /// For the manual.
+    /// The type's name in the manual.
     var name: String
     var isList = false
     /// The keys of an object, or of each object in a list.
@@ -10,9 +10,9 @@ struct Kind<Value: Sendable>: Sendable {
     /// Returns nil if the key is to be omitted.
     var show: @Sendable (Value) -> ShownValue?
     var parse: @Sendable (_ field: Field, _ default: Value?) throws(Malformed) -> Value
-    /// What must never appear in a log or leave the machine.
+    /// The parts of a value that must never appear in a log or leave the machine.
     var secrets: @Sendable (Value) -> [String] = { _ in [] }
-    /// What SIGHUP changes inside an object.
+    /// For an object, copies its reloadable keys.
     var reload: @Sendable (inout Value, _ new: Value) -> Void = { _, _ in }
 
     /// Returns nil for an invalid value, after reporting it.
@@ -38,7 +38,7 @@ struct Kind<Value: Sendable>: Sendable {
             })
     }
 
-    /// Another type for the same values in the file.
+    /// Maps the values to another Swift type.
     func converted<Other>(
         _ name: String, to make: @escaping @Sendable (Value) -> Other,
         from restore: @escaping @Sendable (Other) -> Value
@@ -56,7 +56,7 @@ let largestNumber = Int(Int32.max)
 
 extension Kind<Bool> {
     static let flag = Kind(name: "boolean", show: ShownValue.flag) { field, _ throws(Malformed) in
-        let message = "found \(field.node.found), wanted true or false"
+        let message = "found \(field.node.summary), wanted true or false"
         return switch field.node.value {
         case .bool(let flag): flag
         case .string("true"), .number("1"): try field.tolerate(message, "write true, without quotes", as: true)
@@ -118,7 +118,7 @@ extension Duration {
 extension Kind<Double> {
     static let fraction = Kind(name: "fraction", show: ShownValue.fraction) { field, _ throws(Malformed) in
         guard case .number(let literal) = field.node.value, let number = Double(literal), number.isFinite else {
-            throw Malformed("found \(field.node.found), wanted a number", "write it like 0.01, without quotes")
+            throw Malformed("found \(field.node.summary), wanted a number", "write it like 0.01, without quotes")
         }
         if number >= 0, number < 1 { return number }
         throw Malformed("\(number) is not a fraction from 0 to below 1", "one percent is 0.01")
@@ -131,7 +131,7 @@ extension Kind<LoggingLevel> {
 
 // MARK: - Texts
 
-/// Why a text is wrong, and what to write instead.
+/// Why a value is invalid, and what to write instead.
 public struct Malformed: Error, Hashable, Sendable {
     public var message: String
     public var suggestion: String
@@ -172,14 +172,14 @@ extension Kind<String> {
 
     /// The chain's rule for names; a 13th character, from a smaller alphabet, is allowed.
     static let account = Kind.text("account name", like: "myproducer1") { name throws(Malformed) in
-        let isRight = name.unicodeScalars.enumerated().allSatisfy { index, letter in
+        let isValid = name.unicodeScalars.enumerated().allSatisfy { index, letter in
             switch letter {
             case "1"..."5", ".", "a"..."j": index < 13
             case "k"..."z": index < 12
             default: false
             }
         }
-        if isRight, name.last != "." { return name }
+        if isValid, name.last != "." { return name }
         throw Malformed(
             "\(name.quoted) is not an account name",
             "those have up to 12 of a-z, 1-5 and '.', and do not end in '.'")
@@ -196,7 +196,7 @@ extension Kind<String> {
         }
     }
 
-    /// Without a port: a web page cannot make the API's own name stand for another address.
+    /// A name, without a port, for the API's check against DNS rebinding.
     static let hostName = Kind.text(like: "bp1.example.com") { name throws(Malformed) in
         guard let problem = Host.problem(with: name) else { return name }
         throw Malformed("\(name.quoted): \(problem)", "write a host's name, without a port")
@@ -234,14 +234,14 @@ extension Kind {
             parse: { field, _ throws(Malformed) in try field.list().compactMap { kind.read($0) } })
     }
 
-    /// A list in which nothing may stand twice.
+    /// A list without duplicates.
     static func set<Element: Hashable>(of kind: Kind<Element>) -> Kind where Value == [Element] {
         var set = list(of: kind, isShownEmpty: true)
         set.parse = { field, _ throws(Malformed) in
-            var places: [Element: Position] = [:]
+            var positions: [Element: Position] = [:]
             return try field.list().compactMap { item in
                 guard let value = kind.read(item) else { return nil }
-                guard let first = places.add(item.node.position, for: value) else { return value }
+                guard let first = positions.add(item.node.position, for: value) else { return value }
                 item.error("\(kind.show(value)?.description ?? "it") is listed twice, first at \(first)", "keep one")
                 return nil
             }
@@ -253,7 +253,7 @@ extension Kind {
 extension Kind where Value: FileObject {
     static var object: Kind { object(Value.keys) }
 
-    /// A wrong object is read, too, so that a list keeps its indices.
+    /// An invalid object still yields a value, so that a list keeps its indices.
     static func object(_ keys: [FileKey<Value>]) -> Kind {
         Kind(
             name: "object", members: keys.map(\.known),

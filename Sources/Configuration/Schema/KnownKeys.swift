@@ -1,6 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-/// What the manual and the messages about unknown keys say of a key.
+/// Describes a key for the manual and for messages about unknown keys.
 struct KnownKey: Sendable {
     let name: String
     let isTaurus: Bool
@@ -15,7 +15,7 @@ struct KnownKey: Sendable {
 
 /// The keys of one kind of object.
 struct KnownKeys: Sendable {
-    /// Those of EOSIO-Taurus first.
+    /// The keys of EOSIO-Taurus come first.
     private let keys: [KnownKey]
 
     init(_ keys: [KnownKey]) { self.keys = keys.filter(\.isTaurus) + keys.filter { !$0.isTaurus } }
@@ -24,7 +24,7 @@ struct KnownKeys: Sendable {
 
     static let root = KnownKeys(Configuration.keys.map(\.known))
 
-    /// All objects with their paths, to find a key that is right but in the wrong place.
+    /// All objects with their paths, to recognize a known key in the wrong object.
     static let objects = [("the top level", root)] + root.inner(below: "")
 
     /// The path of every key but those of objects, such as `peers[].address`.
@@ -42,9 +42,9 @@ struct KnownKeys: Sendable {
         }
     }
 
-    /// Whether an unknown key can be ignored, as EOSIO-Taurus does with all of them: it stands beside keys of Taurus, and is neither
-    /// a typing error nor a key that belongs elsewhere. In an object that only prodha has, every key is meant for prodha.
-    /// - Parameter present: the known keys of the same object, none of which can be meant.
+    /// Whether an unknown key can be ignored as a note. EOSIO-Taurus ignores all unknown keys. prodha does so only in
+    /// objects that Taurus also has, and only if the key looks neither misspelled nor misplaced.
+    /// - Parameter present: the known keys that the object already has, which a misspelling cannot mean.
     func isNote(_ member: DocumentNode.Member, beside present: Set<String>) -> Bool {
         guard keys.contains(where: \.isTaurus) else { return false }
         let isPlain =

@@ -1,6 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-// Where something listens or is reached: "host:port" and URLs.
+// Parsing and comparing network addresses: "host:port" and URLs.
 
 import Glibc
 
@@ -16,7 +16,7 @@ public struct HostPort: Hashable, Sendable, Codable, CustomStringConvertible {
         self.port = port
     }
 
-    /// Reads `host:port`; an IPv6 address stands in brackets: `[2001:db8::1]:8988`.
+    /// Parses `host:port`. An IPv6 address must be in brackets: `[2001:db8::1]:8988`.
     public init(parsing text: String) throws(Malformed) {
         let example = "write host:port, like bp1.example.com:8988"
         let bracketed = "write [2001:db8::1]:8988"
@@ -51,7 +51,7 @@ public struct HostPort: Hashable, Sendable, Codable, CustomStringConvertible {
         port = number
     }
 
-    /// Until the value is read.
+    /// A placeholder until the value is read from the file.
     static let unknown = HostPort(host: "", port: 0)
 
     /// `host:port`, an IPv6 address in brackets.
@@ -60,13 +60,13 @@ public struct HostPort: Hashable, Sendable, Codable, CustomStringConvertible {
     }
 
     /// Whether only this machine reaches it: `localhost`, 127.0.0.0/8, ::1.
-    public var isLoopback: Bool { Host.key(host) == "localhost" }
+    public var isLoopback: Bool { Host.canonical(host) == "localhost" }
     /// Whether it stands for every address of this machine: 0.0.0.0 and ::.
     public var isWildcard: Bool { host == "0.0.0.0" || host == "::" }
 
-    /// Whether one machine cannot have listeners at both addresses.
+    /// Whether listeners on both addresses would conflict on one machine.
     func collides(with other: HostPort) -> Bool {
-        port == other.port && (isWildcard || other.isWildcard || Host.key(host) == Host.key(other.host))
+        port == other.port && (isWildcard || other.isWildcard || Host.canonical(host) == Host.canonical(other.host))
     }
 }
 
@@ -135,7 +135,7 @@ public struct ServiceURL: Hashable, Sendable, Codable, CustomStringConvertible {
 
     /// `http://host:port/path`, the port always written; `unix:/path` for a socket.
     public var description: String { unixSocket == nil ? "\(scheme.rawValue)://\(place)\(path)" : place }
-    /// Whether nobody can read a token on its way there: it goes by TLS, or stays on this machine.
+    /// Whether it is safe to send a token to this URL: it uses TLS or loopback.
     public var keepsSecrets: Bool { scheme == .https || endpoint.isLoopback }
 
     /// The same port on this machine.
@@ -155,16 +155,15 @@ enum Port {
 }
 
 enum Host {
-    /// The same for all spellings of a host: lower case, the shortest form of an IPv6 address, no dot at the end of a name,
-    /// `localhost` for every loopback address.
-    static func key(_ host: String) -> String {
+    /// The canonical form for comparisons: lower case, shortest IPv6 form, no final dot, `localhost` for all loopback.
+    static func canonical(_ host: String) -> String {
         let name = host.hasSuffix(".") ? host.dropLast().lowercased() : host.lowercased()
         let shortest = shortestIPv6(name) ?? name
         let isLoopback = shortest == "localhost" || shortest == "::1" || isIPv4(shortest) && shortest.hasPrefix("127.")
         return isLoopback ? "localhost" : shortest
     }
 
-    /// Nil: no IPv6 address without a zone.
+    /// Returns nil unless the text is an IPv6 address without a zone.
     private static func shortestIPv6(_ text: String) -> String? {
         var address = in6_addr()
         guard !text.utf8.contains(0), inet_pton(AF_INET6, text, &address) == 1 else { return nil }
@@ -191,7 +190,7 @@ enum Host {
 
     static func isIPv4(_ text: String) -> Bool {
         var address = in_addr()
-        // C's text ends at a NUL, ours does not.
+        // inet_pton would ignore everything after a NUL.
         return !text.utf8.contains(0) && inet_pton(AF_INET, text, &address) == 1
     }
 

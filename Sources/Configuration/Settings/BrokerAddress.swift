@@ -1,6 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-/// Where a message broker is, and who connects: `amqp://user:password@host:port/vhost`.
+/// The address and login of a message broker: `amqp://user:password@host:port/vhost`.
 public struct BrokerAddress: Hashable, Sendable, CustomStringConvertible {
     public var isTLS = false
     public var user = "guest"
@@ -10,8 +10,7 @@ public struct BrokerAddress: Hashable, Sendable, CustomStringConvertible {
 
     init() {}
 
-    /// Reads an address (https://www.rabbitmq.com/docs/uri-spec). Reserved characters in names stand as %XX. No error has
-    /// the password in it.
+    /// Parses a URI as in https://www.rabbitmq.com/docs/uri-spec. Error messages never contain the password.
     init(parsing text: String) throws(Malformed) {
         func wrong(_ message: String) -> Malformed {
             Malformed(message, "write amqp://user:password@broker.example.com:5672/vhost")
@@ -29,7 +28,7 @@ public struct BrokerAddress: Hashable, Sendable, CustomStringConvertible {
             guard !path.contains("/"), let name = Self.decoded(path), name.utf8.count <= 255 else {
                 throw wrong("the virtual host after the last '/' is no name; a '/' in it is %2F")
             }
-            // RabbitMQ could have a virtual host with an empty name, which nobody means.
+            // The specification reads a final '/' as a virtual host with an empty name, but users mean the default.
             if !name.isEmpty { virtualHost = name }
             rest = rest[..<slash]
         }
@@ -45,7 +44,7 @@ public struct BrokerAddress: Hashable, Sendable, CustomStringConvertible {
         do throws(Malformed) {
             endpoint = try HostPort(parsing: hasPort ? String(rest) : "\(rest):\(isTLS ? 5671 : 5672)")
         } catch {
-            // Its message could contain a password, where the '@' was forgotten.
+            // The original message would contain the password if the '@' was forgotten.
             throw wrong("the address has no host, or its port is not a number from 1 to 65535")
         }
     }
@@ -78,7 +77,7 @@ public struct BrokerAddress: Hashable, Sendable, CustomStringConvertible {
         }.joined()
     }
 
-    /// An address with the password hidden.
+    /// The URI with the password masked.
     var shown: String {
         let path = virtualHost == "/" ? "" : "/" + Self.encoded(virtualHost)
         return "\(isTLS ? "amqps" : "amqp")://\(Self.encoded(user)):\(String.hidden)@\(endpoint)\(path)"

@@ -1,6 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-/// Everything a peer needs to know to run.
+/// The validated settings of a peer. The table `keys` describes each of them.
 public struct Configuration: FileObject, Hashable, Sendable {
     /// The path of the file as it was given to the loader.
     public var file = ""
@@ -9,38 +9,33 @@ public struct Configuration: FileObject, Hashable, Sendable {
 
     // MARK: Group
 
-    /// One of `peers`.
     public var selfID = 0
     public var peers: [Peer] = []
     public var quorumSize = 0
-    /// What a new group starts with; the replicated state decides from then on.
+    /// The initial state of a new group. Afterwards the replicated state decides.
     public var isActive = false
     public var loggingLevel = LoggingLevel.warning
-    /// Nil: plaintext.
+    /// Nil if peers connect in plaintext.
     public var tls: PeerTLS?
     public var requireTLS = false
     public var regionName = "default"
     /// All regions, this one included. Empty when the file has none.
     public var regions: [Region] = []
 
-    /// This peer comes to a group that exists.
     public var joins = false
-    /// The site where leadership belongs.
     public var preferredSite: String?
-    /// How long a peer of that site must have been well.
     public var returnHomeAfter = Duration.seconds(60)
 
     // MARK: Timing
 
     public var heartbeat = Duration.milliseconds(50)
     public var leadershipExpiry = Duration.milliseconds(750)
-    /// Nil where the file says how long a lease is.
+    /// The lower bound of the adaptive lease. Nil if the file sets `leadership_expiry_ms`.
     public var shortestLease: Duration?
     public var electionLower = Duration.milliseconds(250)
     public var electionUpper = Duration.milliseconds(500)
     public var snapshotDistance = 7200
     public var maxClockDrift = 0.01
-    /// Zero: never ask the other regions.
     public var returnGate = Duration.milliseconds(10_000)
 
     // MARK: This machine
@@ -48,37 +43,32 @@ public struct Configuration: FileObject, Hashable, Sendable {
     public var apiListen = HostPort.unknown
     public var apiHostNames: [String] = []
     public var apiUnixSocket: UnixSocket?
-    /// Nil: plain HTTP.
     public var apiTLS: APITLS?
     public var tokenFile: String?
     public var readTokenFile: String?
     public var dataDirectory = ""
-    /// A program and its arguments. Empty: none.
     public var onChange: [String] = []
     public var hasExternalControl = false
     public var nodeos = NodeosSettings()
-    /// Nil: no message queue.
     public var amqp: QueueSettings?
 
-    /// This peer's own entry.
     public var selfPeer: Peer? { peers.first { $0.id == selfID } }
-    /// The authority that tools trust for APIs. Nil: those that the system trusts.
+    /// The CA that tools trust for APIs. Nil selects the system's trust store.
     public var apiAuthorityFile: String? { apiTLS?.caFile }
 
-    /// What tools need to find every peer.
     public var directory: PeerDirectory {
         PeerDirectory(
             file: file, regionName: regionName, quorumSize: quorumSize, peers: peers, regions: regions,
             apiAuthorityFile: apiAuthorityFile, apiTokenFile: tokenFile)
     }
 
-    /// In the form of its file, with all defaults and without secrets.
+    /// The settings by key, with defaults filled in and secrets masked.
     public var shown: [String: ShownValue] { shown(Self.keys) }
 
-    /// What must not be in any text that leaves this machine.
+    /// Strings that must be redacted from any text that leaves this machine.
     public var secrets: [String] { Self.keys.flatMap { $0.secrets(self) } }
 
-    /// With those values of `new` that SIGHUP may change.
+    /// Returns a copy with the reloadable keys taken from `new`.
     public func reloaded(from new: Configuration) -> Configuration {
         var result = self
         for key in Self.keys { key.reload(&result, new) }
@@ -94,7 +84,7 @@ public struct Configuration: FileObject, Hashable, Sendable {
             required: "write more than half of the number of peers",
             "How many peers elect a leader and commit an entry: more than half of the peers, less than all."),
         FileKey(
-            "self", \.selfID, .integer, is: .taurus, usual: "the one of --self",
+            "self", \.selfID, .integer, is: .taurus, defaultText: "the value of --self",
             "The id of this peer, one of those in `peers`."),
         FileKey(
             "logging_level", \.loggingLevel, .loggingLevel, is: .taurus,
@@ -104,30 +94,32 @@ public struct Configuration: FileObject, Hashable, Sendable {
             "The time between two messages to an idle peer, less than `leadership_expiry_ms`."),
         FileKey(
             "leadership_expiry_ms", \.leadershipExpiry, .milliseconds(1...longestLease), is: .taurus,
-            usual: "750, or 3 heartbeats if that is more",
+            defaultText: "750, or 3 heartbeats if that is more",
             // A lease must outlive a lost heartbeat.
             from: { min(.milliseconds(longestLease), max(.milliseconds(750), $0.heartbeat * 3)) },
             "How long a lease lasts, up to 60000. If it is not given, leaders whose peers answer fast take a shorter one, of 300 or 6 "
                 + "heartbeats."),
         FileKey(
             "election_timeout_lower_bound_ms", \.electionLower, .milliseconds(1...largestNumber), is: .taurus,
-            usual: "250, or 5 heartbeats if that is more", from: \.usualElectionLower, "The shortest election timer."),
+            defaultText: "250, or 5 heartbeats if that is more", from: \.defaultElectionLower,
+            "The shortest election timer."),
         FileKey(
             "election_timeout_upper_bound_ms", \.electionUpper, .milliseconds(1...largestNumber), is: .taurus,
-            usual: "twice the lower bound", from: { $0.electionLower * 2 }, "The longest election timer."),
+            defaultText: "twice the lower bound", from: { $0.electionLower * 2 }, "The longest election timer."),
         FileKey(
             "snapshot_distance", \.snapshotDistance, .integer(1...largestNumber, isLimitOfTaurus: true), is: .taurus,
             "The number of committed entries between two snapshots, and of those kept behind a snapshot."),
         FileKey("enable_ssl", \.usesTLS, .flag, is: .taurus, "Mutual TLS between peers."),
         FileKey(
             "server_cert_file", \.tls[\.certificateFile], .conditionalFile, is: [.taurus, .reloaded],
-            usual: "required with enable_ssl", "This peer's certificate in PEM, with intermediate ones behind it."),
+            defaultText: "required with enable_ssl",
+            "This peer's certificate in PEM, followed by any intermediate ones."),
         FileKey(
             "server_key_file", \.tls[\.keyFile], .conditionalFile, is: [.taurus, .reloaded],
-            usual: "required with enable_ssl", "The private key of that certificate, in PEM."),
+            defaultText: "required with enable_ssl", "The private key of that certificate, in PEM."),
         FileKey(
             "root_cert_file", \.tls[\.rootFile], .conditionalFile, is: [.taurus, .reloaded],
-            usual: "required with enable_ssl", "The authorities of the peers' certificates, in PEM."),
+            defaultText: "required with enable_ssl", "The authorities of the peers' certificates, in PEM."),
         FileKey(
             "allowed_ssl_subject_names", \.tls[\.allowedSubjectNames],
             .list(of: .text(like: "/CN=bp01"), isShownEmpty: true), is: [.taurus, .reloaded],
@@ -136,11 +128,10 @@ public struct Configuration: FileObject, Hashable, Sendable {
         FileKey("region", \.regionName, .place("region"), "The region's name, the same on all its peers."),
         FileKey(
             "joins", \.joins, .flag,
-            "This peer comes to a group that exists (`prodha member add`), and never begins one."),
+            "This peer joins an existing group (`prodha member add`) and never bootstraps one."),
         FileKey(
             "preferred_site", \.preferredSite, .place("site"),
-            "The site where leadership belongs: it returns there by itself, at most once in ten times `return_home_after_ms`."
-        ),
+            "The site to which leadership returns automatically, at most once in ten times `return_home_after_ms`."),
         FileKey(
             "return_home_after_ms", \.returnHomeAfter, .milliseconds(1...largestNumber),
             "How long a peer of the preferred site must have been able to lead before leadership returns to it."),
@@ -151,10 +142,10 @@ public struct Configuration: FileObject, Hashable, Sendable {
             "The members of the group, 3 to 128."),
         FileKey(
             "regions", \.regions, .list(of: .object),
-            "All regions, so that peers and commands find those of the others."),
+            "All regions, so that peers and commands can find the peers of other regions."),
         FileKey(
             "data_dir", \.dataDirectory, .text("path", like: "/var/lib/prodha/east-1"),
-            usual: "$STATE_DIRECTORY/REGION-ID, or without that variable ./data/REGION-ID",
+            defaultText: "$STATE_DIRECTORY/REGION-ID, or without that variable ./data/REGION-ID",
             "The folder for durable data; --data-dir overrides it."),
         FileKey(
             "on_change", \.onChange, .program,
@@ -177,7 +168,7 @@ public struct Configuration: FileObject, Hashable, Sendable {
 
     private static let apiKeys: [FileKey<Configuration>] = [
         FileKey(
-            "listen", \.apiListen, .address, usual: "127.0.0.1 and the port of this peer's API",
+            "listen", \.apiListen, .address, defaultText: "127.0.0.1 and the port of this peer's API",
             "Where this peer serves HTTP."),
         FileKey(
             "host_names", \.apiHostNames, .list(of: .hostName),
@@ -185,7 +176,7 @@ public struct Configuration: FileObject, Hashable, Sendable {
         ),
         FileKey("unix_socket", \.apiUnixSocket, .unixSocket, "A unix socket on which the API is served, too."),
         FileKey(
-            "unix_socket_mode", \.apiUnixSocket[\.mode], .socketMode, usual: "0600",
+            "unix_socket_mode", \.apiUnixSocket[\.mode], .socketMode, defaultText: "0600",
             "The permissions of the socket, in octal."),
         FileKey(
             "token_file", \.tokenFile, .file(.required), is: .reloaded, "The bearer tokens of operators."),
@@ -198,7 +189,7 @@ public struct Configuration: FileObject, Hashable, Sendable {
     /// A failover waits for the longest lease that was ever granted, so a typing error must not make it an hour.
     private static let longestLease = 60_000
 
-    var usualElectionLower: Duration { max(.milliseconds(250), heartbeat * 5) }
+    var defaultElectionLower: Duration { max(.milliseconds(250), heartbeat * 5) }
 
     private var usesTLS: Bool {
         get { tls != nil }
@@ -206,7 +197,7 @@ public struct Configuration: FileObject, Hashable, Sendable {
     }
 }
 
-/// How much is logged, by the numbers of Taurus.
+/// The log level, numbered as in Taurus.
 public enum LoggingLevel: Int, Hashable, Sendable {
     case error = 2
     case warning = 3
@@ -217,12 +208,12 @@ public enum LoggingLevel: Int, Hashable, Sendable {
     public init(number: Int) { self = Self(rawValue: min(max(number, 2), 6)) ?? .all }
 }
 
-/// Mutual TLS between peers. Relative paths count from the working directory, as with Taurus.
+/// Mutual TLS between peers. As in Taurus, paths are relative to the working directory.
 public struct PeerTLS: Hashable, Sendable {
     public var certificateFile = ""
     public var keyFile = ""
     public var rootFile = ""
-    /// Subjects on one line, common names or alternative names. Empty: no peer may connect.
+    /// One-line subjects, common names or alternative names. If the list is empty, no peer may connect.
     public var allowedSubjectNames: [String] = []
 }
 
@@ -244,7 +235,7 @@ public struct APITLS: FileObject, Hashable, Sendable {
             "client_ca_file", \.clientCAFile, .file(), is: .reloaded,
             "Clients with a certificate of this authority are operators."),
         FileKey(
-            "ca_file", \.caFile, .file(), is: .reloaded, usual: "what the system trusts",
+            "ca_file", \.caFile, .file(), is: .reloaded, defaultText: "what the system trusts",
             "The authority that commands and other regions' peers trust for the APIs of this file."),
     ]
 }
@@ -254,7 +245,6 @@ public struct UnixSocket: Hashable, Sendable {
     /// In bytes; the system allows a few more.
     public static let longestPath = 100
 
-    /// Whether a socket can be there: an absolute path that is not too long.
     public static func isPath(_ text: String) -> Bool { text.hasPrefix("/") && text.utf8.count <= longestPath }
 
     public var path = ""
@@ -262,7 +252,7 @@ public struct UnixSocket: Hashable, Sendable {
     public var mode: UInt32 = 0o600
 }
 
-// MARK: - Kinds of values that one key has
+// MARK: - Value kinds of individual keys
 
 extension Kind<UnixSocket> {
     static let unixSocket = Kind.text("path", like: "/run/prodha/1.sock", show: \.path) { path throws(Malformed) in
@@ -293,13 +283,13 @@ extension Kind<[String]> {
         var program = Kind.list(of: .text(like: "/usr/local/bin/notify"))
         program.parse = { [list = program.parse] field, _ throws(Malformed) in
             let command = try list(field, nil)
-            guard field.findings.isRight(field.path) else { return [] }
+            guard field.findings.isValid(field.path) else { return [] }
             guard let path = command.first, path.hasPrefix("/") else {
                 throw Malformed(
                     command.first.map { "\($0.quoted) is no absolute path" } ?? "it names no program",
                     "write the program's absolute path first, then its arguments, each as a text of its own")
             }
-            // A peer must not stop because its pager does not work.
+            // This is only a warning: a broken notification hook must not stop a peer.
             if field.findings.checksFiles, !FileAccess.isExecutable(path) {
                 field.warn(
                     "\(path.quoted) cannot be run by this user, so nobody will be told of changes",
@@ -310,7 +300,7 @@ extension Kind<[String]> {
         program.show = { command in
             command.first.map { .list([.text($0)] + command.dropFirst().map { _ in .text(String.hidden) }) }
         }
-        // Short words in lower case, such as `production`, are no secrets.
+        // Short lower-case arguments, such as `production`, are not treated as secrets.
         program.secrets = { command in
             command.dropFirst().filter { $0.utf8.count >= 16 || !$0.utf8.allSatisfy { (0x61...0x7A).contains($0) } }
         }

@@ -22,12 +22,10 @@ public struct NodeosSettings: FileObject, Hashable, Sendable {
 
     /// The signature gate.
     public struct Signer: Hashable, Sendable {
-        /// A key for blocks, and who has its private part.
+        /// A block-signing key and the location of its private key.
         public struct Key: Hashable, Sendable {
             public enum Source: Hashable, Sendable {
-                /// A private key in a file, by its path.
                 case file(String)
-                /// A keosd that signs.
                 case keosd(ServiceURL)
             }
 
@@ -35,7 +33,7 @@ public struct NodeosSettings: FileObject, Hashable, Sendable {
             public var source: Source
         }
 
-        /// A key as the file has it.
+        /// A key as written in the file, before validation.
         struct Entry: Hashable, Sendable {
             var publicKey: PublicKey?
             var keyFile: String?
@@ -76,10 +74,10 @@ public struct NodeosSettings: FileObject, Hashable, Sendable {
     static let keys: [FileKey<NodeosSettings>] = [
         FileKey("http", \.http, .nodeosURL, "The HTTP API of the local nodeos, with chain_api and producer_api."),
         FileKey(
-            "producer_http", \.producerHTTP, .url, usual: "the one of nodeos.http",
+            "producer_http", \.producerHTTP, .url, defaultText: "the one of nodeos.http",
             "Where its producer API is, if that has an address of its own by `http-category-address`."),
         FileKey(
-            "producers", \.producers, .producers, usual: "all",
+            "producers", \.producers, .producers, defaultText: "all",
             "The producers whose blocks the group guards, on a chain with other producers, too."),
         FileKey("p2p", \.p2p, .object, "The p2p gate."),
         FileKey("signer", \.signer, .object, "The signature gate."),
@@ -107,7 +105,7 @@ extension NodeosSettings.P2P: FileObject {
 extension NodeosSettings.Signer: FileObject {
     static let keys: [FileKey<Self>] = [
         FileKey(
-            "listen", \.listen, .address, usual: "127.0.0.1 and the port of the API + 1000",
+            "listen", \.listen, .address, defaultText: "127.0.0.1 and the port of the API + 1000",
             "Where nodeos asks for signatures, on loopback only."),
         FileKey("public_key", \.first.publicKey, .publicKey, required: Entry.sample, Entry.publicKeyHelp),
         FileKey("key_file", \.first.keyFile, .file(), Entry.keyFileHelp),
@@ -150,7 +148,7 @@ extension NodeosSettings.Finalizer: FileObject {
     ]
 }
 
-// MARK: - Kinds of values that one key has
+// MARK: - Value kinds of individual keys
 
 private let copyFinalizerKey = "copy it from signature-provider in nodeos's config.ini: PUB_BLS_..."
 
@@ -171,7 +169,7 @@ extension Kind<NodeosSettings.Producers> {
             show: { if case .only(let list) = $0 { names.show(list) } else { nil } },
             parse: { field, _ throws(Malformed) in
                 let list = try names.parse(field, nil)
-                guard list.isEmpty, field.findings.isRight(field.path) else { return .only(list) }
+                guard list.isEmpty, field.findings.isValid(field.path) else { return .only(list) }
                 throw Malformed("the list is empty: no block would be guarded", "leave it out to guard every producer")
             })
     }
@@ -179,7 +177,7 @@ extension Kind<NodeosSettings.Producers> {
 
 extension Kind<HostPort> {
     static let p2pPeer = Kind.text("address", like: "seed.example.org:9876") { text throws(Malformed) in
-        // nodeos's p2p-peer-address may end in what the link is for.
+        // nodeos's p2p-peer-address allows these suffixes, so users may copy them.
         guard [":trx", ":blk"].contains(where: text.hasSuffix) else { return try HostPort(parsing: text) }
         throw Malformed(
             "\(text.quoted): the gate passes both blocks and transactions",
@@ -205,7 +203,7 @@ extension Kind<PublicKey> {
 }
 
 extension Kind<String> {
-    /// A key may have padding at its end, which the value has not.
+    /// Trailing `=` padding is accepted and removed.
     static let finalizerKey = Kind.text(like: "PUB_BLS_...") { text throws(Malformed) in
         if let key = FinalizerKey(text: text) { return key.description }
         guard !text.hasPrefix("PVT_") else {

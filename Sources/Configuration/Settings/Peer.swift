@@ -6,9 +6,8 @@ public struct Peer: FileObject, Hashable, Sendable {
     public var address = HostPort.unknown
     public var listeningPort = 0
     public var api = ServiceURL(scheme: .http, endpoint: .unknown)
-    /// Where it stands. Nil: the file does not say.
     public var site: String?
-    /// It votes and stores, and has no nodeos.
+    /// A witness votes and stores the log, and has no nodeos.
     public var isWitness = false
 
     public init() {}
@@ -21,19 +20,19 @@ public struct Peer: FileObject, Hashable, Sendable {
             "address", \.address, .address, is: .taurus, required: "write \"address\": \"host:port\"",
             "Where other peers connect to it; unique."),
         FileKey(
-            "listening_port", \.listeningPort, .port, is: .taurus, usual: "the port of its address",
+            "listening_port", \.listeningPort, .port, is: .taurus, defaultText: "the port of its address",
             from: \.address.port,
             "Where it listens for them, on all addresses of its machine."),
         FileKey(
-            "api", \.api, .peerAPI, usual: "the host of its address, and its listening port + 1000",
+            "api", \.api, .peerAPI, defaultText: "the host of its address, and its listening port + 1000",
             "Where its HTTP API is reached."),
         FileKey(
             "site", \.site, .place("site"),
-            "The site where it stands, the same for all that a power cut or a lost line would take at once."),
+            "The peer's site. Peers that one power or network failure would stop together share a site."),
         FileKey(
             "witness", \.isWitness, .flag,
-            "It votes and stores blocks and has no nodeos, so a small machine is enough. It leads only for the moment that it needs to "
-                + "pass on what it alone has."),
+            "It votes and stores blocks and has no nodeos, so a small machine is enough. "
+                + "It leads only briefly, to replicate entries that no other peer has."),
     ]
 }
 
@@ -74,22 +73,20 @@ public struct Region: FileObject, Hashable, Sendable {
     ]
 }
 
-/// What tools need to find every peer; also there when a file does not say which peer it is for.
+/// The part of a configuration that tools need to find every peer. It is available even if the file has no `self`.
 public struct PeerDirectory: Hashable, Sendable {
     public var file: String
     public var regionName: String
     public var quorumSize: Int
     public var peers: [Peer]
-    /// As `Configuration.regions`.
     public var regions: [Region]
-    /// As `Configuration.apiAuthorityFile`.
     public var apiAuthorityFile: String?
-    /// Operators of this machine may be able to read it.
+    /// Operators on this machine may have permission to read this file.
     public var apiTokenFile: String?
 }
 
 extension Kind<ServiceURL> {
-    /// Without a scheme it is https if the API of this file is.
+    /// A URL without a scheme is https if this file has `api.tls`.
     static let peerAPI = Kind(name: url.name, show: url.show) { field, _ throws(Malformed) in
         var api = try url.parse(field, nil)
         if case .string(let text) = field.node.value, !text.contains("://"), field.findings.has("api.tls") {

@@ -2,8 +2,8 @@
 
 import Vocabulary
 
-/// The `amqp` object: the message queue that transactions come from. The keys are those of EOSIO-Taurus's amqp_trx_plugin,
-/// without their `amqp-trx-` and with `_` for `-`.
+/// The `amqp` object: the message queue that transactions come from. The keys are those of EOSIO-Taurus's
+/// amqp_trx_plugin, without their `amqp-trx-` and with `_` for `-`.
 public struct QueueSettings: FileObject, Hashable, Sendable {
     public enum ReplyFormat: String, Hashable, Sendable, CaseIterable {
         case json
@@ -27,12 +27,12 @@ public struct QueueSettings: FileObject, Hashable, Sendable {
     public var ackMode = AckMode.inBlock
     public var replyFormat = ReplyFormat.json
     public var startsStopped = false
-    /// Nil: plaintext.
+    /// `checkQueue` sets this to nil unless the address is amqps.
     public var tls: TLS? = TLS()
 
     static let keys: [FileKey<Self>] = [
         FileKey(
-            "address", \.address, .broker, usual: "the one in the environment variable EOSIO_AMQP_ADDRESS",
+            "address", \.address, .broker, defaultText: "the one in the environment variable EOSIO_AMQP_ADDRESS",
             "The broker, as `amqp://user:password@host:port/vhost` or `amqps://...`."),
         FileKey("queue", \.queue, .queueName, "The queue, which must exist."),
         FileKey(
@@ -52,7 +52,7 @@ public struct QueueSettings: FileObject, Hashable, Sendable {
             "The connection ends after twice this time of silence from either side, 1 to 60."),
         FileKey(
             "root_cert_file", \.tls[\.rootFile], .text("path", like: "/etc/prodha/ca.pem"),
-            usual: "required with amqps",
+            defaultText: "required with amqps",
             "The authority that signs the broker's certificate, in PEM."),
         FileKey(
             "cert_file", \.tls[\.certificateFile], Kind<String>.text("path", like: "/etc/prodha/peer.pem").optional,

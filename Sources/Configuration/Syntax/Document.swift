@@ -27,7 +27,7 @@ struct DocumentNode: Equatable, Sendable {
     enum Value: Equatable, Sendable {
         case null
         case bool(Bool)
-        /// The literal as it stands in the file; it fits JSON's number grammar.
+        /// The literal as written in the file.
         case number(String)
         case string(String)
         case list([DocumentNode])
@@ -49,8 +49,8 @@ struct DocumentNode: Equatable, Sendable {
     /// Positions are not compared.
     static func == (left: Self, right: Self) -> Bool { left.value == right.value }
 
-    /// For a message: `the text "abc"`.
-    var found: String {
+    /// Describes the value in a message: `the text "abc"`.
+    var summary: String {
         switch value {
         case .null: "nothing"
         case .bool(let flag): "\(flag)"
@@ -78,7 +78,7 @@ struct SyntaxError: Error, Hashable {
 enum DocumentReader {
     /// The largest file that is read. A group's file has a few kilobytes.
     static let maximumBytes = 1 << 20
-    /// How deep objects and lists may nest; the deepest key of ours is at 5.
+    /// How deep objects and lists may nest. The deepest known key is at level 5.
     static let maximumDepth = 64
 
     enum Format: String {
@@ -114,7 +114,7 @@ enum DocumentReader {
         }
     }
 
-    /// By the ending of the file's name. With any other name, a document that begins with `{` is JSON.
+    /// The file name's extension decides. Without a known one, a document that begins with `{` is JSON.
     static func format(of file: String, _ scalars: [Unicode.Scalar]) -> Format {
         let name = file.lowercased()
         if name.hasSuffix(".json") { return .json }

@@ -39,7 +39,7 @@ struct YAMLReader {
         }
     }
 
-    /// Refuses what YAML forbids, and what ends a line in YAML 1.1 but not in 1.2 (U+0085, U+2028, U+2029).
+    /// Rejects characters that YAML forbids, and those that end a line only in YAML 1.1 (U+0085, U+2028, U+2029).
     static func checkCharacters(of scalars: [Unicode.Scalar]) throws(SyntaxError) {
         for (index, scalar) in scalars.enumerated() {
             switch scalar {
@@ -115,7 +115,7 @@ struct YAMLReader {
         case "", "~", "null", "Null", "NULL": .null
         case "true", "True", "TRUE": .bool(true)
         case "false", "False", "FALSE": .bool(false)
-        // What YAML 1.1 also takes for a number (010, 0x1F, 1_000, 1:30) is text, so that both formats agree.
+        // The other number forms of YAML 1.1 (010, 0x1F, 1_000, 1:30) are text, so that both formats agree.
         default: text.isJSONNumber ? .number(text) : .string(text)
         }
     }
