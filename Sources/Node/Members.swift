@@ -47,22 +47,20 @@ extension Configuration {
 }
 
 extension Node {
-    var peers: [Peer] { replica.state.members?.members.map(peer) ?? settings.peers }
+    var peers: [Peer] { replica.state.members?.members.map(peer) ?? configuration.peers }
 
     private func peer(_ member: GroupMembers.Member) -> Peer {
-        Peer(member, file: settings.peers.first { $0.id == member.id.value })
+        Peer(member, file: configuration.peers.first { $0.id == member.id.value })
     }
 
     /// Connects to the members as they are now.
     /// - Parameter change: what has just been applied.
     func followMembers(_ change: MemberChange? = nil) {
         guard let members = replica.state.members else { return }
-        let id = settings.raft.id
         if members.wasRemoved(id) { return removedFromGroup() }
         if change?.step == .release {
             // The removed peer keeps its link until it has had time to store the change.
-            let node = NIOLoopBound(self, eventLoop: eventLoop)
-            eventLoop.scheduleTask(in: .seconds(2)) { node.value.followMembers() }
+            eventLoop.assumeIsolated().scheduleTask(in: .seconds(2)) { self.followMembers() }
             return
         }
         var addresses: [PeerID: HostPort] = [id: settings.links.peers[id] ?? HostPort(host: "", port: 0)]

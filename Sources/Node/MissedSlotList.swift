@@ -5,7 +5,7 @@ import ProducerHA
 import Raft
 
 /// The latest missed slots, of the kept part of the log, and how many there were since this process started.
-struct MissedSlotList {
+struct MissedSlotList: MetricValue {
     static let kept = 100
 
     var watch: MissedSlotWatch
@@ -22,6 +22,10 @@ struct MissedSlotList {
 
     /// Those of before this process started.
     mutating func add(older: MissedSlotList) { latest = (older.latest + latest).suffix(Self.kept) }
+
+    func samples(_ name: String, _ labels: String) -> String {
+        MissedSlots.Cause.allCases.map { "\(name){\(labels),cause=\"\($0.rawValue)\"} \(counts[$0] ?? 0)\n" }.joined()
+    }
 }
 
 extension Node {

@@ -5,6 +5,7 @@ import Antelope
 import Configuration
 import DequeModule
 import Gate
+import Glibc
 import Logging
 import NIOCore
 import ProducerHA
@@ -25,20 +26,20 @@ final class Node {
     private(set) var replica: Replica
     private(set) var links: PeerLinks?
     /// nil when no nodeos is configured.
-    private(set) var attachment: NodeosAttachment?
+    var attachment: NodeosAttachment?
     /// What the other peers last reported of their nodeos.
     private(set) var nodeosReports: [PeerID: PeerReport.Nodeos] = [:] {
         didSet { replica.peersWithWellNodeos = Set(nodeosReports.filter { $0.value.isWell }.keys) }
     }
     var groupStatus = GroupStatus()
     /// nil when no other region is configured.
-    private(set) var beacon: RegionBeacon?
+    var beacon: RegionBeacon?
     /// Once the API is served.
     var forwarding: Forwarding?
     var access: Access
     var certificates = OwnCertificates()
     /// The settings that are in force.
-    private(set) var configuration: Configuration
+    var configuration: Configuration
     var distanceWarnings = OnceAMinute()
     var standstill = StandstillWatch()
     var wrongTokens = WrongTokens()
@@ -55,9 +56,10 @@ final class Node {
 
     /// Blocks that came in this turn of the loop.
     private var handedIn: [Replica.HandIn] = []
-    var blockWaiters = BlockWaiters()
-    var leadershipWaiters: [(deadline: Instant, promise: EventLoopPromise<LeadershipOutcome>)] = []
-    var transferWaiters: [EventLoopPromise<TransferOutcome>] = []
+    /// Their outcome is true if the block was committed in time.
+    let blockWaiters = Waiters<Bool>()
+    let leadershipWaiters = Waiters<LeadershipOutcome>()
+    let transferWaiters = Waiters<TransferOutcome>()
     /// The operation of an operator's transfer that is under way.
     var transferAsked: String?
     var maintenanceHandOvers = Backoff(first: .seconds(1), last: .seconds(30))
@@ -66,7 +68,7 @@ final class Node {
     var wasRemoved = false
     var missedSlots: MissedSlotList
 
-    private var lastNodeosWords = ""
+    private var lastNodeosText = ""
     /// The last term in which this peer recorded its leadership.
     var recordedTerm: Term = 0
 
@@ -78,11 +80,10 @@ final class Node {
     /// Work that was requested while actions were carried out.
     private var queue: Deque<(inout Replica, Instant) -> [Action]> = []
     private var isBusy = false
-    private let onFatal: (StoreError) -> Void
 
     init(
         eventLoop: any EventLoop, settings: NodeSettings, access: Access, replica: Replica,
-        store: StoreThread, events: EventStreams, logger: Logger, onFatal: @escaping (StoreError) -> Void
+        store: StoreThread, logger: Logger
     ) {
         self.eventLoop = eventLoop
         self.settings = settings
@@ -90,28 +91,30 @@ final class Node {
         configuration = settings.atStart
         self.replica = replica
         self.store = store
-        self.events = events
+        events = EventStreams(
+            eventLoop: eventLoop, region: settings.region, peer: settings.raft.id, session: settings.session,
+            hook: configuration.onChange.isEmpty ? nil : ChangeHook(configuration.onChange, logger: logger))
         self.logger = logger
-        self.onFatal = onFatal
         home = Home(configuration)
         missedSlots = MissedSlotList(replica.options.producers, after: replica.state.head)
     }
 
-    /// To be called before `start`.
-    func attach(_ attachment: NodeosAttachment) { self.attachment = attachment }
+    var id: PeerID { settings.raft.id }
+    var isLeader: Bool { replica.raft.role == .leader }
 
-    /// To be called before `start`.
-    func attach(_ beacon: RegionBeacon) { self.beacon = beacon }
-
+    /// Set `attachment` and `beacon` before this call.
     func start(links: PeerLinks) {
         self.links = links
         followMembers()
         replica.setWallClock(aheadBy: Clock.wallOffset())
         beacon?.start()
         scheduleWake()
-        reportRegularly()
+        let node = NIOLoopBound(self, eventLoop: eventLoop)
+        eventLoop.scheduleRepeatedTask(initialDelay: .milliseconds(200), delay: .seconds(1)) { _ in
+            node.value.runPeriodicTasks()
+        }
         transactions.start()
-        readLog()
+        scanLog()
     }
 
     // MARK: - Events
@@ -136,6 +139,7 @@ final class Node {
         scheduleWake()
         attachment?.follow(Clock.now())
         transactions.follow()
+        leaveLeadershipForFile()
         leaveLeadershipForMaintenance()
     }
 
@@ -144,10 +148,7 @@ final class Node {
     func commit(_ block: BlockRef, bytes: [UInt8]) -> EventLoopFuture<CommitAnswer> {
         let promise = eventLoop.makePromise(of: CommitAnswer.self)
         handedIn.append(Replica.HandIn(block, bytes: bytes) { promise.succeed($0) })
-        if handedIn.count == 1 {
-            let node = NIOLoopBound(self, eventLoop: eventLoop)
-            eventLoop.execute { node.value.handIn() }
-        }
+        if handedIn.count == 1 { eventLoop.assumeIsolated().execute(handIn) }
         return promise.futureResult
     }
 
@@ -167,7 +168,18 @@ final class Node {
         return promise.futureResult
     }
 
-    func shutDown() { perform { $0.shutDown(at: $1) } }
+    /// Changes the region's state. A change that stops production first waits for the commit of a signed block, because
+    /// nodeos would otherwise be left with a block that nobody else has.
+    @discardableResult
+    func changeRegion(_ change: RegionChange) -> EventLoopFuture<ChangeAnswer> {
+        let region = replica.state.region
+        let produces = region.activity == .active && !region.isPaused
+        let stops = produces && (change.activity != .active || change.isPaused)
+        guard stops, let attachment, isLeader else { return self.change(.region(change)) }
+        guard !isHandingOver else { return eventLoop.makeSucceededFuture(.refused(.busy)) }
+        return attachment.drain().assumeIsolated().flatMap { self.change(.region(change)) }
+            .always { _ in attachment.undrain() }.nonisolated()
+    }
 
     /// A peer of another region reported that region's state, `age` ago.
     func hear(_ report: RegionReport, from teller: PeerID, age: Duration = .zero) {
@@ -181,24 +193,6 @@ final class Node {
 
     func bootstrap(_ bootstrap: Replica.Bootstrap) { perform { $0.bootstrap(bootstrap, at: $1) } }
 
-    /// Transfers leadership after all signed blocks are committed.
-    /// - Parameter drained: when nothing is signed any more; nil: just after the next block.
-    func handOver(to peer: PeerID, after drained: EventLoopFuture<Void>? = nil) {
-        guard let attachment, replica.raft.role == .leader else { return handle(.transfer(to: peer)) }
-        let node = NIOLoopBound(self, eventLoop: eventLoop)
-        (drained ?? attachment.drainAfterNextBlock()).whenComplete { _ in node.value.handle(.transfer(to: peer)) }
-    }
-
-    var isHandingOver: Bool {
-        replica.raft.transfer != nil || attachment.map { $0.isDraining || !$0.blockPromises.isEmpty } ?? false
-    }
-
-    func endDrainIfOver() {
-        if attachment?.isDraining == true, replica.raft.transfer == nil, !replica.isShuttingDown {
-            attachment?.undrain()
-        }
-    }
-
     func nodeosChanged(to status: NodeosStatus) {
         transactions.follow()
         attachment?.bootstrapGroup(Clock.now())
@@ -211,16 +205,14 @@ final class Node {
     }
 
     private func tellNodeos(_ status: NodeosStatus) {
-        let words = status.logText
-        guard words != lastNodeosWords else { return }
-        lastNodeosWords = words
-        announce(.nodeos, "nodeos \(words)")
+        guard status.logText != lastNodeosText else { return }
+        lastNodeosText = status.logText
+        announce(.nodeos, "nodeos \(lastNodeosText)")
     }
 
-    /// Takes the settings that can change while the process runs.
-    func takeOver(_ new: Configuration) { configuration = configuration.reloaded(from: new) }
+    func isLinked(to peer: PeerID) -> Bool { links?.links[peer]?.connectedSince != nil }
 
-    var linkedPeers: Int { links?.links.values.count { $0.connectedSince != nil } ?? 0 }
+    var linkedPeers: Int { links?.links.keys.count(where: isLinked) ?? 0 }
 
     func stored(_ report: StoreThread.Report) {
         switch report {
@@ -234,7 +226,10 @@ final class Node {
         case .failed(.full) where replica.isShuttingDown:
             // These writes were never acknowledged.
             logger.warning("ends with the disk full; the last writes are not kept")
-        case .failed(let error): onFatal(error)
+        case .failed(let error):
+            logger.error("\(error)")
+            // The stored data may be wrong, so skip the orderly shutdown. Other peers take over.
+            exit(Daemon.exitCode(error))
         }
     }
 
@@ -263,19 +258,15 @@ final class Node {
     }
 
     private func load(from first: LogIndex, through last: LogIndex, for peer: PeerID) {
-        let node = NIOLoopBound(self, eventLoop: eventLoop)
-        let eventLoop = eventLoop
-        store.entries(from: first, through: last, bytes: settings.raft.limits.appendBytes * 4) { result in
-            eventLoop.execute {
-                node.value.handle(.loaded((try? result.get()) ?? [], from: first, for: peer))
-            }
+        entries(from: first, through: last, bytes: settings.raft.limits.appendBytes * 4).assumeIsolated().whenComplete {
+            self.handle(.loaded((try? $0.get()) ?? [], from: first, for: peer))
         }
     }
 
     func headChanged(appliedAt: Int64?) {
-        guard let head = replica.state.head else { return }
+        guard replica.state.head != nil else { return }
         headAppliedAt = appliedAt
-        blockWaiters.resolve(through: head.block.number)
+        blockWaiters.resume(with: true)
     }
 
     // MARK: - Time
@@ -286,23 +277,14 @@ final class Node {
         if let timerDue, timerDue <= wake { return }
         timer?.cancel()
         timerDue = wake
-        let delay = max((wake - Clock.now()).inNanoseconds, 0)
-        let node = NIOLoopBound(self, eventLoop: eventLoop)
-        timer = eventLoop.scheduleTask(in: .nanoseconds(delay)) {
-            let node = node.value
-            node.timerDue = nil
-            if Clock.now() >= node.replica.nextWake { node.handle(.tick) } else { node.scheduleWake() }
+        timer = eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(max(wake - Clock.now(), .zero))) { [self] in
+            timerDue = nil
+            if Clock.now() >= replica.nextWake { handle(.tick) } else { scheduleWake() }
         }
     }
 
-    private func reportRegularly() {
-        let node = NIOLoopBound(self, eventLoop: eventLoop)
-        eventLoop.scheduleRepeatedTask(initialDelay: .milliseconds(200), delay: .seconds(1)) { _ in
-            node.value.report()
-        }
-    }
-
-    func report() {
+    /// Reports to the other peers and checks the conditions that no event announces. Runs once a second.
+    func runPeriodicTasks() {
         replica.setWallClock(aheadBy: Clock.wallOffset())
         let beginning = Clock.now()
         let report = PeerReport(
@@ -329,15 +311,6 @@ final class Node {
             if !attachment.isWell { tellNodeos(attachment.driver.status) }
         }
         transactions.follow()
-        let late = leadershipWaiters.filter { $0.deadline <= now }
-        leadershipWaiters.removeAll { $0.deadline <= now }
-        for waiter in late { waiter.promise.succeed(.stillFollows(replica.raft.leader)) }
-    }
-
-    func resolveLeadershipWaiters(_ outcome: LeadershipOutcome) {
-        let waiters = leadershipWaiters
-        leadershipWaiters = []
-        for waiter in waiters { waiter.promise.succeed(outcome) }
     }
 }
 
@@ -366,9 +339,7 @@ extension Node: PeerLinksOwner {
 
     func received(_ message: Message, from peer: PeerID) {
         heard[peer] = Clock.now()
-        if case .transferRequest(let term) = message, attachment != nil, term == replica.raft.term,
-            replica.raft.role == .leader
-        {
+        if case .transferRequest(replica.raft.term) = message, attachment != nil, isLeader {
             return isHandingOver ? () : handOver(to: peer)
         }
         handle(.received(message, from: peer))

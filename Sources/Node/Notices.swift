@@ -18,12 +18,11 @@ extension Node {
     }
 
     func note(_ notice: Notice) {
-        let id = settings.raft.id
         switch notice {
         case .becameLeader(let term):
             counters.electionsWon += 1
             announce(.role, "peer \(id) leads", ["term": JSONValue(term), "leader_id": JSONValue(id)])
-            resolveLeadershipWaiters(.leads)
+            leadershipWaiters.resume(with: .leads)
         case .lostLeadership(let term, let reason):
             counters.leadershipsLost += 1
             announce(.role, "peer \(id) stepped down: \(reason.text)", ["term": JSONValue(term)])
@@ -42,10 +41,10 @@ extension Node {
             // A second transfer that was refused says nothing about the first.
             if case .busy = outcome { return }
             recordFailedTransfer(outcome)
-            let waiters = transferWaiters
-            transferWaiters = []
-            for waiter in waiters { waiter.succeed(outcome) }
-            endDrainIfOver()
+            transferWaiters.resume(with: outcome)
+            if let attachment, attachment.isDraining, replica.raft.transfer == nil, !replica.isShuttingDown {
+                attachment.undrain()
+            }
         case .voteGained(let term):
             announce(.peer, "peer \(id) has a vote from term \(term) on", ["term": JSONValue(term)])
         case .writesLost(let has, let remembered, let peer):
@@ -84,8 +83,11 @@ extension Node {
             counters.blocksCommitted += 1
             headChanged(appliedAt: Clock.unixMilliseconds())
             if let block {
-                events.emit(
-                    EventLog.Commit(block: block, index: entry.index, term: entry.term, at: Clock.unixMilliseconds()))
+                let details: [String: JSONValue] = [
+                    "index": JSONValue(entry.index), "term": JSONValue(entry.term),
+                    "block_num": .integer(Int64(block.number)), "block_id": .string(block.id.hex),
+                ]
+                events.emit(.commit, "block \(block.number) is committed", details)
                 attachment?.applied(entry.payload, block)
             }
             transactions.applied(entry.payload)

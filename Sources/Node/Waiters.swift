@@ -1,50 +1,40 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import NIOCore
-import Raft
 
-// What callers wait for.
+/// Callers that wait for the same kind of event, such as a commit or the end of a transfer. Used on the event loop.
+final class Waiters<Outcome: Sendable> {
+    private var waiting: [(promise: EventLoopPromise<Outcome>, isReady: () -> Bool)] = []
 
-/// What became of a request for leadership.
-enum LeadershipOutcome: Sendable {
-    case leads
-    case stillFollows(PeerID?)
-    /// The leader says why not.
-    case refused(by: PeerID, why: String)
-}
+    var isEmpty: Bool { waiting.isEmpty }
+    /// Requests from outside must check this limit before they wait.
+    var isFull: Bool { waiting.count >= 1024 }
 
-/// Calls that wait for a block.
-struct BlockWaiters {
-    static let most = 1024
-
-    private var waiting: [(number: UInt32, id: UInt64, promise: EventLoopPromise<Bool>)] = []
-    private var nextID: UInt64 = 0
-
-    /// Waits until the block is committed: true, or until the time is over: false. nil when too many wait already.
-    mutating func wait(for number: UInt32, on eventLoop: any EventLoop) -> (id: UInt64, future: EventLoopFuture<Bool>)?
-    {
-        guard waiting.count < Self.most else { return nil }
-        nextID += 1
-        let promise = eventLoop.makePromise(of: Bool.self)
-        waiting.append((number, nextID, promise))
-        return (nextID, promise.futureResult)
+    /// Waits without a timeout, for events that have a deadline of their own.
+    func wait(on eventLoop: any EventLoop) -> EventLoopFuture<Outcome> {
+        let promise = eventLoop.makePromise(of: Outcome.self)
+        waiting.append((promise, { true }))
+        return promise.futureResult
     }
 
-    mutating func resolve(through number: UInt32) {
-        let done = waiting.filter { $0.number <= number }
-        guard !done.isEmpty else { return }
-        waiting.removeAll { $0.number <= number }
-        for waiter in done { waiter.promise.succeed(true) }
+    /// Returns `fallback` after the timeout. `resume` skips this caller while `isReady` is false.
+    func wait(
+        on eventLoop: any EventLoop, atMost timeout: TimeAmount, fallback: Outcome,
+        isReady: @escaping () -> Bool = { true }
+    ) -> EventLoopFuture<Outcome> {
+        let promise = eventLoop.makePromise(of: Outcome.self)
+        waiting.append((promise, isReady))
+        let timer = eventLoop.assumeIsolated().scheduleTask(in: timeout) {
+            self.waiting.removeAll { $0.promise == promise }
+            promise.succeed(fallback)
+        }
+        return promise.futureResult.always { _ in timer.cancel() }
     }
 
-    mutating func giveUpAll() {
-        let all = waiting
-        waiting = []
-        for waiter in all { waiter.promise.succeed(false) }
-    }
-
-    mutating func giveUp(_ id: UInt64) {
-        guard let at = waiting.firstIndex(where: { $0.id == id }) else { return }
-        waiting.remove(at: at).promise.succeed(false)
+    func resume(with outcome: Outcome, readyOrNot: Bool = false) {
+        // Remove them first, because a resumed caller may inspect this list or wait again.
+        let resumed = waiting.filter { readyOrNot || $0.isReady() }
+        waiting.removeAll { readyOrNot || $0.isReady() }
+        for waiter in resumed { waiter.promise.succeed(outcome) }
     }
 }

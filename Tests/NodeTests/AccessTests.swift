@@ -31,10 +31,11 @@ import Testing
         _ access: Access, _ headers: [String] = [], from origin: ClientOrigin = .loopback, subject: String? = nil,
         user: UInt32? = nil
     ) -> [Access.Verdict] {
-        [Access.Need.nothing, .reading, .operating].map {
-            access.verdict(
-                $0, .init(authorization: headers, clientSubject: subject, clientUser: user, origin: origin))
-        }
+        var request = Request(method: .GET, path: "/", headers: .init(headers.map { ("authorization", $0) }))
+        request.clientSubject = subject
+        request.clientUser = user
+        request.origin = origin
+        return [Access.Need.nothing, .reading, .operating].map { access.verdict($0, request) }
     }
 
     private let nobody = Access.Verdict.permitted(.nobody)
@@ -45,11 +46,11 @@ import Testing
         let closed = try access(Self.operatorToken, Self.readToken)
         let needs = [Access.Need.nothing, .reading, .inspecting, .operating]
         for (permission, most) in [(ForwardedCall.Permission.reading, 2), (.inspecting, 3), (.operating, 4)] {
-            var credentials = Access.Credentials()
-            credentials.origin = .network([10, 0, 0, 1])
-            credentials.voucher = Access.Voucher(permission: permission, from: "alice")
+            var request = Request(method: .GET, path: "/")
+            request.origin = .network([10, 0, 0, 1])
+            request.voucher = Access.Voucher(permission: permission, from: "alice")
             let permitted = needs.filter {
-                if case .permitted = closed.verdict($0, credentials) { true } else { false }
+                if case .permitted = closed.verdict($0, request) { true } else { false }
             }
             #expect(permitted.count == most, "\(permission): \(permitted)")
         }
@@ -72,8 +73,8 @@ import Testing
             }
             // Which of two counts nobody could tell.
             #expect(verdicts(both, [asOperator, asReader], from: origin)[2] == .tokenWrong)
-            #expect(verdicts(.open, from: origin) == [nobody, nobody, nobody])
-            #expect(verdicts(.open, [asReader], from: origin) == [nobody, nobody, nobody])
+            #expect(verdicts(Access(), from: origin) == [nobody, nobody, nobody])
+            #expect(verdicts(Access(), [asReader], from: origin) == [nobody, nobody, nobody])
         }
         #expect(verdicts(both, from: .loopback) == [nobody, nobody, .tokenMissing])
         #expect(verdicts(both, from: elsewhere) == [nobody, .tokenMissing, .tokenMissing])

@@ -1,23 +1,14 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import API
-import Antelope
-import ProducerHA
 import Raft
 import Testing
 
 @testable import Node
 
 @Suite struct EventLogTests {
-    private static let block: BlockRef = {
-        let bytes = try? BlockBuilder(startingAt: 7, timestamp: BlockTimestamp(slot: 1), producer: Name("p")).build()
-        return BlockRef(try! BlockHeader(parsingPrefixOf: bytes ?? []))
-    }()
-
     private func add(_ type: EventType, to log: inout EventLog) -> EventDocument {
-        guard type == .commit else { return log.add(type, "", [:], at: 0) }
-        log.add(EventLog.Commit(block: Self.block, index: log.last, term: 1, at: 0))
-        return log.lastCommit ?? log.add(.missed, "a commit is not the last event", [:], at: 0)
+        log.add(type, "", type == .commit ? ["block_id": "07"] : [:], at: 0)
     }
 
     @Test func aReaderGetsWhatCameSinceItsLastOne() {

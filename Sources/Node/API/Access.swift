@@ -60,16 +60,6 @@ struct Access {
         case notForThis
     }
 
-    /// What a request shows of its caller.
-    struct Credentials {
-        /// Every `Authorization` header that came.
-        var authorization: [String] = []
-        var clientSubject: String?
-        var clientUser: UInt32?
-        var origin = ClientOrigin.unknown
-        var voucher: Voucher?
-    }
-
     /// What another peer of the group says of a caller whose call it passes on.
     struct Voucher {
         var permission: ForwardedCall.Permission
@@ -83,43 +73,42 @@ struct Access {
         }
     }
 
-    private var operators: TokenList?
-    private var readers: TokenList?
-    /// Certificates or a unix socket are how operators come in.
-    private var hasOtherDoor = false
+    var operators: TokenList?
+    var readers: TokenList?
+    /// Operators can authenticate by a client certificate or by the unix socket.
+    var hasOtherDoor = false
 
-    /// Everybody who gets to the API may do all.
-    static let open = Access()
-
-    init(operators: TokenList? = nil, readers: TokenList? = nil, hasOtherDoor: Bool = false) {
-        (self.operators, self.readers, self.hasOtherDoor) = (operators, readers, hasOtherDoor)
-    }
-
+    /// Everybody who can reach the API may make every request.
     var isOpen: Bool { operators == nil && readers == nil && !hasOtherDoor }
 
-    init(_ configuration: Configuration) throws(TokenFileError) {
-        if let path = configuration.tokenFile { operators = try TokenList(file: path) }
-        if let path = configuration.readTokenFile { readers = try TokenList(file: path) }
+    static func load(_ configuration: Configuration) throws -> Access {
+        let operators = try configuration.tokenFile.map(TokenList.init(file:))
+        let readers = try configuration.readTokenFile.map(TokenList.init(file:))
         if let operators, let readers, operators.hasTokenOf(readers) {
             throw TokenFileError(
                 path: configuration.readTokenFile ?? "",
                 problem: "a token of it is also in \(configuration.tokenFile ?? ""): who may read could also operate")
         }
-        hasOtherDoor = configuration.apiTLS?.clientCAFile != nil || configuration.apiUnixSocket != nil
+        return Access(
+            operators: operators, readers: readers,
+            hasOtherDoor: configuration.apiTLS?.clientCAFile != nil || configuration.apiUnixSocket != nil)
     }
 
-    func verdict(_ need: Need, _ credentials: Credentials) -> Verdict {
+    func verdict(_ need: Need, _ request: Request) -> Verdict {
         if case .nothing = need { return .permitted(.nobody) }
-        if let voucher = credentials.voucher { return voucher.covers(need) ? .permitted(.vouched) : .notForThis }
-        if credentials.origin == .unixSocket { return .permitted(.user(credentials.clientUser)) }
-        if let subject = credentials.clientSubject { return .permitted(.certificate(subject: subject)) }
+        if let voucher = request.voucher as? Voucher {
+            return voucher.covers(need) ? .permitted(.vouched) : .notForThis
+        }
+        if request.origin == .unixSocket { return .permitted(.user(request.clientUser)) }
+        if let subject = request.clientSubject { return .permitted(.certificate(subject: subject)) }
         if isOpen { return .permitted(.nobody) }
-        guard let shown = credentials.authorization.first else {
+        let authorization = request.headers["authorization"]
+        guard let header = authorization.first else {
             // Who is on the machine may look. To change something more is needed there too.
-            if case .reading = need, credentials.origin.isLocal { return .permitted(.nobody) }
+            if case .reading = need, request.origin.isLocal { return .permitted(.nobody) }
             return .tokenMissing
         }
-        guard credentials.authorization.count == 1, let caller = caller(shown) else { return .tokenWrong }
+        guard authorization.count == 1, let caller = caller(header) else { return .tokenWrong }
         if case .operating = need, caller.isReader { return .notForThis }
         return .permitted(caller)
     }
@@ -127,11 +116,11 @@ struct Access {
     /// The most that the caller of this one may do, who may read.
     func permission(of request: Request) -> (ForwardedCall.Permission, Caller) {
         // What changes something is not for browsers.
-        if !request.isFromABrowser, case .permitted(let caller) = verdict(.operating, request.credentials) {
+        if !request.isFromABrowser, case .permitted(let caller) = verdict(.operating, request) {
             return (.operating, caller)
         }
-        if case .permitted(let caller) = verdict(.inspecting, request.credentials) { return (.inspecting, caller) }
-        if case .permitted(let caller) = verdict(.reading, request.credentials) { return (.reading, caller) }
+        if case .permitted(let caller) = verdict(.inspecting, request) { return (.inspecting, caller) }
+        if case .permitted(let caller) = verdict(.reading, request) { return (.reading, caller) }
         return (.reading, .nobody)
     }
 
@@ -172,26 +161,32 @@ struct WrongTokens {
 }
 
 extension NodeAPI {
-    /// `handler`, for those who may make the call.
-    func guarded(_ need: Access.Need, _ handler: @escaping Router.Handler) -> Router.Handler {
-        guarded(need) { request, _ in handler(request) }
+    func guarded(_ need: Access.Need, _ handler: @escaping Handler) -> Router.Handler {
+        guarded(need) { request, _ in try handler(request) }
     }
 
-    /// `handler`, for those who may make the call, and who they are.
+    /// Runs `handler` only for authorized callers, and turns the errors that it throws into responses.
     func guarded(
-        _ need: Access.Need, _ handler: @escaping (Request, Access.Caller) -> EventLoopFuture<Response>
+        _ need: Access.Need, _ handler: @escaping (Request, Access.Caller) throws -> Answer
     ) -> Router.Handler {
-        let api = self
-        return { request in
-            // Also what somebody followed a link to: it changes something.
-            if case .operating = need, request.isFromABrowser {
-                return api.answer(.error(.forbidden, message: "browsers may not make this call; nothing was done"))
-            }
-            return switch api.node.access.verdict(need, request.credentials) {
-            case .permitted(let caller): handler(request, caller)
-            case .tokenMissing: api.answer(.error(.unauthorized))
-            case .notForThis: api.answer(.error(.forbidden))
-            case .tokenWrong: api.refuseToken(request)
+        { request in
+            do {
+                // Following a link must not change anything.
+                if need == .operating, request.isFromABrowser {
+                    throw Rejection(.forbidden, "browsers may not make this call; nothing was done")
+                }
+                switch node.access.verdict(need, request) {
+                // The router serves HEAD wherever it serves GET.
+                case .permitted where need == .operating && request.method == .HEAD:
+                    throw Rejection(.forbidden, "a HEAD request must not change anything; nothing was done")
+                case .permitted(let caller): return try handler(request, caller)
+                case .tokenMissing: throw Rejection(.unauthorized)
+                case .notForThis: throw Rejection(.forbidden)
+                case .tokenWrong: return refuseToken(request)
+                }
+            } catch {
+                // Any other error means that the body, or a value in it, could not be parsed.
+                return answer((error as? Rejection ?? .malformed("\(error)")).response)
             }
         }
     }
@@ -219,20 +214,12 @@ extension NodeAPI {
             )
         }
         guard node.wrongTokens.begin() else { return answer(.error(.overloaded, message: "too many wrong tokens")) }
-        let node = NIOLoopBound(node, eventLoop: node.eventLoop)
-        return node.value.eventLoop.scheduleTask(in: WrongTokens.delay) {
-            node.value.wrongTokens.end()
-        }.futureResult.map { response }
+        return node.eventLoop.assumeIsolated().scheduleTask(in: WrongTokens.delay) { node.wrongTokens.end() }
+            .futureResult.map { response }
     }
 }
 
 extension Request {
-    fileprivate var credentials: Access.Credentials {
-        Access.Credentials(
-            authorization: headers["authorization"], clientSubject: clientSubject, clientUser: clientUser,
-            origin: origin, voucher: voucher as? Access.Voucher)
-    }
-
     /// Where the caller is, in words.
     var originText: String {
         if let voucher = voucher as? Access.Voucher { return voucher.from }

@@ -26,19 +26,9 @@ final class EventStreams {
         log = EventLog(session: session, region: region, peer: peer)
     }
 
-    /// Not for blocks that are committed.
     func emit(_ type: EventType, _ message: String, _ details: [String: JSONValue] = [:]) {
         let event = log.add(type, message, details, at: Clock.unixMilliseconds())
-        if let hook, type != .commit, type != .peer { hook.run(event) }
-        tell(event)
-    }
-
-    func emit(_ commit: EventLog.Commit) {
-        log.add(commit)
-        if !readers.isEmpty, let event = log.lastCommit { tell(event) }
-    }
-
-    private func tell(_ event: EventDocument) {
+        if let hook, type != .commit, type != .peer { hook.enqueue(event) }
         guard !readers.isEmpty else { return }
         untold.append((event.type, Self.frame(event)))
         guard untold.count == 1 else { return }
@@ -105,8 +95,7 @@ final class EventStreams {
 
     private func missed(before next: EventDocument?) -> EventDocument {
         var event = log.document(
-            log.last, .missed,
-            "events before this one are not kept any more, or were told by an earlier run of this peer", [:],
+            .missed, "events before this one are not kept any more, or were told by an earlier run of this peer", [:],
             at: Clock.unixMilliseconds())
         if let next { event.id = next.id }
         return event
@@ -131,27 +120,21 @@ final class EventStreams {
 
 extension NodeAPI {
     /// `events`: `?types=role,region` for some; `Last-Event-ID`, or `?after=`, to go on; `?once=true` for what is kept.
-    func events(_ request: Request) -> EventLoopFuture<Response> {
+    func events(_ request: Request) throws -> Answer {
         var types: Set<EventType>?
         if let text = request.query["types"] {
-            let words = text.split(separator: ",").map { EventType(rawValue: String($0)) }
-            let unknown = words.filter { !EventType.known.contains($0) }
-            guard unknown.isEmpty, !words.isEmpty else {
+            let named = text.split(separator: ",").map { EventType(rawValue: String($0)) }
+            guard named.allSatisfy(EventType.known.contains), !named.isEmpty else {
                 let known = EventType.known.map(\.rawValue).joined(separator: ", ")
-                return malformed("types= takes some of \(known)")
+                throw Rejection.malformed("types= takes some of \(known)")
             }
-            types = Set(words)
+            types = Set(named)
         }
         let after = request.headers.first(name: "last-event-id") ?? request.query["after"]
-        if request.query["once"] == "true" {
-            let log = node.events.log
-            let (events, missed) = after.map { log.since($0) } ?? log.all
-            return answer(
-                .document(
-                    EventsDocument(
-                        lastID: log.lastID, missed: missed,
-                        events: events.filter { types?.contains($0.type) ?? true })))
-        }
-        return answer(node.events.response(after: after, types: types))
+        guard request.query["once"] == "true" else { return answer(node.events.response(after: after, types: types)) }
+        let log = node.events.log
+        let (events, missed) = after.map { log.since($0) } ?? log.all
+        let wanted = events.filter { types?.contains($0.type) ?? true }
+        return answer(.document(EventsDocument(lastID: log.lastID, missed: missed, events: wanted)))
     }
 }

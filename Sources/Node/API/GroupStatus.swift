@@ -15,7 +15,7 @@ struct GroupStatus {
 
     /// A status is far below this.
     static let maxBytes = 256 << 10
-    static let patience = Duration.seconds(5)
+    static let timeout = Duration.seconds(5)
 
     private var known: [PeerID: Known] = [:]
     private var asked: Set<PeerID> = []
@@ -41,12 +41,9 @@ struct GroupStatus {
 
 extension Node {
     func askOthersForTheirStatus() {
-        guard let links else { return }
-        let node = NIOLoopBound(self, eventLoop: eventLoop)
-        for peer in others where links.links[peer]?.connectedSince != nil && groupStatus.ask(peer) {
-            links.call(PeerCall.status.encoded(), to: peer, timeout: GroupStatus.patience).whenComplete { result in
-                node.value.groupStatus.take(try? result.get(), from: peer, at: Clock.now())
-            }
+        for peer in others where isLinked(to: peer) && groupStatus.ask(peer) {
+            links?.call(PeerCall.status.encoded(), to: peer, timeout: GroupStatus.timeout).assumeIsolated()
+                .whenComplete { self.groupStatus.take(try? $0.get(), from: peer, at: Clock.now()) }
         }
     }
 

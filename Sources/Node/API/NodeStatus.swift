@@ -3,22 +3,14 @@
 import API
 import Antelope
 import Configuration
-import HTTP
-import NIOCore
 import ProducerHA
 import Raft
-import Storage
-import Transactions
 import Vocabulary
 
 // What the API asks of a node.
 
 extension Node {
     var leaderID: Int64 { replica.raft.leader.map { Int64($0.value) } ?? -1 }
-
-    var headDescription: String {
-        replica.state.head.map { "\($0.block.number) \($0.block.id.hex)" } ?? "none"
-    }
 
     /// A member of a working quorum: its vote counts and its disk takes writes, and it leads and hears a quorum, or
     /// follows a leader.
@@ -36,12 +28,6 @@ extension Node {
         let role =
             replica.raft.leader.map { $0 == replica.raft.id ? "leads" : "follows peer \($0)" } ?? "knows no leader"
         return "\(isReady ? "ready" : "not ready"), \(role)"
-    }
-
-    func health(isWell: Bool) -> Response {
-        let reason = visibleObstacle(at: Clock.now())
-        let document = HealthDocument(healthy: isWell, reason: isWell ? nil : reason)
-        return .document(document, status: isWell ? .ok : .serviceUnavailable)
     }
 
     // MARK: - Documents
@@ -124,137 +110,19 @@ extension Node {
         let peer = PeerID(configured.id)
         let link = links?.links[peer]
         let progress = replica.raft.progress[peer]
-        let isConnected = link?.connectedSince != nil
-        let state: PeerLinkState
-        if !isConnected {
-            state = .unreachable
-        } else {
+        let state: PeerLinkState =
             switch progress?.state {
-            case .probing: state = .probing
-            case .snapshot: state = .snapshot
-            case .replicating, nil: state = .replicating
+            case _ where !isLinked(to: peer): .unreachable
+            case .probing: .probing
+            case .snapshot: .snapshot
+            case .replicating, nil: .replicating
             }
-        }
         return .init(
             id: peer.value, address: configured.address.description, api: configured.api.description,
-            connected: isConnected,
+            connected: isLinked(to: peer),
             lastContactMS: heard[peer].map { Milliseconds(now - $0) }, matchIndex: progress?.match,
             rttMS: (link?.roundTrip ?? progress?.roundTrip).map { Milliseconds($0) }, state: state,
             site: configured.site,
             witness: configured.isWitness, joining: replica.raft.members.learners.contains(peer))
-    }
-
-    // MARK: - Blocks
-
-    /// A committed block of this height, from memory or the store; nil when the log does not have it.
-    func committedBlock(_ number: UInt32) -> EventLoopFuture<(block: BlockRef, bytes: [UInt8])?> {
-        if let head = replica.state.head, head.block.number == number {
-            return eventLoop.makeSucceededFuture((head.block, head.bytes))
-        }
-        guard let index = replica.blocks.index(ofHeight: number) else { return eventLoop.makeSucceededFuture(nil) }
-        return readEntry(index).map { entry in
-            guard let block = entry?.block, let header = try? BlockHeader(parsingPrefixOf: block) else { return nil }
-            return (BlockRef(header), block)
-        }
-    }
-
-    func readEntry(_ index: LogIndex) -> EventLoopFuture<Entry?> {
-        if let entry = replica.raft.entriesInMemory(from: index, through: index).first {
-            return eventLoop.makeSucceededFuture(entry)
-        }
-        let promise = eventLoop.makePromise(of: Entry?.self)
-        store.entries(from: index, through: index) { promise.completeWith($0.map(\.first).mapError { $0 }) }
-        return promise.futureResult
-    }
-
-    func outlines(from first: LogIndex, through last: LogIndex, prefix: Int) -> EventLoopFuture<[EntryOutline]> {
-        let promise = eventLoop.makePromise(of: [EntryOutline].self)
-        store.outlines(from: first, through: last, prefix: prefix) { promise.completeWith($0.mapError { $0 }) }
-        return promise.futureResult
-    }
-
-    enum WaitOutcome { case committed, timedOut, tooMany }
-
-    func waitForBlock(_ number: UInt32, timeout: Duration) -> EventLoopFuture<WaitOutcome> {
-        if let head = replica.state.head, head.block.number >= number {
-            return eventLoop.makeSucceededFuture(.committed)
-        }
-        guard let (id, future) = blockWaiters.wait(for: number, on: eventLoop) else {
-            return eventLoop.makeSucceededFuture(.tooMany)
-        }
-        let node = NIOLoopBound(self, eventLoop: eventLoop)
-        let timer = eventLoop.scheduleTask(in: .nanoseconds(timeout.inNanoseconds)) {
-            node.value.blockWaiters.giveUp(id)
-        }
-        return future.map { committed in
-            timer.cancel()
-            return committed ? .committed : .timedOut
-        }
-    }
-
-    // MARK: - Leadership
-
-    func transfer(to peer: PeerID) -> EventLoopFuture<TransferOutcome> {
-        guard transferWaiters.isEmpty, !isHandingOver else { return eventLoop.makeSucceededFuture(.busy) }
-        let promise = eventLoop.makePromise(of: TransferOutcome.self)
-        transferWaiters.append(promise)
-        handOver(to: peer)
-        return promise.futureResult
-    }
-
-    /// Asks the leader for its place, and to write down who wanted that.
-    func takeLeadership(_ act: OperatorAct) -> EventLoopFuture<LeadershipOutcome> {
-        let raft = replica.raft
-        if raft.role == .leader { return eventLoop.makeSucceededFuture(.leads) }
-        guard let leader = raft.leader, let links else { return eventLoop.makeSucceededFuture(.stillFollows(nil)) }
-        if replica.isInMaintenance(raft.id) { return eventLoop.makeSucceededFuture(.stillFollows(raft.leader)) }
-        guard leadershipWaiters.count < BlockWaiters.most else {
-            return eventLoop.makeSucceededFuture(.stillFollows(raft.leader))
-        }
-        let promise = eventLoop.makePromise(of: LeadershipOutcome.self)
-        // The leader may take one election timeout to drain, and this peer one to be elected.
-        let deadline = Clock.now() + raft.settings.electionTimeout.upperBound * 3
-        leadershipWaiters.append((deadline, promise))
-        let node = NIOLoopBound(self, eventLoop: eventLoop)
-        let call = PeerCall.handOver(record: Record.transfer(to: raft.id, act).encoded())
-        links.call(call.encoded(), to: leader, timeout: raft.settings.electionTimeout.upperBound * 3)
-            .whenComplete { result in
-                switch (try? result.get()).flatMap(HandOverReply.init) {
-                case .done: break
-                case .refused(let why): node.value.resolveLeadershipWaiters(.refused(by: leader, why: why))
-                // An older version, which writes nothing down, or no answer.
-                case nil: node.value.handle(.requestLeadership)
-                }
-            }
-        return promise.futureResult
-    }
-
-    /// Hands leadership over, if there is any and anyone to take it. Bounded by the transfer's own deadlines.
-    func handOverAtEnd() -> EventLoopFuture<Void> {
-        blockWaiters.giveUpAll()
-        let node = NIOLoopBound(self, eventLoop: eventLoop)
-        let drained =
-            replica.raft.role == .leader
-            ? attachment?.drainAfterNextBlock() ?? eventLoop.makeSucceededVoidFuture()
-            : eventLoop.makeSucceededVoidFuture()
-        return drained.flatMap {
-            let node = node.value
-            node.shutDown()
-            guard node.replica.raft.transfer != nil else { return node.eventLoop.makeSucceededVoidFuture() }
-            let promise = node.eventLoop.makePromise(of: TransferOutcome.self)
-            node.transferWaiters.append(promise)
-            return promise.futureResult.map { _ in }
-        }
-    }
-}
-
-extension Counters {
-    /// - Parameter lastIndex: where the log ended when the block was handed in; a repeat is below it, and took no commit.
-    mutating func note(_ answer: CommitAnswer, above lastIndex: LogIndex, took: Duration) {
-        switch answer {
-        case .committed(let index, _, _): if index > lastIndex { commitTime.note(took.inSeconds) }
-        case .refused: commitsRefused += 1
-        case .compareWithEntry: break
-        }
     }
 }

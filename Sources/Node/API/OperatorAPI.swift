@@ -104,8 +104,6 @@ extension Node {
     /// Completes once no hand-over is under way any more. A hand-over has its own deadlines.
     func handedOver() -> EventLoopFuture<Void> {
         guard isHandingOver else { return eventLoop.makeSucceededVoidFuture() }
-        let promise = eventLoop.makePromise(of: TransferOutcome.self)
-        transferWaiters.append(promise)
-        return promise.futureResult.map { _ in }
+        return transferWaiters.wait(on: eventLoop).map { _ in }
     }
 }

@@ -28,17 +28,10 @@ extension NodeAPI {
         _ handler: @escaping (Body, OperatorAct) throws -> Answer
     ) -> Router.Handler {
         guarded(.operating) { request, caller in
-            do {
-                let bytes = Array(request.body.readableBytesView)
-                let body = try OperatorRequest<Body>(json: bytes.isEmpty ? Array("{}".utf8) : bytes)
-                try body.metadata.validate()
-                return try handler(body.change, act(request, caller, body.metadata))
-            } catch let rejection as Rejection {
-                return answer(rejection.response)
-            } catch {
-                // The body, or a value in it, could not be parsed.
-                return answer(.error(.malformedRequest, message: "\(error)"))
-            }
+            let bytes = Array(request.body.readableBytesView)
+            let body = try OperatorRequest<Body>(json: bytes.isEmpty ? Array("{}".utf8) : bytes)
+            try body.metadata.validate()
+            return try handler(body.change, act(request, caller, body.metadata))
         }
     }
 

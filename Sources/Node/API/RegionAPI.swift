@@ -43,9 +43,9 @@ extension NodeAPI {
         return .document(report)
     }
 
-    private func lateBlock(_ request: Request) -> Answer {
+    private func lateBlock(_ request: Request) throws -> Answer {
         guard let id = request.query["id"].flatMap({ BlockID(hex: $0) }) else {
-            return malformed("give id=, 64 hex digits")
+            throw Rejection.malformed("give id=, 64 hex digits")
         }
         guard node.replica.state.mayTellOthers(id) else { return answer(.error(.blockNotFound)) }
         return node.committedBlock(id.blockNumber).map { found in

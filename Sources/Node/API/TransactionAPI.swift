@@ -12,35 +12,41 @@ import Transactions
 
 extension NodeAPI {
     /// Of a client that waits for its transaction, in milliseconds.
-    static let transactionWait: ClosedRange<Int64> = 100...300_000
-    static let usualTransactionWait: Int64 = 30_000
+    static let transactionWait: ClosedRange<UInt64> = 100...300_000
+    static let usualTransactionWait: UInt64 = 30_000
 
-    func takeTransaction(_ request: Request, _ call: TransactionCall) -> EventLoopFuture<Response> {
+    func takeTransaction(_ request: Request, _ call: TransactionCall) throws -> Answer {
         let body = Array(request.body.readableBytesView)
         let wait: TransactionTracker.Wait
         switch request.query["wait"] {
         case nil, "committed": wait = .committed
         case "executed": wait = .executed
-        case .some: return malformed("wait is executed or committed")
+        case .some: throw Rejection.malformed("wait is executed or committed")
         }
-        var timeout = Self.usualTransactionWait
-        if let text = request.query["timeout_ms"] {
-            guard let value = Int64(text), Self.transactionWait.contains(value) else {
-                let (least, most) = (Self.transactionWait.lowerBound, Self.transactionWait.upperBound)
-                return malformed("timeout_ms is a number of milliseconds from \(least) to \(most)")
-            }
-            timeout = value
+        let timeout = try request.number("timeout_ms") ?? Self.usualTransactionWait
+        guard Self.transactionWait.contains(timeout) else {
+            let (least, most) = (Self.transactionWait.lowerBound, Self.transactionWait.upperBound)
+            throw Rejection.malformed("timeout_ms is a number of milliseconds from \(least) to \(most)")
         }
         return node.transactions.handIn(
             call, body, wait: wait, timeout: .milliseconds(timeout), over: request.over
         ).map { Response($0) }
     }
 
-    func transaction(_ request: Request) -> EventLoopFuture<Response> {
+    func transaction(_ request: Request) throws -> Answer {
         guard let id = request.query["id"].flatMap({ TransactionID(hex: $0) }) else {
-            return malformed("give id=, a transaction's id of 64 hex digits")
+            throw Rejection.malformed("give id=, a transaction's id of 64 hex digits")
         }
         return answer(.document(TransactionDocument(id, node.transactions.tracker.fate(of: id))))
+    }
+
+    /// Stops or starts consuming the queue. As in EOSIO-Taurus's `amqp_trx_api_plugin`, this affects only this peer.
+    func holdQueue(_ isHeld: Bool) throws -> Answer {
+        guard let queue = node.transactions.queue else {
+            throw Rejection(.notFound, "no message queue is configured at this peer (amqp)")
+        }
+        queue.hold(isHeld)
+        return answer(.document(QueueControlDocument(), status: .created))
     }
 }
 
@@ -52,29 +58,6 @@ extension TransactionService {
             committed: counters.committed, rejected: counters.rejected, expired: counters.expired,
             unknown: counters.unknown, overloaded: counters.overloaded, repeated: counters.repeated,
             knownFromBlockNum: tracker.index.first?.number, queue: queue?.document)
-    }
-
-    func addMetrics(to page: inout MetricsPage) {
-        let counters = tracker.counters
-        page.gauge("prodha_transactions_waiting", "Transactions that wait for a block.", Double(tracker.waiting))
-        page.gauge("prodha_transactions_waiting_bytes", "Their bodies, in bytes.", Double(tracker.waitingBytes))
-        page.gauge(
-            "prodha_transactions_known", "Transactions of the latest committed blocks that are known by id.",
-            Double(tracker.index.count))
-        page.counter("prodha_transactions_handed_in_total", "Transactions handed in by clients.", counters.handedIn)
-        page.counter(
-            "prodha_transactions_committed_total", "Of those, held by a committed block.", counters.committed)
-        page.counter("prodha_transactions_rejected_total", "Of those, refused by nodeos.", counters.rejected)
-        page.counter(
-            "prodha_transactions_expired_total", "Of those, past their expiration and in no block.", counters.expired)
-        page.counter(
-            "prodha_transactions_unknown_total", "Clients told that the outcome is unknown.", counters.unknown)
-        page.counter(
-            "prodha_transactions_overloaded_total", "Transactions turned away, too many waiting.", counters.overloaded)
-        page.counter(
-            "prodha_transactions_repeated_total", "Hand-overs of what was handed over before.", counters.repeated)
-        page.histogram("prodha_transaction_seconds", "From a transaction's hand-in to its commit.", commitTime)
-        queue?.addMetrics(to: &page)
     }
 }
 

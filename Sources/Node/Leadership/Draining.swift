@@ -17,10 +17,8 @@ extension NodeosAttachment {
         let now = Clock.now()
         let isFresh = lastBlockAt.map { now - $0 < Self.recently } ?? true
         guard !isFresh, node.obstacle(at: now) == nil, driver.status.isReadyToProduce else { return drain() }
-        let promise = node.eventLoop.makePromise(of: Void.self)
-        blockPromises.append(promise)
-        node.eventLoop.assumeIsolated().scheduleTask(in: Self.longestSlot) { [weak self] in self?.endWaitForBlock() }
-        return promise.futureResult.assumeIsolated().flatMap { [unowned self] in drain() }.nonisolated()
+        return nextBlockWaiters.wait(on: node.eventLoop, atMost: Self.longestSlot, fallback: ())
+            .assumeIsolated().flatMap { self.drain() }.nonisolated()
     }
 
     private func isBlockOverdue(_ now: Instant) -> Bool {
@@ -31,10 +29,10 @@ extension NodeosAttachment {
         return overdue.isOverdue(after: head, schedule: turns.schedule, at: now, wallClock: Clock.unixMilliseconds())
     }
 
-    func endWaitForBlock() {
-        let promises = blockPromises
-        blockPromises = []
-        for promise in promises { promise.succeed() }
+    /// Call this after each commit of a block.
+    func resumeDrains() {
+        nextBlockWaiters.resume(with: ())
+        if signatures?.permit.outstanding == nil { drainWaiters.resume(with: ()) }
     }
 
     /// Signs nothing more, and completes when what was signed is committed, or cannot be waited for any longer.
@@ -46,23 +44,7 @@ extension NodeosAttachment {
         guard signatures?.permit.outstanding != nil, !hangs, driver.status.isReachable else {
             return node.eventLoop.makeSucceededVoidFuture()
         }
-        let promise = node.eventLoop.makePromise(of: Void.self)
-        drainWaiters.append(promise)
-        drainTimer =
-            drainTimer
-            ?? node.eventLoop.assumeIsolated().scheduleTask(in: Self.drainTime) { [weak self] in
-                self?.endDrain(isOver: true)
-            }
-        return promise.futureResult
-    }
-
-    func endDrain(isOver: Bool = false) {
-        guard !drainWaiters.isEmpty, isOver || signatures?.permit.outstanding == nil else { return }
-        drainTimer?.cancel()
-        drainTimer = nil
-        let waiters = drainWaiters
-        drainWaiters = []
-        for waiter in waiters { waiter.succeed() }
+        return drainWaiters.wait(on: node.eventLoop, atMost: Self.drainTime, fallback: ())
     }
 
     /// What it was for is over, whatever became of it. Signing goes on once nothing else wants it to stop.
@@ -91,23 +73,11 @@ extension NodeosAttachment {
 struct Backoff {
     let first: Duration
     let last: Duration
-    private var pause: Duration?
-    private var startedAt: Instant?
+    private(set) var current: (pause: Duration, start: Instant)?
 
-    init(first: Duration, last: Duration) {
-        self.first = first
-        self.last = last
-    }
+    func isOver(_ now: Instant) -> Bool { current.map { now - $0.start >= $0.pause } ?? true }
 
-    func isOver(_ now: Instant) -> Bool {
-        guard let pause, let startedAt else { return true }
-        return now - startedAt >= pause
-    }
+    mutating func start(_ now: Instant) { current = (min(current.map { $0.pause * 2 } ?? first, last), now) }
 
-    mutating func start(_ now: Instant) {
-        pause = min(pause.map { $0 * 2 } ?? first, last)
-        startedAt = now
-    }
-
-    mutating func reset() { (pause, startedAt) = (nil, nil) }
+    mutating func reset() { current = nil }
 }

@@ -1,35 +1,21 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import API
-import Antelope
-import Logging
 import NIOCore
 import ProducerHA
 import Raft
 import Transactions
 
-// What operators change, and what is written down about it.
+// Leadership transfers: choosing a successor, handing over to it, and the occasions on which a leader does so.
+
+/// The result of this peer's request to become the leader.
+enum LeadershipOutcome: Equatable {
+    case leads
+    case stillFollows
+    case refused(by: PeerID, why: String)
+}
 
 extension Node {
-    // MARK: - The region
-
-    /// Changes the region's state. A change that ends production comes after what was signed before it, if that can be
-    /// committed in time: else nodeos is left with a block that nobody else has.
-    @discardableResult
-    func changeRegion(_ change: RegionChange) -> EventLoopFuture<ChangeAnswer> {
-        let region = replica.state.region
-        let produces = region.activity == .active && !region.isPaused
-        let ends = produces && (change.activity != .active || change.isPaused)
-        guard ends, let attachment, replica.raft.role == .leader else { return self.change(.region(change)) }
-        guard !isHandingOver else { return eventLoop.makeSucceededFuture(.refused(.busy)) }
-        let node = NIOLoopBound(self, eventLoop: eventLoop)
-        return attachment.drain().flatMap { node.value.change(.region(change)) }.map { answer in
-            node.value.attachment?.undrain()
-            return answer
-        }
-    }
-
-    // MARK: - Transfers
+    // MARK: - Choosing a successor
 
     /// Why the peer could not take over at once, nil when it could.
     func obstacleToLeading(_ peer: PeerID) -> String? {
@@ -61,33 +47,63 @@ extension Node {
     /// The peer that an operator who names none would choose.
     func successor(among peers: [PeerID]) -> PeerID? {
         let able = Set(peers.filter { $0 != replica.raft.id && obstacleToLeading($0) == nil })
-        return able.isEmpty ? nil : replica.bestSuccessor(among: able, at: Clock.now())
+        return replica.bestSuccessor(among: able, at: Clock.now())
     }
 
-    /// Hands leadership over and writes down that it was asked for, first. nil: that could not be written down.
+    // MARK: - Handing over
+
+    var isHandingOver: Bool {
+        replica.raft.transfer != nil || attachment.map { $0.isDraining || !$0.nextBlockWaiters.isEmpty } ?? false
+    }
+
+    /// Transfers leadership after all signed blocks are committed.
+    /// - Parameter drained: a drain that has already begun. Without it, draining begins after the next block.
+    func handOver(to peer: PeerID, after drained: EventLoopFuture<Void>? = nil) {
+        guard let attachment, isLeader else { return handle(.transfer(to: peer)) }
+        let drained = drained ?? attachment.drainAfterNextBlock()
+        drained.assumeIsolated().whenComplete { _ in self.handle(.transfer(to: peer)) }
+    }
+
+    /// Records the request in the log, and then transfers leadership. The outcome is nil if recording failed.
     func transfer(to peer: PeerID, _ act: OperatorAct) -> EventLoopFuture<(ChangeAnswer, TransferOutcome?)> {
-        guard transferWaiters.isEmpty, !isHandingOver, transferAsked == nil else {
-            return eventLoop.makeSucceededFuture((.refused(.busy), nil))
-        }
+        var isBusy: Bool { !transferWaiters.isEmpty || isHandingOver }
+        guard !isBusy, transferAsked == nil else { return eventLoop.makeSucceededFuture((.refused(.busy), nil)) }
         transferAsked = act.operation
-        let node = NIOLoopBound(self, eventLoop: eventLoop)
-        return change(.record(.transfer(to: peer, act)), within: .seconds(2)).flatMap { answer in
-            guard case .applied = answer else {
-                node.value.transferAsked = nil
-                return node.value.eventLoop.makeSucceededFuture((answer, nil))
-            }
-            return node.value.transfer(to: peer).map { outcome in
-                node.value.transferAsked = nil
-                return (answer, outcome)
+        let recorded = change(.record(.transfer(to: peer, act)), within: .seconds(2))
+        return recorded.assumeIsolated().flatMap { [self] answer -> EventLoopFuture<(ChangeAnswer, TransferOutcome?)> in
+            guard case .applied = answer else { return eventLoop.makeSucceededFuture((answer, nil)) }
+            guard !isBusy else { return eventLoop.makeSucceededFuture((answer, .busy)) }
+            let outcome = transferWaiters.wait(on: eventLoop)
+            handOver(to: peer)
+            return outcome.map { (answer, $0) }
+        }.always { _ in self.transferAsked = nil }.nonisolated()
+    }
+
+    /// Asks the leader to hand over to this peer, and to record who requested it.
+    func takeLeadership(_ act: OperatorAct) -> EventLoopFuture<LeadershipOutcome> {
+        if isLeader { return eventLoop.makeSucceededFuture(.leads) }
+        guard let leader = replica.raft.leader, let links, !replica.isInMaintenance(id), !leadershipWaiters.isFull
+        else { return eventLoop.makeSucceededFuture(.stillFollows) }
+        // The leader may take one election timeout to drain, and this peer one to be elected.
+        let timeout = settings.raft.electionTimeout.upperBound * 3
+        // One more second leaves time for the second attempt below.
+        let outcome = leadershipWaiters.wait(
+            on: eventLoop, atMost: TimeAmount(timeout + .seconds(1)), fallback: .stillFollows)
+        let call = PeerCall.handOver(record: Record.transfer(to: id, act).encoded())
+        links.call(call.encoded(), to: leader, timeout: timeout).assumeIsolated().whenComplete { [self] result in
+            switch (try? result.get()).flatMap(HandOverReply.init) {
+            case .done: break
+            case .refused(let why): leadershipWaiters.resume(with: .refused(by: leader, why: why))
+            // The leader did not answer, or runs an older version. Ask with a Raft message, which records nothing.
+            case nil: handle(.requestLeadership)
             }
         }
+        return outcome
     }
 
     /// Another peer asks for leadership, on an operator's word that it was given.
     func handOver(to peer: PeerID, asRecorded record: [UInt8]) -> EventLoopFuture<HandOverReply> {
-        func refused(_ why: String) -> EventLoopFuture<HandOverReply> {
-            eventLoop.makeSucceededFuture(.refused(why))
-        }
+        let refused = { self.eventLoop.makeSucceededFuture(HandOverReply.refused($0)) }
         guard case .transfer(let target, let act) = Record(encoded: record), target == peer else {
             return refused("the request is not understood")
         }
@@ -112,10 +128,22 @@ extension Node {
 
     /// Once a term, by its leader.
     func recordLeadership(of term: Term) {
-        let raft = replica.raft
-        guard raft.role == .leader, raft.term == term, recordedTerm < term else { return }
+        guard isLeader, replica.raft.term == term, recordedTerm < term else { return }
         recordedTerm = term
-        change(.record(.leads(raft.id, at: Clock.unixMilliseconds())))
+        change(.record(.leads(id, at: Clock.unixMilliseconds())))
+    }
+
+    // MARK: - Stepping down
+
+    /// Stops this peer's part in the group. A leader hands over first, within the deadlines of a transfer.
+    func shutDown() -> EventLoopFuture<Void> {
+        blockWaiters.resume(with: false, readyOrNot: true)
+        let done = eventLoop.makeSucceededVoidFuture()
+        let drained = isLeader ? attachment?.drainAfterNextBlock() ?? done : done
+        return drained.assumeIsolated().flatMap { [self] in
+            perform { $0.shutDown(at: $1) }
+            return replica.raft.transfer == nil ? done : transferWaiters.wait(on: eventLoop).map { _ in }
+        }.nonisolated()
     }
 
     /// A leader whose own file says that the region is to stop, and not a quorum of files: another peer can produce.
@@ -129,14 +157,10 @@ extension Node {
         handOver(to: successor)
     }
 
-    // MARK: - Maintenance
-
     /// A leader in maintenance leads only as long as nobody else can.
     func leaveLeadershipForMaintenance() {
-        leaveLeadershipForFile()
-        guard replica.raft.role == .leader, !replica.state.maintenance.isEmpty,
-            replica.isInMaintenance(settings.raft.id), !isHandingOver,
-            !replica.isShuttingDown, case let now = Clock.now(), maintenanceHandOvers.isOver(now)
+        guard isLeader, replica.isInMaintenance(id), !isHandingOver, !replica.isShuttingDown,
+            case let now = Clock.now(), maintenanceHandOvers.isOver(now)
         else { return }
         maintenanceHandOvers.start(now)
         guard let successor = successor(among: others) else {

@@ -102,42 +102,4 @@ extension NodeosAttachment {
         document.p2p = p2p?.status
         return document
     }
-
-    func addMetrics(to page: inout MetricsPage) {
-        let status = driver.status
-        page.gauge("prodha_nodeos_reachable", "1 when nodeos answers.", status.isReachable ? 1 : 0)
-        page.gauge("prodha_nodeos_well", "1 when nodeos could produce or follow.", isWell ? 1 : 0)
-        page.gauge(
-            "prodha_nodeos_producing", "1 when nodeos was told to produce.", status.production == .resumed ? 1 : 0)
-        page.gauge(
-            "prodha_nodeos_head_block_num", "The number of nodeos's head.", Double(status.head?.blockNumber ?? 0))
-        page.gauge(
-            "prodha_nodeos_distance_blocks", "The group's head minus nodeos's, in blocks.", Double(status.distance ?? 0)
-        )
-        if let signatures {
-            let counters = signatures.counters
-            page.counter("prodha_signatures_given_total", "Signatures given to nodeos.", counters.signed)
-            page.counter(
-                "prodha_signatures_refused_total", "Signing requests refused, for whatever reason.",
-                counters.refused.values.reduce(0, +))
-            page.histogram(
-                "prodha_signing_seconds", "From nodeos's signing request to its answer.", node.counters.signingTime)
-        }
-        if let p2p {
-            let status = p2p.status
-            page.gauge("prodha_p2p_links", "Links of the p2p gate that stand.", Double(status.links.count { $0.up }))
-            page.counter("prodha_p2p_blocks_held_total", "Blocks kept back until committed.", status.held)
-            page.counter("prodha_p2p_blocks_released_total", "Committed blocks released.", status.released)
-            page.counter(
-                "prodha_p2p_blocks_dropped_total", "Blocks from outside that were dropped.",
-                status.dropped.values.reduce(0, +))
-            page.counter(
-                "prodha_p2p_transactions_withheld_total",
-                "Transactions of the message queue that were kept from a link.",
-                p2p.withheldTransactions)
-            page.counter(
-                "prodha_p2p_turned_away_total", "Connections from outside that did not become a link.",
-                p2p.turnedAway)
-        }
-    }
 }

@@ -34,10 +34,9 @@ final class NodeosAttachment: NodeosDriverOwner {
     /// Hand-overs and region changes in progress, during which nothing more is signed.
     var drains = 0
     var isDraining: Bool { drains > 0 }
-    var drainWaiters: [EventLoopPromise<Void>] = []
-    var drainTimer: Scheduled<Void>?
+    let drainWaiters = Waiters<Void>()
     /// Hand-overs that wait for the next block.
-    var blockPromises: [EventLoopPromise<Void>] = []
+    let nextBlockWaiters = Waiters<Void>()
     var overdue: OverdueBlockWatch
     /// When this peer's log got its last block, while it led.
     private(set) var lastBlockAt: Instant?
@@ -57,7 +56,7 @@ final class NodeosAttachment: NodeosDriverOwner {
     var agreedClock = AgreedClock()
     var votes = VoteWatch()
     var turns = OwnTurns()
-    var reads = ChainReads()
+    var pendingChainReads = 0
     /// Nil unless `nodeos.finalizer` is configured.
     private(set) var finalizerActivation: FinalizerActivation?
     /// nodeos's block that was not proposed because of its time stamp.
@@ -222,8 +221,7 @@ final class NodeosAttachment: NodeosDriverOwner {
         if let signatures, let signature = (try? FeedBlock(bytes))?.signature { signatures.committed(signature) }
         halt?.at(.released)
         lastBlockAt = node.replica.raft.role == .leader ? Clock.now() : nil
-        endWaitForBlock()
-        endDrain()
+        resumeDrains()
     }
 
     /// The state, whose head is `head`, was restored from a snapshot.

@@ -2,7 +2,6 @@
 
 import Configuration
 import Glibc
-import HTTP
 import Logging
 import NIOCore
 import NIOPosix
@@ -11,7 +10,7 @@ import Storage
 import Transport
 
 /// Runs one peer until a signal ends it. The exit codes are those of sysexits.h.
-public enum Daemon {
+public struct Daemon {
     public enum Exit {
         public static let impossibleState: Int32 = 70
         public static let diskFailed: Int32 = 74
@@ -24,6 +23,10 @@ public enum Daemon {
     /// systemd kills what has not ended after 90 s.
     private static let longestTurnWait = 30
 
+    private let services: NIOLoopBound<Services>
+    private let signals: sigset_t
+    private let logger: Logger
+
     /// - Parameters:
     ///   - versions: those of this build. Others are only for tests.
     ///   - reload: reads the configuration file again. Returns nil if it has errors, after reporting them.
@@ -35,8 +38,7 @@ public enum Daemon {
         umask(0o027)
         OpenFiles.raise()
         let signals = blockSignals()
-        var random = SystemRandomNumberGenerator()
-        let settings = NodeSettings(configuration, versions: versions, random: &random)
+        let settings = NodeSettings(configuration, versions: versions)
         let attachment: AttachmentSettings?
         let security: Security
         do {
@@ -51,8 +53,8 @@ public enum Daemon {
             let shape = GroupShape(id: settings.raft.id, peers: settings.raft.peers, quorum: settings.raft.quorum)
             let store = try Store(directory: directory, shape: shape, format: versions.store)
             let recovery = try Recovery(
-                from: store, settings: settings.raft, options: settings.replica, randomSeed: random.next(),
-                at: Clock.now())
+                from: store, settings: settings.raft, options: settings.replica,
+                randomSeed: .random(in: .min ... .max), at: Clock.now())
             let state = recovery.replica.state
             if state.groupID != nil, state.producers != settings.replica.producers {
                 logger.error(
@@ -67,128 +69,82 @@ public enum Daemon {
                 logger.error("\(configuration.adviceAfterRemoval)")
                 return Exit.badConfiguration
             }
-            return try serve(
-                configuration, settings, security, attachment, recovery, store, signals, environment, logger, reload)
+            let eventLoop = MultiThreadedEventLoopGroup(numberOfThreads: 1).next()
+            // The store's thread reports to the node, which can only be created after it.
+            let receiver = NIOLoopBoundBox.makeEmptyBox(valueType: Node.self, eventLoop: eventLoop)
+            let thread = StoreThread(store: store) { report in eventLoop.execute { receiver.value?.stored(report) } }
+            let services = try eventLoop.submit {
+                let node = Node(
+                    eventLoop: eventLoop, settings: settings, access: security.access, replica: recovery.replica,
+                    store: thread, logger: logger)
+                receiver.value = node
+                return NIOLoopBound(try Services(node, security, attachment, environment), eventLoop: eventLoop)
+            }.wait()
+            return try Daemon(services: services, signals: signals, logger: logger).serve(thread, reload)
         } catch {
             logger.error("\(error)")
             return exitCode(error)
         }
     }
 
-    private static func serve(
-        _ configuration: Configuration, _ settings: NodeSettings, _ security: Security,
-        _ attachment: AttachmentSettings?, _ recovery: Recovery, _ store: sending Store, _ signals: sigset_t,
-        _ environment: [String: String],
-        _ logger: Logger, _ reload: () -> Configuration?
-    ) throws -> Int32 {
-        let systemd = SystemdNotifier(environment: environment)
-        let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
-        let eventLoop = group.next()
-        let mailbox = Mailbox(eventLoop: eventLoop)
-        let thread = StoreThread(store: store) { mailbox.deliver($0) }
-        let running = try eventLoop.submit {
-            let events = EventStreams(
-                eventLoop: eventLoop, region: settings.region, peer: settings.raft.id, session: settings.session,
-                hook: configuration.onChange.isEmpty ? nil : ChangeHook(configuration.onChange, logger: logger))
-            let node = Node(
-                eventLoop: eventLoop, settings: settings, access: security.access, replica: recovery.replica,
-                store: thread, events: events, logger: logger,
-                onFatal: { error in
-                    logger.error("\(error)")
-                    // The stored data may be wrong, so do not shut down in an orderly way. Other peers take over.
-                    exit(exitCode(error))
-                })
-            if let attachment {
-                let halt = DebugHalt(environment["PRODHA_HALT_AT"])
-                node.attach(try NodeosAttachment(attachment, node: node, halt: halt))
-            }
-            if !configuration.otherRegions.isEmpty {
-                node.attach(RegionBeacon(configuration.otherRegions, security: security.regions, node: node))
-            }
-            if let queue = configuration.amqp { node.transactions.attach(QueueService(queue, node: node)) }
-            mailbox.node = NIOLoopBound(node, eventLoop: eventLoop)
-            let links = PeerLinks(
-                eventLoop: eventLoop, settings: settings.links, owner: node, logger: logger,
-                wallClock: Clock.unixMilliseconds)
-            let running = Running(node: node, links: links, security: security)
-            return NIOLoopBound(running, eventLoop: eventLoop)
-        }.wait()
+    private func serve(_ store: StoreThread, _ reload: () -> Configuration?) throws -> Int32 {
         do {
-            try eventLoop.flatSubmit { running.value.start(configuration, security.links, systemd) }.wait()
-        } catch {
-            thread.stop(withinSeconds: stopSeconds)
-            throw error
+            defer { store.stop(withinSeconds: Self.stopSeconds) }
+            try onEventLoop { $0.start() }.wait()
+            handleSignalsUntilShutdown(reload)
+            try onEventLoop { $0.systemd }.stopping()
+            logger.notice("shutting down")
+            try onEventLoop { $0.stop() }.wait()
         }
-        waitForEnd(signals, running, eventLoop, logger, reload)
-        systemd.stopping()
-        logger.notice("shutting down")
-        try eventLoop.flatSubmit { running.value.stop() }.wait()
-        thread.stop(withinSeconds: stopSeconds)
         logger.notice("stopped")
         // After this exit code, systemd does not start the peer again.
-        return try eventLoop.submit { running.value.node.wasRemoved }.wait() ? Exit.badConfiguration : 0
+        return try onEventLoop { $0.node.wasRemoved } ? Exit.badConfiguration : 0
     }
 
-    /// Handles signals until one of them ends the process.
-    private static func waitForEnd(
-        _ signals: sigset_t, _ running: NIOLoopBound<Running>, _ eventLoop: any EventLoop, _ logger: Logger,
-        _ reload: () -> Configuration?
-    ) {
+    private func onEventLoop<Value: Sendable>(_ work: @escaping @Sendable (Services) -> Value) throws -> Value {
+        try services.eventLoop.submit { [services] in work(services.value) }.wait()
+    }
+
+    private func handleSignalsUntilShutdown(_ reload: () -> Configuration?) {
         var signals = signals
         let log = LogFile()
-        while true {
-            var signal: Int32 = 0
+        var signal: Int32 = 0
+        while signal != SIGTERM, signal != SIGINT {
             guard sigwait(&signals, &signal) == 0 else { continue }
+            if signal == SIGHUP { apply(reload()) }
             if signal == SIGUSR1 {
                 let outcome = log.reopen()
                 logger.notice("SIGUSR1: \(outcome)")
-                continue
-            }
-            guard signal == SIGHUP else {
-                waitForTurn(signals, running, eventLoop, logger)
-                // One more signal ends the process immediately.
-                pthread_sigmask(SIG_UNBLOCK, &signals, nil)
-                return
-            }
-            guard let configuration = reload() else {
-                logger.error("the configuration file has errors; the previous settings remain in force")
-                continue
-            }
-            logger.notice("reloaded \(configuration.file)")
-            let security: Security?
-            do {
-                security = try Security(configuration)
-            } catch {
-                logger.error("\(error); the previous tokens and certificates remain in force")
-                security = nil
-            }
-            eventLoop.execute {
-                if let security {
-                    running.value.renew(security)
-                    running.value.node.takeOver(configuration)
-                }
-                running.value.node.reload(configuration)
             }
         }
+        waitForEndOfTurn()
+        // One more signal ends the process immediately.
+        pthread_sigmask(SIG_UNBLOCK, &signals, nil)
     }
 
-    /// An upgrade that restarts the leader should cost no block. Another signal ends the wait.
-    private static func waitForTurn(
-        _ signals: sigset_t, _ running: NIOLoopBound<Running>, _ eventLoop: any EventLoop, _ logger: Logger
-    ) {
+    private func apply(_ configuration: Configuration?) {
+        guard let configuration else {
+            return logger.error("the configuration file has errors; the previous settings remain in force")
+        }
+        logger.notice("reloaded \(configuration.file)")
+        do {
+            let security = try Security(configuration)
+            services.eventLoop.execute { [services] in services.value.renew(security, configuration) }
+        } catch {
+            logger.error("\(error); the previous tokens and certificates remain in force")
+        }
+        services.eventLoop.execute { [services] in services.value.node.reload(configuration) }
+    }
+
+    /// Lets the producer finish its turn, so that restarting the leader costs no block. Another signal ends the wait.
+    private func waitForEndOfTurn() {
+        var remaining: Duration { (try? onEventLoop { $0.node.turnEndsIn }) ?? .zero }
+        let seconds = Int(remaining.inSeconds.rounded(.up))
+        guard seconds > 0 else { return }
+        logger.notice("ends in \(seconds) s, after the turn of its producer; another signal ends it now")
         var signals = signals
-        let clock = ContinuousClock()
-        let deadline = clock.now + .seconds(longestTurnWait)
-        var isTold = false
-        while clock.now < deadline, let rest = try? eventLoop.submit({ running.value.node.turnEndsIn }).wait(),
-            rest > .zero
-        {
-            if !isTold {
-                logger.notice(
-                    "ends in \(Int(rest.inSeconds.rounded(.up))) s, after the turn of its producer; another signal ends it now"
-                )
-            }
-            isTold = true
+        let deadline = Clock.now() + .seconds(Self.longestTurnWait)
+        while Clock.now() < deadline, remaining > .zero {
             var slice = timespec(tv_sec: 0, tv_nsec: 50_000_000)
             if [SIGTERM, SIGINT].contains(sigtimedwait(&signals, nil, &slice)) { return }
         }
@@ -224,7 +180,7 @@ public enum Daemon {
         return signals
     }
 
-    private static func exitCode(_ error: any Error) -> Int32 {
+    static func exitCode(_ error: any Error) -> Int32 {
         switch error {
         case StoreError.inUse, is AttachmentError: Exit.inUse
         case StoreError.otherGroup, StoreError.newerFormat, TransportError.tlsFiles: Exit.badConfiguration
@@ -235,120 +191,10 @@ public enum Daemon {
     }
 }
 
-/// Passes the store's reports to the node, which is created after the store's thread.
-private final class Mailbox: Sendable {
-    private let eventLoop: any EventLoop
-    nonisolated(unsafe) var node: NIOLoopBound<Node>?
-
-    init(eventLoop: any EventLoop) { self.eventLoop = eventLoop }
-
-    func deliver(_ report: StoreThread.Report) {
-        eventLoop.execute { self.node?.value.stored(report) }
-    }
+/// An error that is only shown to the operator.
+struct DaemonError: Error, CustomStringConvertible {
+    let description: String
 }
 
-/// Everything that runs on the event loop.
-private final class Running {
-    let node: Node
-    private let links: PeerLinks
-    private let server: HTTPServer
-    private let apiSecurity: APISecurity?
-    private var unixSocket: UnixSocket?
-
-    init(node: Node, links: PeerLinks, security: Security) {
-        self.node = node
-        self.links = links
-        apiSecurity = security.api.map { APISecurity($0) }
-        server = NodeAPI(node: node).makeServer(security: apiSecurity?.channels, logger: node.logger)
-        show(security)
-    }
-
-    /// Applies the reloaded files. Existing connections continue.
-    func renew(_ security: Security) {
-        if security.access.isOpen, !node.access.isOpen {
-            // The addresses stay the same, and may be reachable for everybody.
-            node.logger.error(
-                "the configuration no longer restricts access to the API. This needs a restart; until then the old restrictions apply"
-            )
-        } else {
-            node.access = security.access
-        }
-        // Enabling or disabling TLS needs a restart, which is reported elsewhere.
-        if let contexts = security.links, links.settings.tls != nil { links.renew(contexts) }
-        if let api = security.api { apiSecurity?.current = api }
-        node.beacon?.renew(security.regions)
-        show(security)
-        for (use, certificate) in node.certificates.byUse {
-            node.logger.notice("the certificate for \(use.words) is \(certificate.subject)")
-        }
-    }
-
-    private func show(_ security: Security) {
-        node.certificates = OwnCertificates([
-            (.peers, links.settings.tls == nil ? nil : security.links?.certificate),
-            (.api, apiSecurity?.current.certificate),
-        ])
-    }
-
-    func start(
-        _ configuration: Configuration, _ contexts: TLSContexts?, _ systemd: SystemdNotifier
-    ) -> EventLoopFuture<Void> {
-        let bound = NIOLoopBound(self, eventLoop: node.eventLoop)
-        let address = configuration.apiListen
-        let isActive = configuration.isActive
-        node.start(links: links)
-        node.readFlag(isActive)
-        return server.start(host: address.host, port: address.port).flatMap {
-            bound.value.serve(configuration.apiUnixSocket)
-        }.flatMap {
-            bound.value.links.start(contexts)
-        }.flatMap {
-            bound.value.node.attachment?.start() ?? bound.value.node.eventLoop.makeSucceededVoidFuture()
-        }.map {
-            let node = bound.value.node
-            node.logger.notice(
-                "runs",
-                metadata: [
-                    "api": "\(address)", "version": "\(node.settings.versions.software)",
-                    "head": "\(node.headDescription)",
-                ])
-            systemd.ready()
-            if let interval = systemd.interval {
-                node.eventLoop.scheduleRepeatedTask(initialDelay: .zero, delay: .nanoseconds(interval.inNanoseconds)) {
-                    _ in
-                    systemd.isAlive(status: bound.value.node.statusLine)
-                }
-            }
-        }
-    }
-
-    /// Hands over leadership first, so that another peer continues at once. The API stops last, when its callers have
-    /// their responses.
-    func stop() -> EventLoopFuture<Void> {
-        let bound = NIOLoopBound(self, eventLoop: node.eventLoop)
-        return node.handOverAtEnd().flatMap {
-            bound.value.node.transactions.stop()
-        }.flatMap {
-            bound.value.node.beacon?.stop() ?? bound.value.node.eventLoop.makeSucceededVoidFuture()
-        }.flatMap {
-            bound.value.node.attachment?.stop() ?? bound.value.node.eventLoop.makeSucceededVoidFuture()
-        }.flatMap {
-            bound.value.node.events.tellReaders()
-            return bound.value.server.stop()
-        }.flatMap {
-            if let socket = bound.value.unixSocket { UnixSocketFile.remove(socket) }
-            return bound.value.links.stop()
-        }
-    }
-
-    private func serve(_ socket: UnixSocket?) -> EventLoopFuture<Void> {
-        guard let socket else { return node.eventLoop.makeSucceededVoidFuture() }
-        do throws(UnixSocketFile.Failure) {
-            try UnixSocketFile.clear(socket)
-        } catch {
-            return node.eventLoop.makeFailedFuture(error)
-        }
-        unixSocket = socket
-        return server.start(unixSocket: socket.path).flatMapThrowing { try UnixSocketFile.open(socket) }
-    }
-}
+/// The system's message for an error number.
+func errorText(_ number: Int32 = errno) -> String { String(cString: strerror(number)) }

@@ -17,24 +17,24 @@ extension Unicode.Scalar {
 
 /// Writes log lines for people and journald to standard error: time in UTC, level, message, then the values. Keeps the
 /// latest lines in memory, without secrets.
-public struct LineLogHandler: LogHandler {
-    public var metadata: Logger.Metadata = [:]
-    public var logLevel: Logger.Level
+struct LineLogHandler: LogHandler {
+    var metadata: Logger.Metadata = [:]
+    var logLevel: Logger.Level
 
     private let scrubber: Scrubber
 
     /// - Parameter secrets: must not appear in the kept lines.
-    public init(level: Logger.Level, secrets: [String] = []) {
+    init(level: Logger.Level, secrets: [String] = []) {
         logLevel = level
         scrubber = Scrubber(known: secrets)
     }
 
-    public subscript(metadataKey key: String) -> Logger.Metadata.Value? {
+    subscript(metadataKey key: String) -> Logger.Metadata.Value? {
         get { metadata[key] }
         set { metadata[key] = newValue }
     }
 
-    public func log(event: LogEvent) {
+    func log(event: LogEvent) {
         var line =
             UTCInstant(unixMilliseconds: Clock.unixMilliseconds()).description + " " + Self.name(event.level) + " "
             + event.message.description

@@ -3,7 +3,6 @@
 import API
 import Configuration
 import HTTP
-import NIOCore
 import NIOSSL
 import Transport
 
@@ -20,7 +19,7 @@ struct Security: Sendable {
 
     /// Fails with `TokenFileError` and `TransportError.tlsFiles`.
     init(_ configuration: Configuration) throws {
-        access = try Access(configuration)
+        access = try Access.load(configuration)
         links = try configuration.tls.map { try TLSContexts($0) }
         api = try configuration.apiTLS.map { try APICertificate($0) }
         regions = try ClientSecurity.forRegions(of: configuration)
@@ -31,13 +30,10 @@ extension Daemon {
     /// Why this peer would not start although its configuration file is valid: problems with the keys, tokens and
     /// certificates that it names.
     public static func refusals(of configuration: Configuration) -> [String] {
-        let readers: [() throws -> Void] = [
-            { _ = try Security(configuration) }, { _ = try AttachmentSettings(configuration) },
-        ]
-        return readers.compactMap { read in
-            do { try read() } catch { return "\(error)" }
-            return nil
-        }
+        var problems: [String] = []
+        do { _ = try Security(configuration) } catch { problems.append("\(error)") }
+        do { _ = try AttachmentSettings(configuration) } catch { problems.append("\(error)") }
+        return problems
     }
 }
 
@@ -72,25 +68,6 @@ struct APICertificate: Sendable {
     }
 }
 
-/// The API's TLS, which may change while the server runs. Used on the event loop.
-final class APISecurity {
-    /// For new connections.
-    var current: APICertificate
-
-    init(_ current: APICertificate) { self.current = current }
-
-    var channels: ChannelSecurity {
-        ChannelSecurity(
-            prepare: { channel in
-                try channel.pipeline.syncOperations.addHandler(NIOSSLServerHandler(context: self.current.context))
-            },
-            subjectOfClient: { channel in
-                let certificate = try? channel.pipeline.syncOperations.nioSSL_peerCertificate()
-                return certificate.map { CertificateNames($0).description }
-            })
-    }
-}
-
 /// This peer's certificates and their expiry.
 struct OwnCertificates {
     enum Use: String {
@@ -98,12 +75,7 @@ struct OwnCertificates {
         case api
 
         /// Who sees the certificate.
-        var words: String {
-            switch self {
-            case .peers: "other peers"
-            case .api: "the API"
-            }
-        }
+        var audience: String { self == .peers ? "other peers" : "the API" }
     }
 
     /// From this time before the expiry on, a warning is logged once a day.
@@ -124,27 +96,20 @@ struct OwnCertificates {
         return byUse.compactMap { use, certificate in
             let left = certificate.expiresAt - now
             guard left < Self.warningTime.components.seconds else { return nil }
-            let name = "the certificate for \(use.words), \(certificate.subject),"
+            let name = "the certificate for \(use.audience), \(certificate.subject),"
             return left > 0
                 ? "\(name) expires in \(left / 86400) days and \(left % 86400 / 3600) hours; put a new one in its place and send SIGHUP"
                 : "\(name) has expired: new connections fail; put a new one in its place and send SIGHUP"
         }
     }
 
+    func expiry(for use: Use) -> Int64? { byUse.first { $0.use == use }?.certificate.expiresAt }
+
     var documents: [StatusDocument.Certificate] {
         byUse.map { use, certificate in
             .init(
                 use: use.rawValue, subject: certificate.subject,
                 expiresAt: UTCInstant(unixMilliseconds: certificate.expiresAt * 1000))
-        }
-    }
-
-    func addMetrics(to page: inout MetricsPage) {
-        for (use, certificate) in byUse {
-            page.gauge(
-                "prodha_\(use)_certificate_expiry_timestamp_seconds",
-                "When the certificate expires, in seconds since 1970.",
-                Double(certificate.expiresAt))
         }
     }
 }

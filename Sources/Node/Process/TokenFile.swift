@@ -11,7 +11,7 @@ struct Token: Hashable, Sendable {
 
     /// Nil if it contains other characters or has another length.
     init?(_ text: some Collection<UInt8>) {
-        guard Self.length.contains(text.count), text.allSatisfy(Self.isPermitted) else { return nil }
+        guard Self.length.contains(text.count), text.isAlphanumeric(or: "-._~+/=") else { return nil }
         bytes = Array(text)
     }
 
@@ -20,14 +20,12 @@ struct Token: Hashable, Sendable {
         guard other.count == bytes.count else { return false }
         return zip(bytes, other).reduce(UInt8(0)) { $0 | ($1.0 ^ $1.1) } == 0
     }
+}
 
-    private static func isPermitted(_ byte: UInt8) -> Bool {
-        switch byte {
-        case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
-            UInt8(ascii: "0")...UInt8(ascii: "9"):
-            true
-        default: "-._~+/=".utf8.contains(byte)
-        }
+extension Collection<UInt8> {
+    fileprivate func isAlphanumeric(or symbols: String) -> Bool {
+        lazy.map { Character(Unicode.Scalar($0)) }
+            .allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || symbols.contains($0)) }
     }
 }
 
@@ -69,61 +67,38 @@ struct TokenList: Hashable, Sendable {
 
     /// Reads a file that only its owner may access.
     init(file path: String) throws(TokenFileError) {
-        let result: Result<TokenList, TokenFileError>
         do {
-            result = try PrivateFile.withContents(of: path, longest: Self.longestFile) { contents in
-                do throws(Problem) {
-                    return .success(try TokenList(parsing: contents))
-                } catch {
-                    return .failure(TokenFileError(path: path, problem: error.words))
-                }
-            }
+            self = try PrivateFile.withContents(of: path, longest: Self.longestFile) { contents in
+                Result { try TokenList(parsing: contents) }
+            }.get()
         } catch {
-            throw TokenFileError(path: path, problem: error.description(of: path))
+            let problem = (error as? PrivateFile.Problem)?.description(of: path) ?? "\(error)"
+            throw TokenFileError(path: path, problem: problem)
         }
-        self = try result.get()
     }
 
-    private struct Problem: Error { var words: String }
-
-    private init(parsing contents: UnsafeRawBufferPointer) throws(Problem) {
+    private init(parsing contents: UnsafeRawBufferPointer) throws {
+        let advice = "make one with: head -c 24 /dev/urandom | base64"
         owners = []
-        for (number, whole) in contents.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
-            .enumerated()
-        {
+        let lines = contents.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
+        for (number, whole) in zip(1..., lines) where whole.first != UInt8(ascii: "#") {
             let line = whole.last == UInt8(ascii: "\r") ? whole.dropLast() : whole
-            if line.first == UInt8(ascii: "#") { continue }
-            let words = line.split { $0 == UInt8(ascii: " ") || $0 == UInt8(ascii: "\t") }
-            guard let last = words.last else { continue }
-            let name = words.count == 2 ? Self.name(words[0]) : ""
-            guard words.count <= 2, let name, let token = Token(last) else {
-                throw Problem(
-                    words: "line \(number + 1) is no token: \(Token.length.lowerBound) to \(Token.length.upperBound) "
-                        + "letters, digits and -._~+/=, and a name of letters, digits and -._@ before it or none; make one "
-                        + "with: head -c 24 /dev/urandom | base64")
+            let fields = line.split { $0 == UInt8(ascii: " ") || $0 == UInt8(ascii: "\t") }
+            guard let last = fields.last else { continue }
+            let name = fields.count == 2 ? String(decoding: fields[0], as: UTF8.self) : ""
+            let isName = name.utf8.count <= Self.longestName && name.utf8.isAlphanumeric(or: "-._@")
+            guard fields.count <= 2, isName, let token = Token(last) else {
+                throw DaemonError(
+                    description: "line \(number) is no token: \(Token.length.lowerBound) to \(Token.length.upperBound) "
+                        + "letters, digits and -._~+/=, and a name of letters, digits and -._@ before it or none; \(advice)"
+                )
             }
             guard !owners.contains(where: { $0.token == token || !name.isEmpty && $0.name == name }) else {
-                throw Problem(words: "line \(number + 1) has the name or the token of an earlier line")
+                throw DaemonError(description: "line \(number) has the name or the token of an earlier line")
             }
-            guard owners.count < Self.mostTokens else { throw Problem(words: "more than \(Self.mostTokens) tokens") }
+            if owners.count == Self.mostTokens { throw DaemonError(description: "more than \(Self.mostTokens) tokens") }
             owners.append(Owner(name: name, token: token))
         }
-        guard !owners.isEmpty else {
-            throw Problem(words: "it holds no token; make one with: head -c 24 /dev/urandom | base64")
-        }
-    }
-
-    /// Nil if it is not a name.
-    private static func name(_ word: some Collection<UInt8>) -> String? {
-        guard word.count <= longestName else { return nil }
-        let isName = word.allSatisfy { byte in
-            switch byte {
-            case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
-                UInt8(ascii: "0")...UInt8(ascii: "9"):
-                true
-            default: "-._@".utf8.contains(byte)
-            }
-        }
-        return isName ? String(decoding: word, as: UTF8.self) : nil
+        guard !owners.isEmpty else { throw DaemonError(description: "it holds no token; \(advice)") }
     }
 }

@@ -41,7 +41,7 @@ extension Node {
         }
         readFlag(configuration.isActive)
         // The others need not wait for the next second.
-        report()
+        runPeriodicTasks()
         if settings.atStart.reloaded(from: configuration) != configuration {
             logger.warning("other settings of the file have changed too; they take effect at the next start")
         }

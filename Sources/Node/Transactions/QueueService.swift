@@ -34,14 +34,14 @@ final class QueueService {
     private let settings: QueueSettings
     private var brokerSettings: AMQPSettings
     private var session: Session?
-    private var queue: OrderedQueue
+    private(set) var queue: OrderedQueue
     /// Set while the queue should be consumed but is not.
     private var failure: Failure?
     private var nextAttempt: Instant?
     private var timer: Scheduled<Void>?
     private var rejections = OnceAMinute()
     private var lossWarnings = OnceAMinute()
-    private var lostReplies: UInt64 = 0
+    private(set) var lostReplies: UInt64 = 0
     /// Consecutive sessions that received messages but finished none.
     private var stalledSessions = 0
     /// How often the retry interval is doubled at most. The default of half a second grows to 32 s.
@@ -51,7 +51,7 @@ final class QueueService {
     private var isStopped = false
     private var stopped: EventLoopPromise<Void>?
     /// From a message's delivery to the commit of its block.
-    private var commitTime = Histogram.ofTransactions
+    private(set) var commitTime = Histogram.ofTransactions
 
     /// The transactions that nodeos received recently. They are held back from other nodes, which could pass them to
     /// the next leader's nodeos in another order than the queue's.
@@ -255,7 +255,7 @@ final class QueueService {
 
     // MARK: - Status
 
-    private var state: StatusDocument.Queue.State {
+    var state: StatusDocument.Queue.State {
         switch session {
         case let session? where session.isClosing: .idle
         case let session? where session.isOpen: .consuming
@@ -274,25 +274,5 @@ final class QueueService {
             delivered: counters.delivered,
             redelivered: counters.redelivered, committed: counters.committed, failed: counters.failed,
             rejected: counters.rejected, requeued: counters.requeued)
-    }
-
-    func addMetrics(to page: inout MetricsPage) {
-        let counters = queue.counters
-        page.gauge(
-            "prodha_queue_consuming", "1 while this peer consumes the queue.", state == .consuming ? 1 : 0)
-        page.gauge("prodha_queue_failing", "1 while this peer fails to consume the queue.", state == .failing ? 1 : 0)
-        page.gauge("prodha_queue_waiting", "Messages that were delivered and are not done.", Double(queue.waiting))
-        page.counter("prodha_queue_delivered_total", "Messages delivered.", counters.delivered)
-        page.counter(
-            "prodha_queue_redelivered_total", "Messages that had been delivered before, to any peer.",
-            counters.redelivered)
-        page.counter("prodha_queue_committed_total", "Messages whose transaction was committed.", counters.committed)
-        page.counter("prodha_queue_failed_total", "Messages that nodeos refused or that expired.", counters.failed)
-        page.counter("prodha_queue_rejected_total", "Messages that were not transactions.", counters.rejected)
-        page.counter(
-            "prodha_queue_requeued_total", "Given back to the queue at the end of a session.", counters.requeued)
-        page.counter(
-            "prodha_queue_replies_lost_total", "Replies that the broker refused or did not confirm.", lostReplies)
-        page.histogram("prodha_queue_seconds", "From a message's delivery to the commit of its block.", commitTime)
     }
 }

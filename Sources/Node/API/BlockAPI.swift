@@ -1,0 +1,141 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import API
+import Antelope
+import HTTP
+import NIOCore
+import ProducerHA
+import Raft
+import Vocabulary
+
+// The routes that commit, check, read and wait for blocks.
+
+extension NodeAPI {
+    private static let longestBlockWaitMS: UInt64 = 60_000
+
+    func commitBlock(_ request: Request) throws -> Answer {
+        let (block, bytes) = try parseBlock(request)
+        let isNew = block.number > node.replica.state.head?.block.number ?? 0
+        if isNew, node.isLeader, let attachment = node.attachment, !attachment.gave(bytes) {
+            throw rejection(CommitBlockReason.notSignedHere.error)
+        }
+        if let ahead = node.attachment?.secondsAhead(block.slot) {
+            throw Rejection(.malformedBlock, "the block is stamped \(ahead) s ahead of this machine's clock")
+        }
+        let started = Clock.now()
+        let lastIndex = node.replica.raft.lastIndex
+        return node.commit(block, bytes: bytes).assumeIsolated().flatMap { result in
+            node.counters.note(result, above: lastIndex, took: Clock.now() - started)
+            guard case .compareWithEntry(let index, _) = result else {
+                return node.eventLoop.makeSucceededFuture(result)
+            }
+            return node.readEntry(index).map { CommitAnswer(repeated: block, logged: $0) }
+        }.map(response).nonisolated()
+    }
+
+    /// Accepts a packed block, either raw or as hex within JSON.
+    private func parseBlock(_ request: Request) throws -> (BlockRef, bytes: [UInt8]) {
+        let type = request.headers.first(name: "content-type")?.lowercased() ?? ""
+        do {
+            let bytes =
+                type.hasPrefix("application/octet-stream")
+                ? Array(request.body.readableBytesView)
+                : try request.body.withUnsafeReadableBytes { try CommitBlockRequest(body: $0).block.bytes }
+            guard bytes.count <= Self.maxBlockBytes else {
+                throw Rejection(.bodyTooLarge, "the block has \(bytes.count) bytes, \(Self.maxBlockBytes) are taken")
+            }
+            let block = try SignedBlock(parsing: bytes)
+            // The id covers only the header, so the transactions must be checked against it.
+            guard block.transactionRoot == block.header.transactionRoot else {
+                throw Rejection(.malformedBlock, "the transactions are not those of the header's transaction_mroot")
+            }
+            return (BlockRef(block.header), bytes)
+        } catch {
+            throw error as? Rejection ?? Rejection(.malformedBlock, "\(error)")
+        }
+    }
+
+    private func response(to result: CommitAnswer) -> Response {
+        switch result {
+        case .committed(let index, let term, let block):
+            // `.document` would use the general encoder instead of this document's fast one.
+            let document = CommitBlockDocument(index: index, term: term, blockNum: block.number, blockID: block.id.hex)
+            return .json(.ok, document.json())
+        case .refused(let reason): return refused(reason)
+        case .compareWithEntry: return refused(.stale)
+        }
+    }
+
+    private func refused(_ reason: CommitBlockReason) -> Response {
+        var details: [String: JSONValue] = ["leader_id": .integer(node.leaderID)]
+        if reason == CommitBlockReason(.leaseWait), case .waiting(let rest) = node.replica.raft.lease(at: Clock.now()) {
+            details["lease_wait_ms"] = .number(rest.inMilliseconds)
+        }
+        if let head = node.replica.state.head {
+            details["head_block_num"] = .integer(Int64(head.block.number))
+            details["head_block_id"] = .string(head.block.id.hex)
+        }
+        return .error(reason.error, details: details)
+    }
+
+    func checkBlock(_ request: Request) throws -> Answer {
+        @Sendable func verdict(_ refusal: CheckBlockReason?) -> Response {
+            .document(CheckBlockDocument(accept: refusal == nil, reason: refusal))
+        }
+        let check = try CheckBlockRequest(json: request.body.readableBytesView)
+        guard let id = BlockID(hex: check.blockID) else { throw Rejection.malformed("block_id is not 64 hex digits") }
+        guard id.blockNumber == check.blockNum else {
+            throw Rejection.malformed("block_id is the id of block \(id.blockNumber), not of block \(check.blockNum)")
+        }
+        switch node.replica.state.verdict(number: check.blockNum, id: id, blocks: node.replica.blocks) {
+        case .accept: return answer(verdict(nil))
+        case .conflictsWithHead: return answer(verdict(.conflictsWithHead))
+        case .notCommitted: return answer(verdict(.notCommitted))
+        case .compareWithEntry(let index):
+            return node.readEntry(index).map { entry in
+                // The entry was compacted meanwhile, and heights below the log are accepted.
+                guard let entry else { return verdict(nil) }
+                guard let committed = entry.blockID else { return .error(.internalError) }
+                return verdict(committed == id ? nil : .conflictsWithHead)
+            }
+        }
+    }
+
+    func block(_ request: Request) throws -> Answer {
+        let wanted = try request.query["id"].map { text in
+            guard let id = BlockID(hex: text) else { throw Rejection.malformed("id is not 64 hex digits") }
+            return id
+        }
+        guard let number = wanted?.blockNumber ?? request.query["num"].flatMap({ UInt32($0) }) else {
+            throw Rejection.malformed("give num=, a block number, or id=, 64 hex digits")
+        }
+        let asBytes = request.headers.first(name: "accept")?.lowercased().contains("application/octet-stream") ?? false
+        let ofOtherRegion = wanted.flatMap { node.beacon?.block($0) }
+        return node.committedBlock(number).map { own in
+            guard let id = wanted ?? own?.block.id, let bytes = own?.block.id == id ? own?.bytes : ofOtherRegion else {
+                return .error(.blockNotFound)
+            }
+            return asBytes
+                ? Response(status: .ok, headers: ["content-type": "application/octet-stream"], body: bytes)
+                : .json(.ok, BlockDocument(blockNum: number, blockID: id.hex, block: HexBytes(bytes)).quickJSON())
+        }
+    }
+
+    func waitBlock(_ request: Request) throws -> Answer {
+        guard let text = request.query["num"], let number = UInt32(text) else {
+            throw Rejection.malformed("give num=, a block number")
+        }
+        let timeout = TimeAmount(.milliseconds(min(try request.number("timeout_ms") ?? .max, Self.longestBlockWaitMS)))
+        func isCommitted() -> Bool { node.replica.state.head.map { $0.block.number >= number } ?? false }
+        func committed() -> Answer {
+            node.committedBlock(number).map { found in
+                guard let found else { return .error(.blockNotFound) }
+                return .document(WaitBlockDocument(blockNum: number, blockID: found.block.id.hex))
+            }
+        }
+        if isCommitted() { return committed() }
+        guard !node.blockWaiters.isFull else { throw Rejection(.overloaded) }
+        return node.blockWaiters.wait(on: node.eventLoop, atMost: timeout, fallback: false, isReady: isCommitted)
+            .assumeIsolated().flatMap { $0 ? committed() : answer(.error(.waitTimeout)) }.nonisolated()
+    }
+}
