@@ -4,16 +4,16 @@ import Raft
 import Vocabulary
 
 extension Node {
-    /// Where a quorum is further away than the shortest election timer, candidates begin anew before they have their votes, and
-    /// nobody leads for long. Only longer timings help, so the log says which.
-    func tellDistance(at now: Instant) {
+    /// If the round trip to a quorum exceeds the shortest election timeout, candidates restart before their votes
+    /// arrive, and no leader lasts. Only longer timeouts help, so the warning suggests values.
+    func warnOfDistantPeers(at now: Instant) {
         let shortest = settings.raft.electionTimeout.lowerBound
         guard replica.raft.leader == nil,
             let roundTrip = others.compactMap({ links?.links[$0]?.roundTrip }).reachingQuorum(of: quorum),
             roundTrip >= shortest, distanceWarnings.isDue(now)
         else { return }
         let time = roundTrip.inMilliseconds
-        // In whole tenths of a second.
+        // Round up to tenths of a second.
         func multiple(_ factor: Double) -> Int { Int((time * factor / 100).rounded(.up)) * 100 }
         logger.warning(
             """

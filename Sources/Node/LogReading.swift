@@ -10,7 +10,7 @@ import Storage
 // Reads entries and blocks from the replicated log.
 
 extension Node {
-    /// A committed block of this height, from memory or the store; nil when the log does not have it.
+    /// The committed block at this height, or nil if the log does not have it.
     func committedBlock(_ number: UInt32) -> EventLoopFuture<(block: BlockRef, bytes: [UInt8])?> {
         if let head = replica.state.head, head.block.number == number {
             return eventLoop.makeSucceededFuture((head.block, head.bytes))

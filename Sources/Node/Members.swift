@@ -24,7 +24,8 @@ extension GroupMembers.Member {
 }
 
 extension Peer {
-    /// - Parameter file: what this peer's file says of it. Its addresses count, since an edit of all files moves a peer.
+    /// - Parameter file: the member's entry in the configuration file. Its addresses take precedence, so that operators
+    ///   can move a peer by editing all files.
     init(_ member: GroupMembers.Member, file: Peer?) {
         self = file ?? Peer()
         id = member.id.value
@@ -53,8 +54,8 @@ extension Node {
         Peer(member, file: configuration.peers.first { $0.id == member.id.value })
     }
 
-    /// Connects to the members as they are now.
-    /// - Parameter change: what has just been applied.
+    /// Updates the peer links to match the current members.
+    /// - Parameter change: the change that has just been applied.
     func followMembers(_ change: MemberChange? = nil) {
         guard let members = replica.state.members else { return }
         if members.wasRemoved(id) { return removedFromGroup() }

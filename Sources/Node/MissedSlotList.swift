@@ -4,7 +4,7 @@ import API
 import ProducerHA
 import Raft
 
-/// The latest missed slots, of the kept part of the log, and how many there were since this process started.
+/// The latest time slots in which the group made no block, and their count by cause since the process started.
 struct MissedSlotList: MetricValue {
     static let kept = 100
 
@@ -20,7 +20,7 @@ struct MissedSlotList: MetricValue {
         counts[missed.cause, default: 0] += UInt64(missed.count)
     }
 
-    /// Those of before this process started.
+    /// Adds slots that were missed before this process started. They are listed but not counted.
     mutating func add(older: MissedSlotList) { latest = (older.latest + latest).suffix(Self.kept) }
 
     func samples(_ name: String, _ labels: String) -> String {

@@ -14,7 +14,8 @@ import Storage
 import Transactions
 import Transport
 
-/// One running peer. It lives on one event loop, which owns the replica and all other state.
+/// One running peer. It feeds timers, peer messages and the store's reports to the `Replica`, and carries out the
+/// resulting actions. One event loop owns it and all its state; only the store has a thread of its own.
 final class Node {
     let eventLoop: any EventLoop
     let settings: NodeSettings
@@ -34,7 +35,7 @@ final class Node {
     var groupStatus = GroupStatus()
     /// nil when no other region is configured.
     var beacon: RegionBeacon?
-    /// Once the API is served.
+    /// Set when the API's server is created.
     var forwarding: Forwarding?
     var access: Access
     var certificates = OwnCertificates()
@@ -46,24 +47,24 @@ final class Node {
     private(set) lazy var transactions = TransactionService(self)
     /// The alarm about another active region was raised.
     var isInConflict = false
-    /// Why the last edit of the flag was not followed.
+    /// Why the last edit of `is_active_raft_cluster` was refused.
     var flagObjection: ErrorKind?
     var wasForbiddenByFile = false
     var counters = Counters()
     /// When the head was applied here, in milliseconds since 1970.
     private(set) var headAppliedAt: Int64?
-    private(set) var heard: [PeerID: Instant] = [:]
+    private(set) var lastContact: [PeerID: Instant] = [:]
 
-    /// Blocks that came in this turn of the loop.
-    private var handedIn: [Replica.HandIn] = []
+    /// Blocks submitted in this iteration of the event loop.
+    private var submitted: [Replica.HandIn] = []
     /// Their outcome is true if the block was committed in time.
     let blockWaiters = Waiters<Bool>()
     let leadershipWaiters = Waiters<LeadershipOutcome>()
     let transferWaiters = Waiters<TransferOutcome>()
-    /// The operation of an operator's transfer that is under way.
-    var transferAsked: String?
+    /// The operation id of the recorded transfer that is in progress.
+    var transferOperation: String?
     var maintenanceHandOvers = Backoff(first: .seconds(1), last: .seconds(30))
-    var home: Home?
+    var preferred: PreferredSite?
     /// This peer is no longer a member, and its process is ending.
     var wasRemoved = false
     var missedSlots: MissedSlotList
@@ -75,7 +76,7 @@ final class Node {
     private var timer: Scheduled<Void>?
     private var timerDue: Instant?
     private var writes: [StoreWrite] = []
-    /// To be written after everything else in this turn, which may include the entries up to it.
+    /// A commit index to store. It is written last in its batch, which may include the entries up to it.
     var commitToRemember: LogIndex?
     /// Work that was requested while actions were carried out.
     private var queue: Deque<(inout Replica, Instant) -> [Action]> = []
@@ -95,7 +96,7 @@ final class Node {
             eventLoop: eventLoop, region: settings.region, peer: settings.raft.id, session: settings.session,
             hook: configuration.onChange.isEmpty ? nil : ChangeHook(configuration.onChange, logger: logger))
         self.logger = logger
-        home = Home(configuration)
+        preferred = PreferredSite(configuration)
         missedSlots = MissedSlotList(replica.options.producers, after: replica.state.head)
     }
 
@@ -121,8 +122,8 @@ final class Node {
 
     func handle(_ event: Event) { perform { $0.step(event, at: $1) } }
 
-    /// Uses the replica, and carries out the actions that result. An action can lead to another call of this function, which then waits
-    /// until all present actions are done.
+    /// Runs `work` on the replica and carries out the resulting actions. If an action calls this function again, the
+    /// new work is queued until the current actions are done.
     func perform(_ work: @escaping (inout Replica, Instant) -> [Action]) {
         eventLoop.preconditionInEventLoop()
         queue.append(work)
@@ -132,7 +133,7 @@ final class Node {
         isBusy = false
         if let index = commitToRemember { writes.append(.commit(index)) }
         commitToRemember = nil
-        // Messages first, so that the followers' disks work at the same time as this one.
+        // Send before writing, so that the followers' disks work at the same time as this one.
         links?.flush()
         if !writes.isEmpty { store.write(writes) }
         writes = []
@@ -143,22 +144,21 @@ final class Node {
         leaveLeadershipForMaintenance()
     }
 
-    /// Hands in a packed block and answers what became of it. Blocks that come within one turn of the loop are handed in
-    /// together, at its end.
+    /// Proposes a packed block. Blocks that arrive in the same iteration of the event loop are proposed as one batch.
     func commit(_ block: BlockRef, bytes: [UInt8]) -> EventLoopFuture<CommitAnswer> {
         let promise = eventLoop.makePromise(of: CommitAnswer.self)
-        handedIn.append(Replica.HandIn(block, bytes: bytes) { promise.succeed($0) })
-        if handedIn.count == 1 { eventLoop.assumeIsolated().execute(handIn) }
+        submitted.append(Replica.HandIn(block, bytes: bytes) { promise.succeed($0) })
+        if submitted.count == 1 { eventLoop.assumeIsolated().execute(proposeSubmitted) }
         return promise.futureResult
     }
 
-    private func handIn() {
-        let all = handedIn
-        handedIn = []
+    private func proposeSubmitted() {
+        let all = submitted
+        submitted = []
         perform { $0.commitBlocks(all, at: $1) }
     }
 
-    /// Hands in a change and answers what became of it. After `longest`, the answer is that nobody knows.
+    /// Proposes a change. After `longest`, the answer is `leadershipLost`, which means that the outcome is unknown.
     @discardableResult
     func change(_ change: Change, within longest: TimeAmount = .seconds(5)) -> EventLoopFuture<ChangeAnswer> {
         let promise = eventLoop.makePromise(of: ChangeAnswer.self)
@@ -200,11 +200,11 @@ final class Node {
         switch status.condition {
         case .behind, .diverged: break
         case .well where status.distance != 0: break
-        case .well, .unreachable, .wrongChain, .unsupported: tellNodeos(status)
+        case .well, .unreachable, .wrongChain, .unsupported: announceNodeos(status)
         }
     }
 
-    private func tellNodeos(_ status: NodeosStatus) {
+    private func announceNodeos(_ status: NodeosStatus) {
         guard status.logText != lastNodeosText else { return }
         lastNodeosText = status.logText
         announce(.nodeos, "nodeos \(lastNodeosText)")
@@ -293,7 +293,7 @@ final class Node {
             regions: beacon?.watch.heard.values.map { PeerReport.Hearsay($0, at: beginning) } ?? []
         ).encoded()
         for peer in others { links?.send(report: report, to: peer) }
-        askOthersForTheirStatus()
+        pollPeerStatuses()
         links?.flush()
         takeInFlag()
         followEditedFlags()
@@ -302,13 +302,13 @@ final class Node {
             logger.warning("\(warning)")
         }
         let now = Clock.now()
-        tellDistance(at: now)
-        tellStandstill(at: now)
-        leadHome(at: now)
+        warnOfDistantPeers(at: now)
+        logStandstill(at: now)
+        returnToPreferredSite(at: now)
         if let attachment {
             attachment.agreedClock.look(wall: Clock.unixMilliseconds(), isOff: attachment.isClockOff, at: now)
             attachment.bootstrapGroup(now)
-            if !attachment.isWell { tellNodeos(attachment.driver.status) }
+            if !attachment.isWell { announceNodeos(attachment.driver.status) }
         }
         transactions.follow()
     }
@@ -338,7 +338,7 @@ extension Node: PeerLinksOwner {
     }
 
     func received(_ message: Message, from peer: PeerID) {
-        heard[peer] = Clock.now()
+        lastContact[peer] = Clock.now()
         if case .transferRequest(replica.raft.term) = message, attachment != nil, isLeader {
             return isHandingOver ? () : handOver(to: peer)
         }

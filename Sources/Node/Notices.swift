@@ -6,7 +6,8 @@ import Logging
 import ProducerHA
 import Raft
 
-// What the log and the readers of events are told: what the core reports, and what committed entries say.
+// Reacts to the core's notices and to applied entries: updates counters, logs, emits events and resumes waiting
+// callers.
 
 extension Node {
     /// Writes a line to the log and emits an event with the same text and details.
@@ -70,7 +71,7 @@ extension Node {
             return
         }
         missedSlots.saw(entry, block)
-        // The entry's own content: the state may already include later entries.
+        // Use the entry's own content, because the state may already include later entries.
         if let turn = entry.turn {
             attachment?.committedIDs.follow(turn)
             if let base = turn.base, let attachment, let header = try? BlockHeader(parsingPrefixOf: base) {
@@ -103,14 +104,14 @@ extension Node {
         case .noop: recordLeadership(of: entry.term)
         case .members:
             if let change = MemberChange(encoded: entry.payload) { note(change) }
-            // A removed peer hears nothing any more. At its next start it has to know that it was.
+            // A removed peer gets no more messages, so its next start must learn of the removal from the store.
             commitToRemember = entry.index
         case .operation: if let record = Record(encoded: entry.payload) { note(record) }
         case .settings:
             guard let group = GroupSettings(encoded: entry.payload) else { break }
             logger.notice("the group is \(group.groupID)")
-            // A peer that does not know its group could be accepted by a different one. In an idle group, nothing else would be
-            // written for a long time.
+            // A peer that does not know its group could be accepted by a different one. In an idle group, nothing else
+            // would be written for a long time.
             commitToRemember = entry.index
         default: break
         }
@@ -144,7 +145,7 @@ extension JSONValue {
     init(_ number: UInt64) { self = .integer(Int64(clamping: number)) }
     init(_ peer: PeerID) { self = .integer(Int64(peer.value)) }
 
-    /// As a line of the log shows it.
+    /// The value as it appears in a log line.
     fileprivate var plainText: String {
         switch self {
         case .null: "null"

@@ -4,10 +4,10 @@ import Raft
 import Vocabulary
 
 extension Node {
-    /// Why this peer may not produce at this moment; nil when it may. Ask at each use.
+    /// Why this peer may not produce now, or nil if it may. Never cache the result: the lease can end at any time.
     func obstacle(at now: Instant) -> CanProduceReason? {
         if let obstacle = replica.obstacle(at: now) {
-            // A new group that waits until it knows where its chain is.
+            // A new group is waiting for nodeos to report the chain's head.
             if obstacle == .termNotApplied, replica.need != nil { return attachment?.obstacle ?? .nodeosBehind }
             return obstacle
         }
@@ -16,7 +16,7 @@ extension Node {
         return attachment.isDraining ? .draining : attachment.obstacle
     }
 
-    /// The same for people and programs that ask: nodeos may not have been resumed yet, or not have confirmed it.
+    /// The obstacle that the API and the log show. It also covers a nodeos that may produce but has not resumed yet.
     func visibleObstacle(at now: Instant) -> CanProduceReason? {
         if let obstacle = obstacle(at: now) { return obstacle }
         guard let attachment else { return nil }

@@ -7,7 +7,7 @@ import Raft
 import Storage
 import Transport
 
-/// What a node runs with, taken from the configuration.
+/// The settings of Raft, the replica and the peer links, derived from the configuration at the start.
 struct NodeSettings: Sendable {
     var raft: Settings
     var replica: Replica.Options
@@ -15,7 +15,7 @@ struct NodeSettings: Sendable {
     let session = UInt64.random(in: .min ... .max)
     var links: LinkSettings
     let versions: Versions
-    /// What the API may be called.
+    /// The names that requests may have in their `Host` header.
     var apiNames: HostNames
     /// The configuration at the start of the process.
     var atStart: Configuration
@@ -36,7 +36,7 @@ struct NodeSettings: Sendable {
         replica = Replica.Options(newGroupID: groupID, members: GroupMembers(configuration))
         replica.snapshotDistance = UInt64(configuration.snapshotDistance)
         replica.startsActive = configuration.isActive
-        // A witness cannot know where the chain is, so another peer has to begin.
+        // A witness cannot know the chain's head, so another peer has to bootstrap the group.
         replica.awaitsBootstrap = configuration.nodeos.http != nil || replica.members.isWitness(raft.id)
         if case .only = configuration.nodeos.producers { replica.producers = .several }
         replica.otherRegions = configuration.otherRegions.map(\.name)
@@ -44,7 +44,7 @@ struct NodeSettings: Sendable {
         atStart = configuration
         var addresses: [PeerID: HostPort] = [:]
         for peer in configuration.peers {
-            // Others dial the address; this peer listens on its own port, which may differ behind a translation.
+            // This peer listens on its own port, which may differ from that of its address behind NAT.
             let port = peer.id == configuration.selfID ? peer.listeningPort : peer.address.port
             addresses[PeerID(peer.id)] = HostPort(host: peer.address.host, port: port)
         }
@@ -62,7 +62,7 @@ public enum Version {
     public static let current = "0.1.0"
 }
 
-/// What a build speaks and writes.
+/// The versions of the program, the peer protocol and the store format. Upgrade tests run with other values.
 public struct Versions: Sendable {
     public var software: String
     public var wire: WireFormat

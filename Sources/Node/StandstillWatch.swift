@@ -3,53 +3,53 @@
 import API
 import Raft
 
-/// When the log should say that nobody of this group may produce: after ten seconds, then once a minute.
+/// Decides when to log that no peer of this group can produce: after ten seconds, then once a minute.
 struct StandstillWatch {
     static let patience = Duration.seconds(10)
 
     private var since: Instant?
     private var lines = OnceAMinute()
-    private var isTold = false
+    private var wasLogged = false
 
     enum Line: Equatable {
-        case standsStill(Duration)
-        case goesOn(Duration)
+        case continues(Duration)
+        case ended(Duration)
     }
 
-    /// - Parameter isStill: it should go on by itself, and does not.
-    mutating func look(isStill: Bool, at now: Instant) -> Line? {
+    /// - Parameter isStill: production has stopped, and no operator intended that.
+    mutating func update(isStill: Bool, at now: Instant) -> Line? {
         guard isStill else {
-            defer { (since, isTold, lines) = (nil, false, OnceAMinute()) }
-            return isTold ? since.map { .goesOn(now - $0) } : nil
+            defer { (since, wasLogged, lines) = (nil, false, OnceAMinute()) }
+            return wasLogged ? since.map { .ended(now - $0) } : nil
         }
         let beginning = since ?? now
         since = beginning
         guard now - beginning >= Self.patience, lines.isDue(now) else { return nil }
-        isTold = true
-        return .standsStill(now - beginning)
+        wasLogged = true
+        return .continues(now - beginning)
     }
 }
 
 extension Node {
-    /// The leader tells, and without one every peer.
-    func tellStandstill(at now: Instant) {
+    /// The leader logs a standstill. Without a leader, every peer does.
+    func logStandstill(at now: Instant) {
         let reason = visibleObstacle(at: now)
-        switch standstill.look(isStill: reason.map { $0.outlook != .intended } ?? false, at: now) {
-        case .standsStill(let length):
+        switch standstill.update(isStill: reason.map { $0.outlook != .intended } ?? false, at: now) {
+        case .continues(let length):
             guard let reason else { break }
             if replica.raft.leader == nil, replica.state.groupID != nil { self.links?.askWhetherRemoved() }
-            let links = replica.raft.leader == nil || reason == .noQuorum ? linkTrouble : []
+            let links = replica.raft.leader == nil || reason == .noQuorum ? linkProblems : []
             logger.warning(
                 "nobody has been able to produce for \(length.components.seconds) s: \(([reason.message] + links).joined(separator: " "))",
                 metadata: ["reason": "\(reason.rawValue)"])
-        case .goesOn(let length):
+        case .ended(let length):
             logger.notice("the standstill is over", metadata: ["seconds": "\(length.components.seconds)"])
         case nil: break
         }
     }
 
     /// A sentence for each peer without a link.
-    private var linkTrouble: [String] {
+    private var linkProblems: [String] {
         others.sorted().compactMap { peer in
             let link = links?.links[peer]
             guard link?.connectedSince == nil else { return nil }

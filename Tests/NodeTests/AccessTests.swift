@@ -63,7 +63,7 @@ import Testing
             let bob = Access.Verdict.permitted(.operator(name: "bob"))
             #expect(verdicts(both, [asOperator], from: origin) == [nobody, bob, bob])
             #expect(
-                verdicts(both, [asReader], from: origin) == [nobody, .permitted(.reader(name: "")), .notForThis])
+                verdicts(both, [asReader], from: origin) == [nobody, .permitted(.reader(name: "")), .forbidden])
             for wrong in [
                 asOperator + "x", String(asOperator.dropLast()), "Basic \(Self.operatorToken)", "Bearer ", "",
                 "Bearer  \(Self.operatorToken)", Self.operatorToken, "Bearer \(Self.operatorToken.uppercased())",
@@ -82,12 +82,12 @@ import Testing
         // With a reader's token alone nobody operates.
         let readOnly = try access(nil, Self.readToken)
         #expect(verdicts(readOnly, [asOperator])[2] == .tokenWrong)
-        #expect(verdicts(readOnly, [asReader])[2] == .notForThis)
+        #expect(verdicts(readOnly, [asReader])[2] == .forbidden)
         #expect(verdicts(readOnly)[2] == .tokenMissing)
     }
 
     @Test func aCertificateOrTheSocketIsAsGoodAsAToken() throws {
-        for access in [try access(Self.operatorToken, Self.readToken), Access(hasOtherDoor: true)] {
+        for access in [try access(Self.operatorToken, Self.readToken), Access(hasOtherAuthentication: true)] {
             let alice = Access.Verdict.permitted(.certificate(subject: "/CN=alice"))
             #expect(verdicts(access, from: elsewhere, subject: "/CN=alice") == [nobody, alice, alice])
             let user = Access.Verdict.permitted(.user(1000))

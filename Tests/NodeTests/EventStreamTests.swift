@@ -116,7 +116,7 @@ import Testing
         let reader = try Reader(server, on: loop)
         try turn(reader)
         streams.emit(.role, "leads no more")
-        streams.tellReaders()
+        streams.flush()
         _ = server.stop()
         try turn(reader)
         #expect(reader.told == ["leads no more"] && reader.writes.last == "0\r\n\r\n")

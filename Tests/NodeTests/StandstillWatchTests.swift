@@ -10,22 +10,22 @@ import Testing
         var watch = StandstillWatch()
         let lines = (0...200).compactMap { second -> (Int64, StandstillWatch.Line)? in
             let isStill = (5..<150).contains(second)
-            let line = watch.look(
+            let line = watch.update(
                 isStill: isStill, at: Instant(nanoseconds: Int64(second) * 1_000_000_000, wallAhead: 0))
             return line.map { (Int64(second), $0) }
         }
         #expect(lines.map(\.0) == [15, 75, 135, 150])
         #expect(
             lines.map(\.1) == [
-                .standsStill(.seconds(10)), .standsStill(.seconds(70)), .standsStill(.seconds(130)),
-                .goesOn(.seconds(145)),
+                .continues(.seconds(10)), .continues(.seconds(70)), .continues(.seconds(130)),
+                .ended(.seconds(145)),
             ])
     }
 
     @Test func aShortOneIsNothing() {
         var watch = StandstillWatch()
         for second in 0...100 {
-            let line = watch.look(
+            let line = watch.update(
                 isStill: second % 10 != 0, at: Instant(nanoseconds: Int64(second) * 1_000_000_000, wallAhead: 0))
             #expect(line == nil)
         }

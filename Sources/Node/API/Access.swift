@@ -8,41 +8,41 @@ import NIOCore
 import Raft
 import Transport
 
-/// Who may make which call of the API.
+/// Authenticates and authorizes requests to the API.
 struct Access {
-    /// What a call needs.
+    /// The permission that a route requires.
     enum Need {
-        /// Nothing: whether the peer is well, and nodeos's own calls, whose transactions carry their signatures.
+        /// For health checks, and for transactions, which carry their own signatures.
         case nothing
-        /// To see.
+        /// For reading the state.
         case reading
-        /// To see what is not for everybody on the machine either: a log, a configuration.
+        /// For the log and the configuration, which not every local user may read.
         case inspecting
-        /// To change something.
+        /// For changes.
         case operating
     }
 
-    /// Who makes a call, as far as it was proved.
+    /// The authenticated identity of a caller.
     enum Caller: Hashable {
         case nobody
         case reader(name: String)
         case `operator`(name: String)
-        /// By a certificate of the authority that `api.tls.client_ca_file` names.
+        /// Has a certificate from the authority in `api.tls.client_ca_file`.
         case certificate(subject: String)
-        /// By the unix socket, whose file says who may.
+        /// Connected through the unix socket, whose file mode controls access.
         case user(UInt32?)
-        /// Another peer of the group says who it is, and what it may.
+        /// Was authenticated by the peer that forwarded the request.
         case vouched
 
         var isReader: Bool { if case .reader = self { true } else { false } }
 
-        /// How the caller proved who it is, for the log of what was done; nil: not at all.
+        /// How the caller authenticated, for the history.
         var proof: String? {
             switch self {
-            // Who vouches says all, in the place of the address.
+            // A voucher includes this in its `from`.
             case .nobody, .vouched: nil
             case .reader(let name), .operator(let name): name.isEmpty ? "token" : "token of \(name)"
-            // What tells them apart stands at the end.
+            // The distinguishing part of a subject is at its end.
             case .certificate(let subject): "certificate \(subject.suffix(80))"
             case .user(nil): "unix socket"
             case .user(let id?): "unix socket, uid \(id)"
@@ -52,15 +52,15 @@ struct Access {
 
     enum Verdict: Hashable {
         case permitted(Caller)
-        /// No token was shown where one is needed.
+        /// The route needs a token, and the request has none.
         case tokenMissing
-        /// What was shown is none of the tokens.
+        /// The request has an unknown token.
         case tokenWrong
-        /// A token, and not one for this call.
-        case notForThis
+        /// The caller is known but lacks the permission.
+        case forbidden
     }
 
-    /// What another peer of the group says of a caller whose call it passes on.
+    /// The permission and origin of a caller, as stated by the peer that forwarded its request.
     struct Voucher {
         var permission: ForwardedCall.Permission
         var from: String
@@ -76,46 +76,46 @@ struct Access {
     var operators: TokenList?
     var readers: TokenList?
     /// Operators can authenticate by a client certificate or by the unix socket.
-    var hasOtherDoor = false
+    var hasOtherAuthentication = false
 
     /// Everybody who can reach the API may make every request.
-    var isOpen: Bool { operators == nil && readers == nil && !hasOtherDoor }
+    var isOpen: Bool { operators == nil && readers == nil && !hasOtherAuthentication }
 
     static func load(_ configuration: Configuration) throws -> Access {
         let operators = try configuration.tokenFile.map(TokenList.init(file:))
         let readers = try configuration.readTokenFile.map(TokenList.init(file:))
-        if let operators, let readers, operators.hasTokenOf(readers) {
+        if let operators, let readers, operators.sharesToken(readers) {
             throw TokenFileError(
                 path: configuration.readTokenFile ?? "",
                 problem: "a token of it is also in \(configuration.tokenFile ?? ""): who may read could also operate")
         }
         return Access(
             operators: operators, readers: readers,
-            hasOtherDoor: configuration.apiTLS?.clientCAFile != nil || configuration.apiUnixSocket != nil)
+            hasOtherAuthentication: configuration.apiTLS?.clientCAFile != nil || configuration.apiUnixSocket != nil)
     }
 
     func verdict(_ need: Need, _ request: Request) -> Verdict {
         if case .nothing = need { return .permitted(.nobody) }
         if let voucher = request.voucher as? Voucher {
-            return voucher.covers(need) ? .permitted(.vouched) : .notForThis
+            return voucher.covers(need) ? .permitted(.vouched) : .forbidden
         }
         if request.origin == .unixSocket { return .permitted(.user(request.clientUser)) }
         if let subject = request.clientSubject { return .permitted(.certificate(subject: subject)) }
         if isOpen { return .permitted(.nobody) }
         let authorization = request.headers["authorization"]
         guard let header = authorization.first else {
-            // Who is on the machine may look. To change something more is needed there too.
+            // Local callers may read without a token.
             if case .reading = need, request.origin.isLocal { return .permitted(.nobody) }
             return .tokenMissing
         }
         guard authorization.count == 1, let caller = caller(header) else { return .tokenWrong }
-        if case .operating = need, caller.isReader { return .notForThis }
+        if case .operating = need, caller.isReader { return .forbidden }
         return .permitted(caller)
     }
 
-    /// The most that the caller of this one may do, who may read.
+    /// The caller's highest permission, for forwarding its request. It is at least `reading`.
     func permission(of request: Request) -> (ForwardedCall.Permission, Caller) {
-        // What changes something is not for browsers.
+        // Browsers may not change anything.
         if !request.isFromABrowser, case .permitted(let caller) = verdict(.operating, request) {
             return (.operating, caller)
         }
@@ -127,24 +127,24 @@ struct Access {
     private func caller(_ authorization: String) -> Caller? {
         let scheme = "bearer "
         guard authorization.prefix(scheme.count).lowercased() == scheme else { return nil }
-        let shown = authorization.utf8.dropFirst(scheme.utf8.count)
-        // Both are compared, whichever it is.
-        let (asOperator, asReader) = (operators?.owner(of: shown), readers?.owner(of: shown))
+        let presented = authorization.utf8.dropFirst(scheme.utf8.count)
+        // Always compare with both lists, so that the timing reveals nothing.
+        let (asOperator, asReader) = (operators?.owner(of: presented), readers?.owner(of: presented))
         return asOperator.map { .operator(name: $0.name) } ?? asReader.map { .reader(name: $0.name) }
     }
 }
 
-/// Who shows wrong tokens waits for the answer, so that trying many takes long.
+/// Delays the response to a wrong token, which makes guessing slow.
 struct WrongTokens {
     static let delay = TimeAmount.seconds(1)
-    /// Calls that wait so at once. More are answered at once, as too many.
+    /// Limit for delayed responses. Further requests are rejected at once as overload.
     static let most = 64
 
     private(set) var waiting = 0
     private(set) var count: UInt64 = 0
     private var complaints = Complaints(interval: .seconds(60))
 
-    /// False: too many wait already.
+    /// Returns false if too many responses are delayed already.
     mutating func begin() -> Bool {
         count += 1
         guard waiting < Self.most else { return false }
@@ -154,7 +154,7 @@ struct WrongTokens {
 
     mutating func end() { waiting -= 1 }
 
-    /// How many there were since the last line of the log, when it is time for one: once a minute.
+    /// Once a minute, returns the number of wrong tokens since the last warning.
     mutating func complaint(at now: Instant) -> Int? {
         complaints.pass("token", at: .uptimeNanoseconds(UInt64(now.nanoseconds))).map { $0 + 1 }
     }
@@ -181,7 +181,7 @@ extension NodeAPI {
                     throw Rejection(.forbidden, "a HEAD request must not change anything; nothing was done")
                 case .permitted(let caller): return try handler(request, caller)
                 case .tokenMissing: throw Rejection(.unauthorized)
-                case .notForThis: throw Rejection(.forbidden)
+                case .forbidden: throw Rejection(.forbidden)
                 case .tokenWrong: return refuseToken(request)
                 }
             } catch {
@@ -191,13 +191,12 @@ extension NodeAPI {
         }
     }
 
-    /// A call that no call of this API is, whatever it asks for: one that a page in a browser makes, or that names another
-    /// host. nil when all is well.
-    func refusalOfStrangers(_ request: Request) -> Response? {
+    /// Rejects requests from web pages and requests with a foreign `Host` header. Returns nil for all others.
+    func rejectForeign(_ request: Request) -> Response? {
         if request.isFromAPage {
             return .error(.forbidden, message: "web pages may not call this API; nothing was done")
         }
-        // Load balancers name the service that they check for, or themselves.
+        // Health checks are exempt, because load balancers send their own name or that of the service.
         guard !request.path.hasPrefix(Self.healthPath), let name = node.settings.apiNames.foreignName(in: request)
         else { return nil }
         return .error(
@@ -220,7 +219,7 @@ extension NodeAPI {
 }
 
 extension Request {
-    /// Where the caller is, in words.
+    /// The caller's address, for logs and the history.
     var originText: String {
         if let voucher = voucher as? Access.Voucher { return voucher.from }
         return switch origin {

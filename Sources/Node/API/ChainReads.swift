@@ -4,16 +4,16 @@ import HTTP
 import NIOCore
 import NIOHTTP1
 
-/// nodeos's reading calls, served here so that a wallet or a client library has one address for them and for its transactions.
+/// Proxies nodeos's read-only API, so that a wallet or client library needs one address for reads and transactions.
 ///
-/// The nodeos of a peer that follows answers: it holds committed blocks only, and it has time.
+/// A follower's nodeos answers, because it has only committed blocks and is not busy producing.
 enum ChainReads {
     static let prefix = "/v1/chain/"
-    /// Beside the calls that begin with `get_`.
+    /// The read-only calls whose names do not begin with `get_`.
     private static let others: Set = [
         "abi_json_to_bin", "abi_bin_to_json", "compute_transaction", "send_read_only_transaction",
     ]
-    /// At nodeos at a time. One more is turned away.
+    /// Limit for concurrent requests to nodeos. Further ones are rejected.
     static let most = 32
     static let timeout = TimeAmount.seconds(10)
 

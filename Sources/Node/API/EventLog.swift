@@ -4,21 +4,21 @@ import API
 import DequeModule
 import Raft
 
-/// The latest events of this run of the process, for readers that were away for a while.
+/// The latest events of this process, so that a reader can catch up after it reconnects.
 struct EventLog {
-    /// So many commits, and so many of all else: blocks must not push out what is rare.
+    /// The capacity of each list. Commits of blocks have their own, so that they do not evict rare events.
     static let kept = 1024
 
     private typealias Item = (number: UInt64, event: EventDocument)
 
-    /// Names this run; the numbers of another one say nothing here.
+    /// Identifies this run of the process. Event numbers are valid only within one run.
     private let session: String
     private var last: UInt64 = 0
     private let region: String
     private let peer: Int
     private var commits = Deque<Item>()
     private var others = Deque<Item>()
-    /// The highest number that is not kept any more.
+    /// The number of the newest evicted event.
     private var dropped: UInt64 = 0
 
     init(session: UInt64, region: String, peer: PeerID) {
@@ -48,8 +48,8 @@ struct EventLog {
             message: message, details: details)
     }
 
-    /// What a reader has to be told that had the event `id` last.
-    /// - Returns: the events since, and whether some are missing.
+    /// The events after the one with this `id`.
+    /// - Returns: the events, and whether some were evicted or belong to an earlier run.
     func since(_ id: String) -> (events: [EventDocument], someAreMissing: Bool) {
         let halves = id.split(separator: "-", omittingEmptySubsequences: false)
         let number = halves.count == 2 && halves[0] == session ? UInt64(halves[1]) : nil
@@ -58,7 +58,6 @@ struct EventLog {
         return (newer.map(\.event), number == nil || start < dropped)
     }
 
-    /// All that is kept.
     var all: (events: [EventDocument], someAreMissing: Bool) { since(id(0)) }
 
     /// The id of the newest event.

@@ -5,19 +5,19 @@ import HTTP
 import NIOCore
 import Raft
 
-/// Tells what happens: to the readers of the stream `events`, and to the command `on_change`.
+/// Publishes events to the readers of `/v1/prodha/events` (server-sent events) and to the `on_change` command.
 final class EventStreams {
-    /// Readers at a time.
+    /// Limit for concurrent readers.
     static let most = 64
-    /// A word now and then, so that a reader that is gone is noticed, and one that waits knows that we live.
+    /// The interval of keep-alive comments, by which both sides notice a dead connection.
     static let heartbeat = TimeAmount.seconds(15)
 
     private let eventLoop: any EventLoop
     private let hook: ChangeHook?
     private(set) var log: EventLog
     private var readers: [(writer: StreamWriter, types: Set<EventType>?)] = []
-    /// Of this turn of the loop, for the readers that are there: one write to each in the place of one for each event.
-    private var untold: [(type: EventType, frame: ByteBuffer)] = []
+    /// The events of this iteration of the event loop. They are sent together, in one write to each reader.
+    private var pending: [(type: EventType, frame: ByteBuffer)] = []
     private var isBeating = false
 
     init(eventLoop: any EventLoop, region: String, peer: PeerID, session: UInt64, hook: ChangeHook?) {
@@ -30,16 +30,15 @@ final class EventStreams {
         let event = log.add(type, message, details, at: Clock.unixMilliseconds())
         if let hook, type != .commit, type != .peer { hook.enqueue(event) }
         guard !readers.isEmpty else { return }
-        untold.append((event.type, Self.frame(event)))
-        guard untold.count == 1 else { return }
-        eventLoop.assumeIsolated().execute { [weak self] in self?.tellReaders() }
+        pending.append((event.type, Self.frame(event)))
+        guard pending.count == 1 else { return }
+        eventLoop.assumeIsolated().execute { [weak self] in self?.flush() }
     }
 
-    /// Gives the readers what happened in this turn of the loop. It happens by itself at the turn's end; whoever ends the
-    /// streams before that asks for it.
-    func tellReaders() {
-        let events = untold
-        untold.removeAll(keepingCapacity: true)
+    /// Sends the pending events. This happens automatically, but must be called before the streams are closed.
+    func flush() {
+        let events = pending
+        pending.removeAll(keepingCapacity: true)
         let all = Self.joined(events.map(\.frame))
         for reader in readers {
             let pieces = reader.types.map { types in
@@ -49,13 +48,13 @@ final class EventStreams {
         }
     }
 
-    /// Pieces of about this many bytes at most: a reader that takes them as they come has far more room.
+    /// Limit for one write. It is far below a stream's buffer, so a burst does not disconnect a reader that keeps up.
     private static let pieceBytes = 32 << 10
 
     private static func joined(_ frames: [ByteBuffer]) -> [ByteBuffer] {
         var pieces: [ByteBuffer] = []
         for frame in frames {
-            // No second name for the piece: it is written to in its place.
+            // Append in place, because a second reference would copy the buffer.
             if let count = pieces.last?.readableBytes, count + frame.readableBytes <= pieceBytes {
                 pieces[pieces.count - 1].writeImmutableBuffer(frame)
             } else {
@@ -66,7 +65,7 @@ final class EventStreams {
     }
 
     /// - Parameters:
-    ///   - lastID: the event that the reader had last; nil for what comes from now on.
+    ///   - lastID: the last event that the reader has, or nil to send only new events.
     ///   - types: nil for all.
     func response(after lastID: String?, types: Set<EventType>?) -> Response {
         guard readers.count < Self.most else {
@@ -76,8 +75,8 @@ final class EventStreams {
             ("content-type", "text/event-stream"), ("cache-control", "no-store"), ("x-accel-buffering", "no"),
         ]
         return .stream(on: eventLoop, headers: .init(headers)) { [self] writer in
-            // What was told so far is not for it, or comes below.
-            tellReaders()
+            // The new reader must not get pending events: it either did not ask for them, or gets them from the log.
+            flush()
             readers.append((writer, types))
             writer.closed.assumeIsolated().whenComplete { [weak self] _ in
                 self?.readers.removeAll { $0.writer === writer }
@@ -119,7 +118,8 @@ final class EventStreams {
 }
 
 extension NodeAPI {
-    /// `events`: `?types=role,region` for some; `Last-Event-ID`, or `?after=`, to go on; `?once=true` for what is kept.
+    /// `?types=role,region` filters the events. `Last-Event-ID` or `?after=` resumes a stream. `?once=true` returns the
+    /// stored events instead of a stream.
     func events(_ request: Request) throws -> Answer {
         var types: Set<EventType>?
         if let text = request.query["types"] {

@@ -9,17 +9,17 @@ import Raft
 import Transactions
 import Transport
 
-/// `/v1/prodha/peer/REGION/ID` in front of any path of the API: the call is for that peer. So operators need to reach one peer
-/// only, whatever it is, and may leave all APIs on loopback.
+/// A path with the prefix `/v1/prodha/peer/REGION/ID`, which addresses a request to that peer. Operators therefore need
+/// to reach only one peer, and can leave all APIs on loopback.
 struct ForwardedPath: Equatable {
     static let prefix = "/v1/prodha/peer/"
 
     var region: String
     var id: Int
-    /// At that peer.
+    /// The path without the prefix.
     var path: String
 
-    /// nil: the path names no peer.
+    /// Returns nil if the path names no peer.
     init?(_ path: String) {
         guard path.hasPrefix(Self.prefix) else { return nil }
         let parts = path.dropFirst(Self.prefix.count).split(
@@ -29,7 +29,7 @@ struct ForwardedPath: Equatable {
     }
 }
 
-/// Carries calls to the peers that they are for: over the group's own links, and to other regions by HTTP.
+/// Forwards requests to the peer that they address: over the peer links within the group, and by HTTP to other regions.
 struct Forwarding {
     /// Longer than any call of the API takes.
     private static let timeout = Duration.seconds(65)
@@ -39,7 +39,7 @@ struct Forwarding {
     let router: Router
     var node: Node { api.node }
 
-    /// A call that is for this peer, or for the one that its path names.
+    /// Serves the request, or forwards it if its path names another peer.
     func handle(_ request: Request) -> EventLoopFuture<Response> {
         guard let target = ForwardedPath(request.path) else { return serve(request) }
         guard ForwardedPath(target.path) == nil else {
@@ -111,7 +111,7 @@ struct Forwarding {
         return Response(status: HTTPResponseStatus(statusCode: answer.status), headers: headers, body: Array(body))
     }
 
-    /// Another peer of the group passes a call on.
+    /// Serves a request that another peer of the group has forwarded.
     func received(_ bytes: [UInt8]) -> EventLoopFuture<[UInt8]> {
         do {
             let (call, body) = try ForwardedCall.unpack(bytes[...])

@@ -5,10 +5,10 @@ import NIOCore
 import Raft
 import Transactions
 
-/// What the other peers said of themselves last. Each is asked over its link, once a second.
+/// Caches the status of the other peers. Each is polled over its link once a second.
 struct GroupStatus {
     private struct Known {
-        /// As it came: it is read when somebody asks, not once a second on the way of the blocks.
+        /// Parsed only on request, to keep the event loop free for blocks.
         var json: [UInt8]
         var at: Instant
     }
@@ -20,13 +20,13 @@ struct GroupStatus {
     private var known: [PeerID: Known] = [:]
     private var asked: Set<PeerID> = []
 
-    /// False: the last question has no answer yet.
+    /// Starts a poll. Returns false if the previous one is still pending.
     mutating func ask(_ peer: PeerID) -> Bool { asked.insert(peer).inserted }
 
-    /// - Parameter answer: nil: none came.
+    /// Ends a poll. `answer` is nil if it failed.
     mutating func take(_ answer: [UInt8]?, from peer: PeerID, at now: Instant) {
         asked.remove(peer)
-        // What starts otherwise is the refusal of a peer that does not know the question.
+        // An answer that is not JSON is the refusal of an older peer that does not know this call.
         guard let answer, answer.count <= Self.maxBytes, answer.first == UInt8(ascii: "{") else { return }
         known[peer] = Known(json: answer, at: now)
     }
@@ -40,7 +40,7 @@ struct GroupStatus {
 }
 
 extension Node {
-    func askOthersForTheirStatus() {
+    func pollPeerStatuses() {
         for peer in others where isLinked(to: peer) && groupStatus.ask(peer) {
             links?.call(PeerCall.status.encoded(), to: peer, timeout: GroupStatus.timeout).assumeIsolated()
                 .whenComplete { self.groupStatus.take(try? $0.get(), from: peer, at: Clock.now()) }
@@ -51,7 +51,7 @@ extension Node {
         GroupDocument(region: settings.region, peer: settings.raft.id.value, peers: knownStatuses())
     }
 
-    /// Of every peer of the configuration.
+    /// The last known status of every member.
     func knownStatuses() -> [KnownStatus] {
         let now = Clock.now()
         return peers.map { peer in

@@ -15,9 +15,9 @@ struct NodeAPI {
 
     let node: Node
 
-    /// Largest packed block that is taken, in bytes.
+    /// Limit for a packed block.
     static let maxBlockBytes = 8 << 20
-    /// Clients that wait for their transactions each hold one. Fewer where the system lets the process open fewer files.
+    /// Each client that waits for a transaction holds a connection. The limit for open files may lower this.
     static let maxConnections = OpenFiles.limit(below: 4096, others: 512)
     private static let pathsOfBlocks: Set<String> = [
         "/v1/prodha/commit_block", "/v1/prodha/region/activate", "/v1/prodha/region/rebase",
@@ -41,7 +41,7 @@ struct NodeAPI {
             failureDocument: Self.failureDocument, security: security
         ) { request in
             node.counters.requests += 1
-            if let refusal = refusalOfStrangers(request) { return answer(refusal) }
+            if let refusal = rejectForeign(request) { return answer(refusal) }
             return forwarding.handle(request)
         }
     }

@@ -7,13 +7,13 @@ import ProducerHA
 import Raft
 import Vocabulary
 
-// What the API asks of a node.
+// Builds the documents that describe this peer's state.
 
 extension Node {
     var leaderID: Int64 { replica.raft.leader.map { Int64($0.value) } ?? -1 }
 
-    /// A member of a working quorum: its vote counts and its disk takes writes, and it leads and hears a quorum, or
-    /// follows a leader.
+    /// Whether this peer is part of a working quorum: it is a voter, its disk accepts writes, and it either follows a
+    /// leader or leads and hears from a quorum.
     var isReady: Bool {
         let raft = replica.raft
         guard raft.isVoter, !raft.storageIsBlocked, !replica.isShuttingDown else { return false }
@@ -35,7 +35,7 @@ extension Node {
     func getInfo() -> GetInfoDocument {
         let region = replica.state.region
         return GetInfoDocument(
-            // Until the group has decided, the file is all there is.
+            // Before the group is bootstrapped, only the configuration file has this flag.
             isActiveRaftCluster: region.epoch == 0 ? replica.options.startsActive : region.activity == .active,
             quorumSize: quorum,
             lastCommittedBlockNum: replica.state.head?.block.number ?? 0, leaderID: Int(leaderID),
@@ -120,7 +120,7 @@ extension Node {
         return .init(
             id: peer.value, address: configured.address.description, api: configured.api.description,
             connected: isLinked(to: peer),
-            lastContactMS: heard[peer].map { Milliseconds(now - $0) }, matchIndex: progress?.match,
+            lastContactMS: lastContact[peer].map { Milliseconds(now - $0) }, matchIndex: progress?.match,
             rttMS: (link?.roundTrip ?? progress?.roundTrip).map { Milliseconds($0) }, state: state,
             site: configured.site,
             witness: configured.isWitness, joining: replica.raft.members.learners.contains(peer))

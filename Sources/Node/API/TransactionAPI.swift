@@ -8,10 +8,10 @@ import NIOHTTP1
 import Raft
 import Transactions
 
-// nodeos's calls that take transactions, as a peer serves them, and what else it shows of transactions.
+// The routes for transactions and the message queue. Responses have nodeos's format, so that existing clients work.
 
 extension NodeAPI {
-    /// Of a client that waits for its transaction, in milliseconds.
+    /// How long a client may wait for its transaction, in milliseconds.
     static let transactionWait: ClosedRange<UInt64> = 100...300_000
     static let usualTransactionWait: UInt64 = 30_000
 
@@ -105,7 +105,7 @@ extension Response {
 }
 
 extension TransactionTracker.Expired {
-    /// As nodeos says it of a transaction that it did not take because of its age.
+    /// The error that nodeos returns for an expired transaction.
     fileprivate var inNodeosForm: String {
         """
         {"code":500,"message":"Internal Service Error","error":{"code":3040005,"name":"expired_tx_exception",\

@@ -5,14 +5,15 @@ import NIOCore
 import ProducerHA
 import Raft
 
-// Giving leadership away: what is signed is committed first, and a peer whose nodeos is not well does not keep it.
+// Draining: before a leader hands over, it stops signing and waits until the block that it has signed is committed.
 
 extension NodeosAttachment {
-    /// Just after a block there is almost a whole slot's time for a successor to make the next one.
+    /// Limit for the wait for the next block. Right after a block, a successor has almost a whole slot to make its own.
     static let longestSlot = TimeAmount.milliseconds(600)
     private static let recently = Duration.milliseconds(100)
 
-    /// As `drain`, once the next block of this peer is committed. Does not wait if there was one a moment ago, or if it makes none.
+    /// Drains after this peer's next block is committed. Drains at once if a block was just committed, or if this peer
+    /// is not producing.
     func drainAfterNextBlock() -> EventLoopFuture<Void> {
         let now = Clock.now()
         let isFresh = lastBlockAt.map { now - $0 < Self.recently } ?? true
@@ -35,25 +36,25 @@ extension NodeosAttachment {
         if signatures?.permit.outstanding == nil { drainWaiters.resume(with: ()) }
     }
 
-    /// Signs nothing more, and completes when what was signed is committed, or cannot be waited for any longer.
-    /// - Parameter hangs: nothing more comes of nodeos.
+    /// Stops signing. Completes when the signed block is committed, or after `drainTime`.
+    /// - Parameter hangs: nodeos is stuck, so waiting for its block is pointless.
     func drain(hangs: Bool = false) -> EventLoopFuture<Void> {
         drains += 1
         follow(Clock.now())
-        // Of a nodeos that has ended nothing comes any more.
+        // A nodeos that has exited will not deliver its block.
         guard signatures?.permit.outstanding != nil, !hangs, driver.status.isReachable else {
             return node.eventLoop.makeSucceededVoidFuture()
         }
         return drainWaiters.wait(on: node.eventLoop, atMost: Self.drainTime, fallback: ())
     }
 
-    /// What it was for is over, whatever became of it. Signing goes on once nothing else wants it to stop.
+    /// Ends one drain, whether or not its purpose was achieved. Signing resumes when all drains have ended.
     func undrain() {
         drains = max(0, drains - 1)
         follow(Clock.now())
     }
 
-    /// Where another peer's nodeos is well and this one's is not, that peer should lead.
+    /// Hands over if this peer's nodeos is unhealthy or makes no block, and another peer's nodeos is healthy.
     func leaveLeadershipIfUnwell(_ now: Instant) {
         let replica = node.replica
         guard replica.raft.role == .leader, !node.isHandingOver, !replica.isShuttingDown,
@@ -69,7 +70,7 @@ extension NodeosAttachment {
     }
 }
 
-/// A pause that doubles each time.
+/// The pause between retries. It doubles each time, from `first` up to `last`.
 struct Backoff {
     let first: Duration
     let last: Duration

@@ -5,9 +5,9 @@ import NIOCore
 import ProducerHA
 import Raft
 
-/// The site where leadership belongs. It returns there by itself when a peer of that site could lead and has been well for a while.
-struct Home {
-    /// So many times the delay passes between two returns, so that a site that comes and goes does not take leadership with it.
+/// Returns leadership to `preferred_site` once a peer of that site has been able to lead for `delay`.
+struct PreferredSite {
+    /// Two returns are at least this many delays apart, so that a flapping site does not cause constant transfers.
     static let pause = 10
     static let operation = "home-"
 
@@ -15,28 +15,28 @@ struct Home {
     let delay: Duration
     private var wellSince: [PeerID: Instant] = [:]
 
-    /// Nil without a preferred site, and for its own peers: they never send leadership away.
+    /// Returns nil if no site is preferred, or if this peer is in that site.
     init?(_ configuration: Configuration) {
         guard let site = configuration.preferredSite, configuration.selfPeer?.site != site else { return nil }
         self.site = site
         delay = configuration.returnHomeAfter
     }
 
-    /// Those that could lead there; the members of the group may change.
+    /// The members in the site that are not witnesses.
     func peers(among members: [Peer]) -> Set<PeerID> {
         Set(members.filter { $0.site == site && !$0.isWitness }.map { PeerID($0.id) })
     }
 
-    /// To be called regularly.
-    /// - Parameter able: those that could take over now.
-    /// - Returns: those that have been able to for the whole delay.
+    /// Call this regularly.
+    /// - Parameter able: the peers that could take over now.
+    /// - Returns: the peers that have been able to for the whole delay.
     mutating func settled(among able: Set<PeerID>, at now: Instant) -> Set<PeerID> {
         wellSince = wellSince.filter { able.contains($0.key) }
         for peer in able where wellSince[peer] == nil { wellSince[peer] = now }
         return Set(wellSince.filter { now - $0.value >= delay }.keys)
     }
 
-    /// Whether the last return is long enough ago. All peers know of it.
+    /// Whether the last return is long enough ago. The history is replicated, so it includes returns by other leaders.
     /// - Parameter wall: in milliseconds since 1970.
     func mayReturn(after history: History, at wall: Int64) -> Bool {
         let last = history.items.last {
@@ -48,21 +48,21 @@ struct Home {
 }
 
 extension Node {
-    func leadHome(at now: Instant) {
-        guard let home else { return }
+    func returnToPreferredSite(at now: Instant) {
+        guard let preferred else { return }
         let leads = replica.raft.role == .leader && replica.state.region.activity == .active
-        // Who does not lead cannot tell how the others are, so the time begins anew.
-        let able: Set<PeerID> = leads ? home.peers(among: peers).filter { obstacleToLeading($0) == nil } : []
-        let settled = self.home?.settled(among: able, at: now) ?? []
+        // Only a leader knows the state of the other peers, so the delay restarts with each leadership.
+        let able: Set<PeerID> = leads ? preferred.peers(among: peers).filter { obstacleToLeading($0) == nil } : []
+        let settled = self.preferred?.settled(among: able, at: now) ?? []
         guard leads, !isHandingOver, !replica.isShuttingDown, turnEndsIn ?? .zero == .zero,
-            home.mayReturn(after: replica.state.history, at: Clock.unixMilliseconds()),
+            preferred.mayReturn(after: replica.state.history, at: Clock.unixMilliseconds()),
             let successor = replica.bestSuccessor(among: settled, at: now)
         else { return }
-        logger.notice("leadership returns to site \(home.site): peer \(successor) takes over")
+        logger.notice("leadership returns to site \(preferred.site): peer \(successor) takes over")
         let act = OperatorAct(
-            operation: "\(Home.operation)\(replica.raft.term)", who: OperatorAct.prodha,
+            operation: "\(PreferredSite.operation)\(replica.raft.term)", who: OperatorAct.prodha,
             from: "peer \(replica.raft.id)",
-            reason: "leadership belongs to site \(home.site)", at: Clock.unixMilliseconds())
+            reason: "leadership belongs to site \(preferred.site)", at: Clock.unixMilliseconds())
         _ = transfer(to: successor, act)
     }
 }

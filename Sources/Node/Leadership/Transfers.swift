@@ -17,7 +17,7 @@ enum LeadershipOutcome: Equatable {
 extension Node {
     // MARK: - Choosing a successor
 
-    /// Why the peer could not take over at once, nil when it could.
+    /// Why the peer could not take over at once, or nil if it could.
     func obstacleToLeading(_ peer: PeerID) -> String? {
         guard peer != replica.raft.id else { return nil }
         guard let progress = replica.raft.progress[peer] else { return "it is not in this group" }
@@ -29,22 +29,22 @@ extension Node {
             return "its vote does not count yet, since it came without data"
         }
         let behind = replica.raft.lastIndex - min(progress.match, replica.raft.lastIndex)
-        if behind > Self.mostBehind { return "it is \(behind) entries behind" }
+        if behind > Self.maxLag { return "it is \(behind) entries behind" }
         if attachment != nil, replica.state.region.activity == .active, !replica.peersWithWellNodeos.contains(peer) {
             return "its nodeos is not well"
         }
         return nil
     }
 
-    /// By how many entries a peer may be behind and still become the leader on an operator's word.
-    static let mostBehind: UInt64 = 20
+    /// The most entries by which the target of a transfer may lag.
+    static let maxLag: UInt64 = 20
 
-    /// Why none of these could, peer by peer; of those that could nothing is said.
+    /// Lists the obstacle of each peer that has one.
     func obstaclesToLeading(_ peers: [PeerID]) -> String {
         peers.compactMap { peer in obstacleToLeading(peer).map { "peer \(peer): \($0)" } }.joined(separator: "; ")
     }
 
-    /// The peer that an operator who names none would choose.
+    /// The best of these peers that could take over now.
     func successor(among peers: [PeerID]) -> PeerID? {
         let able = Set(peers.filter { $0 != replica.raft.id && obstacleToLeading($0) == nil })
         return replica.bestSuccessor(among: able, at: Clock.now())
@@ -67,8 +67,8 @@ extension Node {
     /// Records the request in the log, and then transfers leadership. The outcome is nil if recording failed.
     func transfer(to peer: PeerID, _ act: OperatorAct) -> EventLoopFuture<(ChangeAnswer, TransferOutcome?)> {
         var isBusy: Bool { !transferWaiters.isEmpty || isHandingOver }
-        guard !isBusy, transferAsked == nil else { return eventLoop.makeSucceededFuture((.refused(.busy), nil)) }
-        transferAsked = act.operation
+        guard !isBusy, transferOperation == nil else { return eventLoop.makeSucceededFuture((.refused(.busy), nil)) }
+        transferOperation = act.operation
         let recorded = change(.record(.transfer(to: peer, act)), within: .seconds(2))
         return recorded.assumeIsolated().flatMap { [self] answer -> EventLoopFuture<(ChangeAnswer, TransferOutcome?)> in
             guard case .applied = answer else { return eventLoop.makeSucceededFuture((answer, nil)) }
@@ -76,7 +76,7 @@ extension Node {
             let outcome = transferWaiters.wait(on: eventLoop)
             handOver(to: peer)
             return outcome.map { (answer, $0) }
-        }.always { _ in self.transferAsked = nil }.nonisolated()
+        }.always { _ in self.transferOperation = nil }.nonisolated()
     }
 
     /// Asks the leader to hand over to this peer, and to record who requested it.
@@ -101,7 +101,7 @@ extension Node {
         return outcome
     }
 
-    /// Another peer asks for leadership, on an operator's word that it was given.
+    /// Serves another peer's `takeLeadership`. `record` is the encoded log record of the request.
     func handOver(to peer: PeerID, asRecorded record: [UInt8]) -> EventLoopFuture<HandOverReply> {
         let refused = { self.eventLoop.makeSucceededFuture(HandOverReply.refused($0)) }
         guard case .transfer(let target, let act) = Record(encoded: record), target == peer else {
@@ -119,14 +119,14 @@ extension Node {
         }
     }
 
-    /// The leader of before still leads: nobody else would write that down.
+    /// After a failed transfer there is no new leader whose record would close it in the history.
     func recordFailedTransfer(_ outcome: TransferOutcome) {
-        guard let operation = transferAsked, replica.raft.role == .leader else { return }
+        guard let operation = transferOperation, replica.raft.role == .leader else { return }
         if case .leaderIs = outcome { return }
         change(.record(.transferFailed(operation: operation, why: outcome.text, at: Clock.unixMilliseconds())))
     }
 
-    /// Once a term, by its leader.
+    /// Adds this peer's leadership to the history, once for each term.
     func recordLeadership(of term: Term) {
         guard isLeader, replica.raft.term == term, recordedTerm < term else { return }
         recordedTerm = term
@@ -146,7 +146,8 @@ extension Node {
         }.nonisolated()
     }
 
-    /// A leader whose own file says that the region is to stop, and not a quorum of files: another peer can produce.
+    /// Hands over if this leader's file says `is_active_raft_cluster: false` but no quorum of files does, so that
+    /// another peer can produce.
     func leaveLeadershipForFile() {
         let now = Clock.now()
         guard !isHandingOver, maintenanceHandOvers.isOver(now),

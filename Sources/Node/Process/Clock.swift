@@ -1,8 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-// The daemon. One event loop owns the replica and its state, the peer links and the HTTP API; one thread owns the
-// store. This module connects the modules above and adds signals, systemd, metrics and shutdown.
-
 import Glibc
 import Raft
 
@@ -30,7 +27,7 @@ enum Clock {
     static func wallOffset() -> Int64 { unixMilliseconds() - now().nanoseconds / 1_000_000 }
 }
 
-/// True at most once a minute.
+/// Limits a repeated warning to one a minute.
 struct OnceAMinute {
     private var last: Instant?
 

@@ -5,7 +5,7 @@ import Glibc
 
 /// The file to which standard error is redirected, for programs that rotate logs and send SIGUSR1.
 struct LogFile {
-    /// Nil: a terminal, a pipe or journald.
+    /// Nil for a terminal, a pipe or journald.
     private let path: String?
 
     init() {

@@ -6,8 +6,8 @@ import HTTP
 import NIOSSL
 import Transport
 
-/// Everything that files with secrets and certificates say about access. Reading them may take time, so it is done
-/// outside the event loop, at the start and after SIGHUP.
+/// The tokens and certificates that the configuration names. Reading their files may block, so it is done outside the
+/// event loop, at the start and after SIGHUP.
 struct Security: Sendable {
     var access: Access
     /// For links between peers; nil: no TLS.

@@ -27,16 +27,16 @@ struct SystemdNotifier {
             address == nil ? nil : .microseconds(min(max(half, Self.shortestInterval), Self.longestInterval))
     }
 
-    func ready() { send("READY=1", isPatient: true) }
-    func stopping() { send("STOPPING=1", isPatient: true) }
+    func ready() { send("READY=1", mayBlock: true) }
+    func stopping() { send("STOPPING=1", mayBlock: true) }
 
     /// The consensus loop calls this every `interval`.
     /// - Parameter status: a line for `systemctl status`.
     func isAlive(status: String) {
-        send("STATUS=\(status)\(hasWatchdog ? "\nWATCHDOG=1" : "")", isPatient: false)
+        send("STATUS=\(status)\(hasWatchdog ? "\nWATCHDOG=1" : "")", mayBlock: false)
     }
 
-    private func send(_ message: String, isPatient: Bool) {
+    private func send(_ message: String, mayBlock: Bool) {
         guard let address else { return }
         let descriptor = socket(AF_UNIX, Int32(SOCK_DGRAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
         guard descriptor >= 0 else { return }
@@ -53,7 +53,7 @@ struct SystemdNotifier {
         let bytes = Array(message.utf8)
         withUnsafePointer(to: &target) { pointer in
             pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) { address in
-                _ = sendto(descriptor, bytes, bytes.count, isPatient ? 0 : Int32(MSG_DONTWAIT), address, length)
+                _ = sendto(descriptor, bytes, bytes.count, mayBlock ? 0 : Int32(MSG_DONTWAIT), address, length)
             }
         }
     }

@@ -57,11 +57,11 @@ struct TokenList: Hashable, Sendable {
     private(set) var owners: [Owner]
 
     /// The owner of a token, or nil. Always compares all tokens.
-    func owner(of shown: some Collection<UInt8>) -> Owner? {
-        owners.reduce(nil as Owner?) { found, owner in owner.token.matches(shown) ? owner : found }
+    func owner(of presented: some Collection<UInt8>) -> Owner? {
+        owners.reduce(nil as Owner?) { found, owner in owner.token.matches(presented) ? owner : found }
     }
 
-    func hasTokenOf(_ other: TokenList) -> Bool {
+    func sharesToken(_ other: TokenList) -> Bool {
         !Set(owners.map(\.token)).isDisjoint(with: other.owners.map(\.token))
     }
 

@@ -8,8 +8,8 @@ import Testing
 
 @testable import Node
 
-@Suite struct HomeTests {
-    private func plan(for peer: Int) -> Home? {
+@Suite struct PreferredSiteTests {
+    private func plan(for peer: Int) -> PreferredSite? {
         let text = """
             {"self": \(peer), "leader_election_quorum_size": 3, "preferred_site": "east", "return_home_after_ms": 1000,
              "peers": [{"id": 1, "address": "a:1", "site": "east"}, {"id": 2, "address": "b:1", "site": "east"},
@@ -17,7 +17,7 @@ import Testing
                        {"id": 5, "address": "e:1", "site": "east", "witness": true}]}
             """
         return ConfigurationLoader.load(bytes: Array(text.utf8), file: "x.json", environment: [:]).configuration
-            .flatMap(Home.init)
+            .flatMap(PreferredSite.init)
     }
 
     private func at(_ milliseconds: Int64) -> Instant { Instant(nanoseconds: milliseconds * 1_000_000) }
