@@ -78,6 +78,6 @@ extension Node {
         kill(getpid(), SIGTERM)
     }
 
-    var others: [PeerID] { replica.raft.members.others(than: settings.raft.id) }
+    var others: [PeerID] { replica.raft.members.others(than: id) }
     var quorum: Int { replica.raft.members.quorum }
 }

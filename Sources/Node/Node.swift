@@ -35,8 +35,7 @@ final class Node {
     var groupStatus = GroupStatus()
     /// nil when no other region is configured.
     var beacon: RegionBeacon?
-    /// Set when the API's server is created.
-    var forwarding: Forwarding?
+    private(set) lazy var forwarding = Forwarding(api: NodeAPI(node: self), router: NodeAPI(node: self).makeRouter())
     var access: Access
     var certificates = OwnCertificates()
     /// The settings that are in force.
@@ -363,14 +362,10 @@ extension Node: PeerLinksOwner {
         case .transaction(let call, let body): transactions.execute(call, body).map { $0.encoded() }
         case .status: eventLoop.makeSucceededFuture(status().json())
         case .handOver(let record): handOver(to: peer, asRecorded: record).map { $0.encoded() }
-        case .request(let call): forwarding?.received(call) ?? unknownCall
-        case nil: unknownCall
+        case .request(let call): forwarding.received(call)
+        case nil:
+            eventLoop.makeSucceededFuture(
+                TransactionTracker.Outcome.notTaken("peer \(id) does not know this call: update its prodha").encoded())
         }
-    }
-
-    private var unknownCall: EventLoopFuture<[UInt8]> {
-        eventLoop.makeSucceededFuture(
-            TransactionTracker.Outcome.notTaken("peer \(settings.raft.id) does not know this call: update its prodha")
-                .encoded())
     }
 }

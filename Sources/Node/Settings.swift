@@ -64,16 +64,9 @@ public enum Version {
 
 /// The versions of the program, the peer protocol and the store format. Upgrade tests run with other values.
 public struct Versions: Sendable {
-    public var software: String
-    public var wire: WireFormat
-    public var store: Int
+    public var software = Version.current
+    public var wire = WireFormat.current
+    public var store = Store.currentFormat
 
-    public static let current = Versions(
-        software: Version.current, wire: .current, store: Store.currentFormat)
-
-    public init(software: String, wire: WireFormat, store: Int) {
-        self.software = software
-        self.wire = wire
-        self.store = store
-    }
+    public static let current = Versions()
 }

@@ -2,6 +2,7 @@
 
 import API
 import Raft
+import Vocabulary
 
 /// Decides when to log that no peer of this group can produce: after ten seconds, then once a minute.
 struct StandstillWatch {
@@ -19,7 +20,7 @@ struct StandstillWatch {
     /// - Parameter isStill: production has stopped, and no operator intended that.
     mutating func update(isStill: Bool, at now: Instant) -> Line? {
         guard isStill else {
-            defer { (since, wasLogged, lines) = (nil, false, OnceAMinute()) }
+            defer { self = StandstillWatch() }
             return wasLogged ? since.map { .ended(now - $0) } : nil
         }
         let beginning = since ?? now
@@ -50,11 +51,28 @@ extension Node {
 
     /// A sentence for each peer without a link.
     private var linkProblems: [String] {
-        others.sorted().compactMap { peer in
+        others.sorted().filter { !isLinked(to: $0) }.map { peer in
             let link = links?.links[peer]
-            guard link?.connectedSince == nil else { return nil }
-            let why = link?.lastRefusal ?? link?.lastFailure ?? "it has not called yet"
-            return "Peer \(peer) is not linked: \(why)."
+            return "Peer \(peer) is not linked: \(link?.lastRefusal ?? link?.lastFailure ?? "it has not called yet")."
         }
+    }
+
+    /// If the round trip to a quorum exceeds the shortest election timeout, candidates restart before their votes
+    /// arrive, and no leader lasts. Only longer timeouts help, so the warning suggests values.
+    func warnOfDistantPeers(at now: Instant) {
+        let shortest = settings.raft.electionTimeout.lowerBound
+        guard replica.raft.leader == nil,
+            let roundTrip = others.compactMap({ links?.links[$0]?.roundTrip }).reachingQuorum(of: quorum),
+            roundTrip >= shortest, distanceWarnings.isDue(now)
+        else { return }
+        let time = roundTrip.inMilliseconds
+        // Round up to tenths of a second.
+        func multiple(_ factor: Double) -> Int { Int((time * factor / 100).rounded(.up)) * 100 }
+        logger.warning(
+            """
+            no peer leads, and a round trip to a quorum takes \(Int(time)) ms, longer than the shortest election timer of \
+            \(Int(shortest.inMilliseconds)) ms: write "election_timeout_lower_bound_ms": \(multiple(4)) and \
+            "leadership_expiry_ms": \(multiple(3)), or more, into the file of every peer
+            """)
     }
 }

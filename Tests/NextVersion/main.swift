@@ -38,7 +38,10 @@ let wire = WireFormat(
         return try current.read(
             type, body.getSlice(at: body.readerIndex, length: end - body.readerIndex) ?? body, version)
     })
-let versions = Versions(software: "\(Version.current)+next", wire: wire, store: Store.currentFormat + 1)
+var versions = Versions.current
+versions.software += "+next"
+versions.wire = wire
+versions.store += 1
 
 func load() -> Configuration? {
     ConfigurationLoader.load(file: CommandLine.arguments.last ?? "", environment: environment).configuration

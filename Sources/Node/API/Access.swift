@@ -34,8 +34,6 @@ struct Access {
         /// Was authenticated by the peer that forwarded the request.
         case vouched
 
-        var isReader: Bool { if case .reader = self { true } else { false } }
-
         /// How the caller authenticated, for the history.
         var proof: String? {
             switch self {
@@ -109,7 +107,7 @@ struct Access {
             return .tokenMissing
         }
         guard authorization.count == 1, let caller = caller(header) else { return .tokenWrong }
-        if case .operating = need, caller.isReader { return .forbidden }
+        if case .operating = need, case .reader = caller { return .forbidden }
         return .permitted(caller)
     }
 
@@ -222,9 +220,6 @@ extension Request {
     /// The caller's address, for logs and the history.
     var originText: String {
         if let voucher = voucher as? Access.Voucher { return voucher.from }
-        return switch origin {
-        case .unixSocket: "this machine"
-        case .loopback, .network, .unknown: remoteAddress?.ipAddress ?? "?"
-        }
+        return origin == .unixSocket ? "this machine" : remoteAddress?.ipAddress ?? "?"
     }
 }

@@ -18,7 +18,6 @@ final class EventStreams {
     private var readers: [(writer: StreamWriter, types: Set<EventType>?)] = []
     /// The events of this iteration of the event loop. They are sent together, in one write to each reader.
     private var pending: [(type: EventType, frame: ByteBuffer)] = []
-    private var isBeating = false
 
     init(eventLoop: any EventLoop, region: String, peer: PeerID, session: UInt64, hook: ChangeHook?) {
         self.eventLoop = eventLoop
@@ -39,12 +38,9 @@ final class EventStreams {
     func flush() {
         let events = pending
         pending.removeAll(keepingCapacity: true)
-        let all = Self.joined(events.map(\.frame))
         for reader in readers {
-            let pieces = reader.types.map { types in
-                Self.joined(events.filter { types.contains($0.type) }.map(\.frame))
-            }
-            for piece in pieces ?? all { reader.writer.send(piece) }
+            let wanted = events.filter { reader.types?.contains($0.type) ?? true }
+            for piece in Self.joined(wanted.map(\.frame)) { reader.writer.send(piece) }
         }
     }
 
@@ -81,7 +77,7 @@ final class EventStreams {
             writer.closed.assumeIsolated().whenComplete { [weak self] _ in
                 self?.readers.removeAll { $0.writer === writer }
             }
-            beat()
+            keepAlive(writer)
             guard let lastID else {
                 writer.send(": events from \(log.lastID) on\n\n")
                 return
@@ -105,15 +101,12 @@ final class EventStreams {
         return ByteBuffer(string: "id: \(event.id)\nevent: \(event.type.rawValue)\ndata: \(json)\n\n")
     }
 
-    private func beat() {
-        guard !isBeating else { return }
-        isBeating = true
-        eventLoop.assumeIsolated().scheduleTask(in: Self.heartbeat) { [weak self] in
-            guard let self else { return }
-            isBeating = false
-            for reader in readers { reader.writer.send(":\n\n") }
-            if !readers.isEmpty { beat() }
+    private func keepAlive(_ writer: StreamWriter) {
+        let bound = NIOLoopBound(writer, eventLoop: eventLoop)
+        let task = eventLoop.scheduleRepeatedTask(initialDelay: Self.heartbeat, delay: Self.heartbeat) { _ in
+            bound.value.send(":\n\n")
         }
+        writer.closed.whenComplete { _ in task.cancel() }
     }
 }
 

@@ -48,7 +48,7 @@ struct Forwarding {
         var request = request
         request.path = target.path
         if target.region == node.settings.region {
-            if target.id == node.settings.raft.id.value { return serve(request) }
+            if target.id == node.id.value { return serve(request) }
             guard node.others.contains(PeerID(target.id)) else { return unknown(target) }
             return api.guarded(.reading) { forward($0, to: PeerID(target.id)) }(request)
         }
@@ -87,7 +87,7 @@ struct Forwarding {
             query: request.query.items.map { .init(name: $0.name, value: $0.value) },
             accept: request.headers.first(name: "accept"), permission: permission,
             from:
-                "\(request.originText)\(caller.proof.map { " (\($0))" } ?? "") by way of peer \(node.settings.raft.id)")
+                "\(request.originText)\(caller.proof.map { " (\($0))" } ?? "") by way of peer \(node.id)")
         let bytes = PeerCall.request(call.packed(with: request.body.readableBytesView)).encoded()
         return links.call(bytes, to: peer, timeout: Self.timeout).assumeIsolated().flatMap { answer in
             guard PeerCall.answer(to: answer) == nil, call.path == "/v1/prodha/status" else {

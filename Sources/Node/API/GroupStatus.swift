@@ -48,14 +48,14 @@ extension Node {
     }
 
     func groupDocument() -> GroupDocument {
-        GroupDocument(region: settings.region, peer: settings.raft.id.value, peers: knownStatuses())
+        GroupDocument(region: settings.region, peer: id.value, peers: knownStatuses())
     }
 
     /// The last known status of every member.
     func knownStatuses() -> [KnownStatus] {
         let now = Clock.now()
         return peers.map { peer in
-            peer.id == settings.raft.id.value
+            peer.id == id.value
                 ? KnownStatus(id: peer.id, ageMS: 0, status: status())
                 : groupStatus.status(of: PeerID(peer.id), in: settings.region, at: now)
         }

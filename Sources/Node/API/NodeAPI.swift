@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import API
+import Glibc
 import HTTP
 import NIOCore
 import NIOHTTP1
@@ -17,8 +18,8 @@ struct NodeAPI {
 
     /// Limit for a packed block.
     static let maxBlockBytes = 8 << 20
-    /// Each client that waits for a transaction holds a connection. The limit for open files may lower this.
-    static let maxConnections = OpenFiles.limit(below: 4096, others: 512)
+    /// Each client that waits for a transaction holds a connection. 512 file descriptors are kept for other uses.
+    static let maxConnections = max(64, min(4096, Int(getdtablesize()) - 512))
     private static let pathsOfBlocks: Set<String> = [
         "/v1/prodha/commit_block", "/v1/prodha/region/activate", "/v1/prodha/region/rebase",
     ]
@@ -26,8 +27,6 @@ struct NodeAPI {
 
     /// - Parameter security: nil serves the API without TLS.
     func makeServer(security: ChannelSecurity?) -> HTTPServer {
-        let forwarding = Forwarding(api: self, router: makeRouter())
-        node.forwarding = forwarding
         var limits = HTTPLimits()
         limits.maxBodyBytes = { _, path in
             let path = ForwardedPath(path)?.path ?? path
@@ -42,11 +41,11 @@ struct NodeAPI {
         ) { request in
             node.counters.requests += 1
             if let refusal = rejectForeign(request) { return answer(refusal) }
-            return forwarding.handle(request)
+            return node.forwarding.handle(request)
         }
     }
 
-    private func makeRouter() -> Router {
+    func makeRouter() -> Router {
         var router = Router(eventLoop: node.eventLoop, errorDocument: Self.refusalDocument)
         func read(_ path: String, needs need: Access.Need = .reading, _ handler: @escaping Handler) {
             router.on([.GET, .POST], path, guarded(need, handler))
@@ -94,8 +93,7 @@ struct NodeAPI {
     }
 
     private static func refusalDocument(_ refusal: HTTPRefusal) -> Response {
-        let kind = ErrorKind(name: refusal.name, status: Int(refusal.status.code), what: refusal.description)
-        return .error(kind)
+        .error(ErrorKind(name: refusal.name, status: Int(refusal.status.code), what: refusal.description))
     }
 
     func answer(_ response: Response) -> Answer { node.eventLoop.makeSucceededFuture(response) }

@@ -26,11 +26,17 @@ extension Node {
     /// For `systemctl status`; the package's upgrade waits for its first word.
     var statusLine: String {
         let role =
-            replica.raft.leader.map { $0 == replica.raft.id ? "leads" : "follows peer \($0)" } ?? "knows no leader"
+            replica.raft.leader.map { $0 == id ? "leads" : "follows peer \($0)" } ?? "knows no leader"
         return "\(isReady ? "ready" : "not ready"), \(role)"
     }
 
     // MARK: - Documents
+
+    var configurationDocument: ConfigurationDocument {
+        ConfigurationDocument(
+            region: settings.region, peer: id.value, file: configuration.file,
+            configuration: configuration.shown.mapValues(JSONValue.init))
+    }
 
     func getInfo() -> GetInfoDocument {
         let region = replica.state.region
@@ -76,7 +82,7 @@ extension Node {
         let me = peers.first { $0.id == raft.id.value }
         return StatusDocument(
             peer: .init(
-                id: raft.settings.id.value, region: settings.region, address: me?.address.description ?? "",
+                id: id.value, region: settings.region, address: me?.address.description ?? "",
                 api: me?.api.description ?? "", version: settings.versions.software,
                 uptimeMS: Milliseconds(now - startedAt),
                 time: UTCInstant(unixMilliseconds: Clock.unixMilliseconds()), certificates: certificates.documents,
@@ -86,7 +92,7 @@ extension Node {
                 appliedIndex: replica.state.index, lastIndex: raft.lastIndex, snapshotIndex: replica.snapshotIndex,
                 quorumSize: quorum, lease: lease, preferredSite: configuration.preferredSite,
                 membersIndex: replica.state.membersAt),
-            peers: peers.filter { $0.id != raft.settings.id.value }.map { other($0, now) },
+            peers: peers.filter { $0.id != id.value }.map { other($0, now) },
             production: .init(
                 regionActive: region.activity == .active, state: region.activity,
                 activatedEpoch: region.activatedEpoch, switch: region.openSwitch,
@@ -124,5 +130,18 @@ extension Node {
             rttMS: (link?.roundTrip ?? progress?.roundTrip).map { Milliseconds($0) }, state: state,
             site: configured.site,
             witness: configured.isWitness, joining: replica.raft.members.learners.contains(peer))
+    }
+}
+
+extension JSONValue {
+    init(_ value: ShownValue) {
+        switch value {
+        case .flag(let flag): self = .bool(flag)
+        case .integer(let number): self = .integer(Int64(number))
+        case .fraction(let number): self = .number(number)
+        case .text(let text): self = .string(text)
+        case .list(let items): self = .array(items.map(JSONValue.init))
+        case .object(let members): self = .object(members.mapValues(JSONValue.init))
+        }
     }
 }

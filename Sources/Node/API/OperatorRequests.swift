@@ -105,5 +105,8 @@ extension RequestMetadata {
 }
 
 extension String {
-    func isLine(ofAtMost bytes: Int) -> Bool { utf8.count <= bytes && !unicodeScalars.contains(where: \.breaksLines) }
+    func isLine(ofAtMost bytes: Int) -> Bool {
+        let breaks: [Unicode.GeneralCategory] = [.control, .lineSeparator, .paragraphSeparator]
+        return utf8.count <= bytes && !unicodeScalars.contains { breaks.contains($0.properties.generalCategory) }
+    }
 }

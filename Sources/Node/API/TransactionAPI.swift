@@ -17,12 +17,12 @@ extension NodeAPI {
 
     func takeTransaction(_ request: Request, _ call: TransactionCall) throws -> Answer {
         let body = Array(request.body.readableBytesView)
-        let wait: TransactionTracker.Wait
-        switch request.query["wait"] {
-        case nil, "committed": wait = .committed
-        case "executed": wait = .executed
-        case .some: throw Rejection.malformed("wait is executed or committed")
-        }
+        let wait: TransactionTracker.Wait =
+            switch request.query["wait"] {
+            case nil, "committed": .committed
+            case "executed": .executed
+            case .some: throw Rejection.malformed("wait is executed or committed")
+            }
         let timeout = try request.number("timeout_ms") ?? Self.usualTransactionWait
         guard Self.transactionWait.contains(timeout) else {
             let (least, most) = (Self.transactionWait.lowerBound, Self.transactionWait.upperBound)

@@ -57,7 +57,7 @@ extension NodeosAttachment {
     /// Hands over if this peer's nodeos is unhealthy or makes no block, and another peer's nodeos is healthy.
     func leaveLeadershipIfUnwell(_ now: Instant) {
         let replica = node.replica
-        guard replica.raft.role == .leader, !node.isHandingOver, !replica.isShuttingDown,
+        guard node.isLeader, !node.isHandingOver, !replica.isShuttingDown,
             replica.state.region.activity == .active || replica.state.region.epoch == 0, handOvers.isOver(now),
             case let isOverdue = isBlockOverdue(now), isOverdue || !isWell
         else { return }

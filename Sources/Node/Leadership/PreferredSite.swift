@@ -50,7 +50,7 @@ struct PreferredSite {
 extension Node {
     func returnToPreferredSite(at now: Instant) {
         guard let preferred else { return }
-        let leads = replica.raft.role == .leader && replica.state.region.activity == .active
+        let leads = isLeader && replica.state.region.activity == .active
         // Only a leader knows the state of the other peers, so the delay restarts with each leadership.
         let able: Set<PeerID> = leads ? preferred.peers(among: peers).filter { obstacleToLeading($0) == nil } : []
         let settled = self.preferred?.settled(among: able, at: now) ?? []
@@ -61,7 +61,7 @@ extension Node {
         logger.notice("leadership returns to site \(preferred.site): peer \(successor) takes over")
         let act = OperatorAct(
             operation: "\(PreferredSite.operation)\(replica.raft.term)", who: OperatorAct.prodha,
-            from: "peer \(replica.raft.id)",
+            from: "peer \(id)",
             reason: "leadership belongs to site \(preferred.site)", at: Clock.unixMilliseconds())
         _ = transfer(to: successor, act)
     }

@@ -19,7 +19,7 @@ extension Node {
 
     /// Why the peer could not take over at once, or nil if it could.
     func obstacleToLeading(_ peer: PeerID) -> String? {
-        guard peer != replica.raft.id else { return nil }
+        guard peer != id else { return nil }
         guard let progress = replica.raft.progress[peer] else { return "it is not in this group" }
         if replica.groupMembers.isWitness(peer) { return "it is a witness, which has no nodeos" }
         if replica.isInMaintenance(peer) { return "it is in maintenance" }
@@ -46,7 +46,7 @@ extension Node {
 
     /// The best of these peers that could take over now.
     func successor(among peers: [PeerID]) -> PeerID? {
-        let able = Set(peers.filter { $0 != replica.raft.id && obstacleToLeading($0) == nil })
+        let able = Set(peers.filter { $0 != id && obstacleToLeading($0) == nil })
         return replica.bestSuccessor(among: able, at: Clock.now())
     }
 
@@ -107,7 +107,7 @@ extension Node {
         guard case .transfer(let target, let act) = Record(encoded: record), target == peer else {
             return refused("the request is not understood")
         }
-        guard replica.raft.role == .leader else { return refused("it does not lead") }
+        guard isLeader else { return refused("it does not lead") }
         if let obstacle = obstacleToLeading(peer) { return refused(obstacle) }
         return transfer(to: peer, act).map { recorded, outcome in
             switch (recorded, outcome) {
@@ -121,7 +121,7 @@ extension Node {
 
     /// After a failed transfer there is no new leader whose record would close it in the history.
     func recordFailedTransfer(_ outcome: TransferOutcome) {
-        guard let operation = transferOperation, replica.raft.role == .leader else { return }
+        guard let operation = transferOperation, isLeader else { return }
         if case .leaderIs = outcome { return }
         change(.record(.transferFailed(operation: operation, why: outcome.text, at: Clock.unixMilliseconds())))
     }

@@ -36,7 +36,7 @@ public struct Daemon {
     ) -> Int32 {
         let logger = makeLogger(configuration)
         umask(0o027)
-        OpenFiles.raise()
+        raiseOpenFileLimit()
         let signals = blockSignals()
         let settings = NodeSettings(configuration, versions: versions)
         let attachment: AttachmentSettings?
@@ -160,11 +160,19 @@ public struct Daemon {
             case .debug: .debug
             case .all: .trace
             }
-        let id = "\(configuration.regionName)/\(configuration.selfID)"
         let secrets = configuration.secrets
         var logger = Logger(label: "prodha") { _ in LineLogHandler(level: level, secrets: secrets) }
-        logger[metadataKey: "peer"] = "\(id)"
+        logger[metadataKey: "peer"] = "\(configuration.regionName)/\(configuration.selfID)"
         return logger
+    }
+
+    private static func raiseOpenFileLimit() {
+        let files = __rlimit_resource_t(RLIMIT_NOFILE.rawValue)
+        var limit = rlimit()
+        guard getrlimit(files, &limit) == 0 else { return }
+        limit.rlim_cur = limit.rlim_max
+        // If the system refuses, the old limit remains, and `NodeAPI.maxConnections` takes that into account.
+        _ = setrlimit(files, &limit)
     }
 
     private static func blockSignals() -> sigset_t {

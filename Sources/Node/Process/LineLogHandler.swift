@@ -1,19 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import API
+import DequeModule
 import Glibc
 import Logging
 import NIOConcurrencyHelpers
-
-extension Unicode.Scalar {
-    /// Would break a line of text.
-    var breaksLines: Bool {
-        switch properties.generalCategory {
-        case .control, .lineSeparator, .paragraphSeparator: true
-        default: false
-        }
-    }
-}
 
 /// Writes log lines for people and journald to standard error: time in UTC, level, message, then the values. Keeps the
 /// latest lines in memory, without secrets.
@@ -40,7 +31,7 @@ struct LineLogHandler: LogHandler {
             + event.message.description
         let values = metadata.merging(event.metadata ?? [:]) { $1 }
         for (key, value) in values.sorted(by: { $0.key < $1.key }) { line += " \(key)=\(value)" }
-        Self.output.withLockedValue { [line] in $0.write(Self.onOneLine(line)) }
+        Self.lostLines.withLockedValue { Self.write(Self.onOneLine(line), lost: &$0) }
         // Secrets are removed before the line is cut, because half a secret would not be found.
         let kept = Self.onOneLine(scrubber.scrubbed(line)).utf8.prefix(Self.longestLine)
         Self.recent.withLockedValue { $0.add(String(decoding: kept, as: UTF8.self)) }
@@ -55,25 +46,21 @@ struct LineLogHandler: LogHandler {
     /// Text from outside, such as an operator's reason or nodeos's message, must not look like a line of its own.
     static func onOneLine(_ text: String) -> String { printable(text, limit: .max) }
 
-    /// Standard error. If it is not read, lines are dropped and counted, because the event loop must not wait.
-    private struct Output {
-        private var lost = 0
+    private static let lostLines = NIOLockedValueBox(0)
 
-        mutating func write(_ line: String) {
-            var descriptor = pollfd(fd: STDERR_FILENO, events: Int16(POLLOUT), revents: 0)
-            guard poll(&descriptor, 1, 0) == 1, descriptor.revents & Int16(POLLOUT) != 0 else {
-                lost += 1
-                return
-            }
-            // Checked above, so this does not wait.
-            let note = lost > 0 ? "(\(lost) lines before this one were lost: standard error was not read)\n" : ""
-            let bytes = Array((note + line).utf8.prefix(LineLogHandler.longestLine)) + [UInt8(ascii: "\n")]
-            lost = 0
-            _ = Glibc.write(STDERR_FILENO, bytes, bytes.count)
+    /// If standard error is not read, the line is dropped and counted, because the event loop must not wait.
+    private static func write(_ line: String, lost: inout Int) {
+        var descriptor = pollfd(fd: STDERR_FILENO, events: Int16(POLLOUT), revents: 0)
+        guard poll(&descriptor, 1, 0) == 1, descriptor.revents & Int16(POLLOUT) != 0 else {
+            lost += 1
+            return
         }
+        // Checked above, so this does not wait.
+        let note = lost > 0 ? "(\(lost) lines before this one were lost: standard error was not read)\n" : ""
+        let bytes = Array((note + line).utf8.prefix(longestLine)) + [UInt8(ascii: "\n")]
+        lost = 0
+        _ = Glibc.write(STDERR_FILENO, bytes, bytes.count)
     }
-
-    private static let output = NIOLockedValueBox(Output())
 
     private static func name(_ level: Logger.Level) -> String {
         switch level {
@@ -83,5 +70,33 @@ struct LineLogHandler: LogHandler {
         case .warning: "warning"
         case .error, .critical: "error"
         }
+    }
+}
+
+/// The latest lines of this process's log, for operators without access to its journal.
+struct RecentLines {
+    static let mostLines = 2000
+    static let mostBytes = 512 << 10
+
+    private(set) var lines: Deque<String> = []
+    private var bytes = 0
+    /// Lines that were removed for newer ones.
+    private(set) var dropped: UInt64 = 0
+
+    mutating func add(_ line: String) {
+        lines.append(line)
+        bytes += line.utf8.count
+        while lines.count > Self.mostLines || bytes > Self.mostBytes, let oldest = lines.popFirst() {
+            bytes -= oldest.utf8.count
+            dropped += 1
+        }
+    }
+}
+
+extension Node {
+    var daemonLogDocument: DaemonLogDocument {
+        let recent = LineLogHandler.recent.withLockedValue { $0 }
+        return DaemonLogDocument(
+            region: settings.region, peer: id.value, dropped: recent.dropped, lines: Array(recent.lines))
     }
 }
