@@ -24,16 +24,6 @@ public struct CanProduceDocument: Document {
     }
 }
 
-/// The body of `commit_block`, unless it is the bytes alone.
-public struct CommitBlockRequest: Document {
-    /// A packed signed_block.
-    public var block: HexBytes
-
-    public init(block: HexBytes) {
-        self.block = block
-    }
-}
-
 /// The answer of `commit_block`: the block is committed by the quorum and durable.
 public struct CommitBlockDocument: Document {
     public var schemaVersion = SchemaVersion.current
@@ -48,15 +38,6 @@ public struct CommitBlockDocument: Document {
         self.blockNum = blockNum
         self.blockID = blockID
     }
-
-    /// As the encoder writes it, without the encoder: that takes more time than all else that a leader does for a commit. The
-    /// id must be of hexadecimal digits.
-    public func json() -> [UInt8] {
-        let words =
-            #"{"block_id":"\#(blockID)","block_num":\#(blockNum),"index":\#(index),"#
-            + #""schema_version":\#(schemaVersion.number),"term":\#(term)}"#
-        return Array(words.utf8)
-    }
 }
 
 /// The body of `check_block`.
@@ -65,12 +46,6 @@ public struct CheckBlockRequest: Document {
     public var blockID: String
     /// The id of the block before it.
     @Nullable public var previous: String?
-
-    public init(blockNum: UInt32, blockID: String, previous: String? = nil) {
-        self.blockNum = blockNum
-        self.blockID = blockID
-        self.previous = previous
-    }
 }
 
 /// The answer of `check_block`.
@@ -99,19 +74,12 @@ public struct BlockDocument: Document {
         self.blockID = blockID
         self.block = block
     }
-}
 
-extension BlockDocument {
     /// As `json()`, but fast enough for a block of 8 MiB on the consensus loop.
     public func quickJSON() -> [UInt8] {
         let head = #"{"block":""#
         let tail = #"","block_id":"\#(blockID)","block_num":\#(blockNum),"schema_version":\#(schemaVersion.number)}"#
-        var text = [UInt8]()
-        text.reserveCapacity(head.utf8.count + 2 * block.bytes.count + tail.utf8.count)
-        text.append(contentsOf: head.utf8)
-        text.append(contentsOf: Hex.encode(block.bytes).utf8)
-        text.append(contentsOf: tail.utf8)
-        return text
+        return Array((head + Hex.encode(block.bytes) + tail).utf8)
     }
 }
 

@@ -19,12 +19,12 @@ public protocol Document: Codable, Hashable, Sendable {}
 public typealias DocumentPart = Codable & Hashable & Sendable
 
 /// How properties are called in JSON.
-public struct MemberName: CodingKey {
-    public let stringValue: String
-    public var intValue: Int? { nil }
+private struct MemberName: CodingKey {
+    let stringValue: String
+    var intValue: Int? { nil }
 
-    public init(stringValue: String) { self.stringValue = stringValue }
-    public init?(intValue: Int) { nil }
+    init(stringValue: String) { self.stringValue = stringValue }
+    init?(intValue: Int) { nil }
 
     /// Written in capitals in Swift.
     private static let initials: Set<Substring> = ["id", "ms", "us"]
@@ -102,16 +102,14 @@ public struct MalformedDocument: Error, Hashable, Sendable, CustomStringConverti
     public init(what: String) { self.what = what }
 
     init(_ error: any Error) {
-        func field(_ path: [any CodingKey], _ last: String? = nil) -> String {
-            let text =
-                (path.map { $0.intValue.map { "[\($0)]" } ?? ".\(MemberName(property: $0.stringValue).stringValue)" }
-                + (last.map { [".\($0)"] } ?? []))
-                .joined()
-            return text.isEmpty ? "the document" : text.hasPrefix(".") ? String(text.dropFirst()) : text
+        func field(_ path: [any CodingKey]) -> String {
+            let parts = path.map {
+                $0.intValue.map { "[\($0)]" } ?? ".\(MemberName(property: $0.stringValue).stringValue)"
+            }
+            return path.isEmpty ? "the document" : String(parts.joined().trimmingPrefix("."))
         }
         switch error {
-        case DecodingError.keyNotFound(let key, let context):
-            what = "\(field(context.codingPath, MemberName(property: key.stringValue).stringValue)) is missing"
+        case DecodingError.keyNotFound(let key, let context): what = "\(field(context.codingPath + [key])) is missing"
         case DecodingError.valueNotFound(_, let context): what = "\(field(context.codingPath)) is null"
         case DecodingError.typeMismatch(_, let context): what = "\(field(context.codingPath)) has the wrong type"
         case DecodingError.dataCorrupted(let context) where context.codingPath.isEmpty: what = "it is not JSON"
@@ -137,10 +135,7 @@ public struct SchemaVersion: Codable, Hashable, Sendable, ExpressibleByIntegerLi
     public init(integerLiteral number: Int) { self.number = number }
     public init(from decoder: any Decoder) throws { number = try decoder.singleValueContainer().decode(Int.self) }
 
-    public func encode(to encoder: any Encoder) throws {
-        var container = encoder.singleValueContainer()
-        try container.encode(number)
-    }
+    public func encode(to encoder: any Encoder) throws { try number.encode(to: encoder) }
 }
 
 // Synthesized decoding uses this overload, so a missing version reads as 1.

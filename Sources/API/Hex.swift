@@ -2,69 +2,37 @@
 
 /// Bytes as hex digits: written small, read in either case.
 public enum Hex {
-    public static func encode(_ bytes: UnsafeRawBufferPointer) -> String {
-        String(unsafeUninitializedCapacity: bytes.count * 2) { text in
-            digits.withUnsafeBufferPointer { digits in
-                var position = 0
-                for byte in bytes {
-                    text[position] = digits[Int(byte >> 4)]
-                    text[position &+ 1] = digits[Int(byte & 15)]
-                    position &+= 2
-                }
+    public static func encode(_ bytes: [UInt8]) -> String {
+        let digits = Array("0123456789abcdef".utf8)
+        return String(unsafeUninitializedCapacity: 2 * bytes.count) { text in
+            for index in bytes.indices {
+                text[2 * index] = digits[Int(bytes[index] >> 4)]
+                text[2 * index + 1] = digits[Int(bytes[index] & 15)]
             }
-            return bytes.count * 2
+            return 2 * bytes.count
         }
     }
 
-    public static func encode(_ bytes: some Collection<UInt8>) -> String {
-        let text = bytes.withContiguousStorageIfAvailable { encode(UnsafeRawBufferPointer($0)) }
-        return text ?? Array(bytes).withUnsafeBytes { encode($0) }
-    }
+    public static func decode(_ text: String) throws(HexError) -> [UInt8] { try decode(ascii: Array(text.utf8)) }
 
-    public static func decode(_ text: String) throws(HexError) -> [UInt8] {
-        var text = text
-        let result = text.withUTF8 { utf8 in
-            Result { () throws(HexError) in try decode(UnsafeRawBufferPointer(utf8)) }
-        }
-        return try result.get()
-    }
-
-    /// Reads ASCII digits.
-    public static func decode(_ text: UnsafeRawBufferPointer) throws(HexError) -> [UInt8] {
+    static func decode(ascii text: [UInt8]) throws(HexError) -> [UInt8] {
         guard text.count % 2 == 0 else { throw .oddLength(text.count) }
-        var isWell = true
-        let bytes = [UInt8](unsafeUninitializedCapacity: text.count / 2) { bytes, count in
-            values.withUnsafeBufferPointer { values in
-                // No branch per digit: what is no digit has high bits, which are gathered up.
-                var seen: UInt8 = 0
-                var position = 0
-                for index in 0..<text.count / 2 {
-                    let high = values[Int(text[position])]
-                    let low = values[Int(text[position &+ 1])]
-                    seen |= high | low
-                    bytes[index] = high << 4 | low & 15
-                    position &+= 2
-                }
-                isWell = seen < 16
-            }
-            count = text.count / 2
-        }
-        guard isWell else {
-            let position = text.firstIndex { values[Int($0)] == notADigit } ?? 0
-            throw .notHex(position: position, byte: text[position])
+        let values = values
+        var bytes = [UInt8](repeating: 0, count: text.count / 2)
+        for index in bytes.indices {
+            let high = values[Int(text[2 * index])]
+            let low = values[Int(text[2 * index + 1])]
+            if high == notADigit { throw .notHex(position: 2 * index, byte: text[2 * index]) }
+            if low == notADigit { throw .notHex(position: 2 * index + 1, byte: text[2 * index + 1]) }
+            bytes[index] = high << 4 | low
         }
         return bytes
     }
 
-    private static let digits = Array("0123456789abcdef".utf8)
     private static let notADigit: UInt8 = 0xff
-    private static let values: [UInt8] = (0...255).map { (byte: UInt8) in
-        switch byte {
-        case UInt8(ascii: "0")...UInt8(ascii: "9"): byte - UInt8(ascii: "0")
-        case UInt8(ascii: "a")...UInt8(ascii: "f"): byte - UInt8(ascii: "a") + 10
-        case UInt8(ascii: "A")...UInt8(ascii: "F"): byte - UInt8(ascii: "A") + 10
-        default: notADigit
-        }
+    /// The value of each ASCII character as a digit.
+    private static let values: [UInt8] = (0...UInt8.max).map {
+        UInt8(String(Unicode.Scalar($0)), radix: 16) ?? notADigit
     }
 }
 
@@ -100,8 +68,5 @@ public struct HexBytes: Codable, Hashable, Sendable {
         }
     }
 
-    public func encode(to encoder: any Encoder) throws {
-        var container = encoder.singleValueContainer()
-        try container.encode(Hex.encode(bytes))
-    }
+    public func encode(to encoder: any Encoder) throws { try Hex.encode(bytes).encode(to: encoder) }
 }

@@ -21,7 +21,7 @@ public struct LogDocument: Document {
 
 /// One entry. A block's facts stand beside the entry's own; what belongs to another kind is left out.
 public struct LogEntryDocument: Codable, Hashable, Sendable {
-    public struct Block: Hashable, Sendable {
+    public struct Block: Codable, Hashable, Sendable {
         public var number: UInt32
         public var id: String
         public var previous: String
@@ -36,6 +36,11 @@ public struct LogEntryDocument: Codable, Hashable, Sendable {
             self.producer = producer
             self.timestamp = timestamp
         }
+
+        private enum CodingKeys: String, CodingKey {
+            case number = "num"
+            case id, previous, producer, timestamp
+        }
     }
 
     /// A change of the region's state.
@@ -43,8 +48,7 @@ public struct LogEntryDocument: Codable, Hashable, Sendable {
         public var epoch: UInt64
         /// The epoch that had to stand before.
         public var expects: UInt64
-        /// `active`, `standby` or `activating`.
-        public var state: String
+        public var state: RegionActivity
         public var paused: Bool
         /// The number of the block that the region goes on from, if the change names one.
         @Nullable public var base: UInt32?
@@ -53,7 +57,8 @@ public struct LogEntryDocument: Codable, Hashable, Sendable {
         @Nullable public var givenUp: GivenUpDocument?
 
         public init(
-            epoch: UInt64, expects: UInt64, state: String, paused: Bool, base: UInt32? = nil, act: ActDocument? = nil,
+            epoch: UInt64, expects: UInt64, state: RegionActivity, paused: Bool, base: UInt32? = nil,
+            act: ActDocument? = nil,
             givenUp: GivenUpDocument? = nil
         ) {
             self.givenUp = givenUp
@@ -133,13 +138,7 @@ public struct LogEntryDocument: Codable, Hashable, Sendable {
         term = try container.decode(UInt64.self, forKey: .term)
         kind = try container.decode(LogEntryKind.self, forKey: .kind)
         size = try container.decode(Int.self, forKey: .size)
-        if let number = try container.decodeIfPresent(UInt32.self, forKey: .num) {
-            block = Block(
-                number: number, id: try container.decode(String.self, forKey: .id),
-                previous: try container.decode(String.self, forKey: .previous),
-                producer: try container.decode(String.self, forKey: .producer),
-                timestamp: try container.decode(UTCInstant.self, forKey: .timestamp))
-        }
+        if try container.decodeIfPresent(UInt32.self, forKey: .num) != nil { block = try Block(from: decoder) }
         region = try container.decodeIfPresent(Region.self, forKey: .region)
         operation = try container.decodeIfPresent(Operation.self, forKey: .operation)
         settings = try container.decodeIfPresent(Settings.self, forKey: .settings)
@@ -154,16 +153,11 @@ public struct LogEntryDocument: Codable, Hashable, Sendable {
         try container.encodeIfPresent(region, forKey: .region)
         try container.encodeIfPresent(operation, forKey: .operation)
         try container.encodeIfPresent(settings, forKey: .settings)
-        guard let block else { return }
-        try container.encode(block.number, forKey: .num)
-        try container.encode(block.id, forKey: .id)
-        try container.encode(block.previous, forKey: .previous)
-        try container.encode(block.producer, forKey: .producer)
-        try container.encode(block.timestamp, forKey: .timestamp)
+        try block?.encode(to: encoder)
     }
 
     private enum CodingKeys: String, CodingKey {
-        case index, term, kind, size, num, id, previous, producer, timestamp, region, operation, settings
+        case index, term, kind, size, num, region, operation, settings
     }
 }
 

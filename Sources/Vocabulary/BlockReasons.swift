@@ -33,10 +33,8 @@ public struct CommitBlockReason: Word {
                     + "for that height.")
     }
 
-    public static func == (a: Self, b: Self) -> Bool { a.rawValue == b.rawValue }
     /// `case .notLeader` for what stands in the way of production.
     public static func ~= (why: CanProduceReason, reason: Self) -> Bool { why.rawValue == reason.rawValue }
-    public func hash(into hasher: inout Hasher) { hasher.combine(rawValue) }
 
     public static let overloaded = Self(
         "overloaded", "Too many blocks are on their way; the block was not appended; send it again in a moment.")
@@ -69,18 +67,8 @@ public struct CheckBlockReason: Word {
     public let rawValue: String
     public init(rawValue: String) { self.rawValue = rawValue }
 
+    /// The group has committed a different block at this height.
     public static let conflictsWithHead: Self = "conflicts_with_head"
+    /// The block is above the committed head. It is accepted once the group commits it.
     public static let notCommitted: Self = "not_committed"
-    public static let known: [Self] = [.conflictsWithHead, .notCommitted]
-
-    /// One sentence for the operator.
-    public var message: String {
-        switch self {
-        case .conflictsWithHead:
-            "The group committed another block of this height; this one is kept out; find out who produced it."
-        case .notCommitted:
-            "The block is above the committed head; it waits until the group commits it; nothing is to be done."
-        default: "The peer gives a reason that this version does not know, \(self); ask a tool of its version."
-        }
-    }
 }

@@ -38,9 +38,6 @@ public struct CanProduceReason: Word {
     /// The group would let it produce, and its nodeos cannot.
     public var isOfNodeos: Bool { rawValue.hasPrefix("nodeos_") }
 
-    public static func == (a: Self, b: Self) -> Bool { a.rawValue == b.rawValue }
-    public func hash(into hasher: inout Hasher) { hasher.combine(rawValue) }
-
     public static let notLeader = Self(
         "not_leader", .intended,
         "Another peer leads this group and produces, or may; nothing is to be done here.")

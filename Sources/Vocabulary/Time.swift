@@ -17,16 +17,13 @@ public struct Milliseconds: Codable, Hashable, Comparable, Sendable, CustomStrin
         self.init(Double(seconds) * 1000 + Double(attoseconds) / 1e15)
     }
 
-    public init(from decoder: any Decoder) throws {
-        self.init(try decoder.singleValueContainer().decode(Double.self))
-    }
+    public init(from decoder: any Decoder) throws { self.init(try Double(from: decoder)) }
 
     public func encode(to encoder: any Encoder) throws {
-        var container = encoder.singleValueContainer()
-        if let whole = Int64(exactly: value) { try container.encode(whole) } else { try container.encode(value) }
+        if let whole = Int64(exactly: value) { try whole.encode(to: encoder) } else { try value.encode(to: encoder) }
     }
 
-    public var duration: Duration { .nanoseconds(Int64(clamping: (value * 1_000_000).rounded())) }
+    public var duration: Duration { .nanoseconds(Int64(min(max(value * 1_000_000, -9.2e18), 9.2e18).rounded())) }
 
     public var description: String { Int64(exactly: value).map { String($0) } ?? String(value) }
 
@@ -36,12 +33,6 @@ public struct Milliseconds: Codable, Hashable, Comparable, Sendable, CustomStrin
 extension Milliseconds: ExpressibleByIntegerLiteral, ExpressibleByFloatLiteral {
     public init(integerLiteral value: Int) { self.init(Double(value)) }
     public init(floatLiteral value: Double) { self.init(value) }
-}
-
-extension Int64 {
-    fileprivate init(clamping value: Double) {
-        self = value >= 9.2e18 ? .max : value <= -9.2e18 ? .min : Int64(value)
-    }
 }
 
 /// An instant as documents carry it: RFC 3339 in UTC with milliseconds, `2026-01-31T23:59:59.500Z`.
@@ -76,8 +67,8 @@ public struct UTCInstant: Codable, Hashable, Comparable, Sendable, CustomStringC
         }
         guard let year = number(4), take("-") != nil, let month = number(2), take("-") != nil, let day = number(2),
             take("Tt ") != nil, let hour = number(2), take(":") != nil, let minute = number(2), take(":") != nil,
-            let second = number(2), (1...12).contains(month),
-            (1...Calendar.days(ofMonth: month, year: year)).contains(day), hour < 24, minute < 60, second <= 60
+            let second = number(2), let days = Calendar.days(year: year, month: month, day: day), hour < 24,
+            minute < 60, second <= 60
         else { return nil }
         var fraction: Int64 = 0
         if take(".") != nil {
@@ -100,8 +91,8 @@ public struct UTCInstant: Codable, Hashable, Comparable, Sendable, CustomStringC
             offset = (hours * 60 + minutes) * (sign == "-" ? -60 : 60)
         }
         guard rest.isEmpty else { return nil }
-        let seconds = Calendar.days(year: year, month: month, day: day) * 86400 + hour * 3600 + minute * 60 + second
-        let milliseconds = (seconds - offset) * 1000 + fraction
+        let seconds = days * 86400 + hour * 3600 + minute * 60 + second
+        let milliseconds = Self.range.lowerBound + (seconds - offset) * 1000 + fraction
         guard Self.range.contains(milliseconds) else { return nil }
         unixMilliseconds = milliseconds
     }
@@ -116,14 +107,11 @@ public struct UTCInstant: Codable, Hashable, Comparable, Sendable, CustomStringC
         self = instant
     }
 
-    public func encode(to encoder: any Encoder) throws {
-        var container = encoder.singleValueContainer()
-        try container.encode(description)
-    }
+    public func encode(to encoder: any Encoder) throws { try description.encode(to: encoder) }
 
     public var description: String {
-        let (seconds, milliseconds) = flooredDivision(unixMilliseconds, by: 1000)
-        let (days, secondOfDay) = flooredDivision(seconds, by: 86400)
+        let (seconds, milliseconds) = (unixMilliseconds - Self.range.lowerBound).quotientAndRemainder(dividingBy: 1000)
+        let (days, secondOfDay) = seconds.quotientAndRemainder(dividingBy: 86400)
         let (year, month, day) = Calendar.date(days: days)
         func padded(_ value: Int64, _ width: Int) -> String {
             let digits = String(value)
@@ -137,40 +125,35 @@ public struct UTCInstant: Codable, Hashable, Comparable, Sendable, CustomStringC
     public static func < (a: UTCInstant, b: UTCInstant) -> Bool { a.unixMilliseconds < b.unixMilliseconds }
 }
 
-private func flooredDivision(_ value: Int64, by divisor: Int64) -> (quotient: Int64, remainder: Int64) {
-    let (quotient, remainder) = value.quotientAndRemainder(dividingBy: divisor)
-    return remainder < 0 ? (quotient - 1, remainder + divisor) : (quotient, remainder)
-}
-
-/// The Gregorian calendar, in days since 1970-01-01. Years are counted from March, so that a leap day comes last.
+/// The Gregorian calendar from year 0 on. Foundation's is not available here, and is Julian before 1582.
 private enum Calendar {
-    private static let daysPer400Years: Int64 = 146_097
-    /// From 0000-03-01 to 1970-01-01.
-    private static let epoch: Int64 = 719_468
-
-    static func days(year: Int64, month: Int64, day: Int64) -> Int64 {
-        let marchYear = month > 2 ? year : year - 1
-        let (era, yearOfEra) = flooredDivision(marchYear, by: 400)
-        let monthFromMarch = (month + 9) % 12
-        let dayOfYear = (153 * monthFromMarch + 2) / 5 + day - 1
-        return era * daysPer400Years + yearOfEra * 365 + yearOfEra / 4 - yearOfEra / 100 + dayOfYear - epoch
+    static func days(beforeYear year: Int64) -> Int64 {
+        let leapYears = (year + 3) / 4 - (year + 99) / 100 + (year + 399) / 400
+        return 365 * year + leapYears
     }
 
-    static func date(days: Int64) -> (year: Int64, month: Int64, day: Int64) {
-        let (era, dayOfEra) = flooredDivision(days + epoch, by: daysPer400Years)
-        let yearOfEra = (dayOfEra - dayOfEra / 1460 + dayOfEra / 36524 - dayOfEra / 146_096) / 365
-        let dayOfYear = dayOfEra - (365 * yearOfEra + yearOfEra / 4 - yearOfEra / 100)
-        let monthFromMarch = (5 * dayOfYear + 2) / 153
-        let day = dayOfYear - (153 * monthFromMarch + 2) / 5 + 1
-        let month = monthFromMarch < 10 ? monthFromMarch + 3 : monthFromMarch - 9
-        return (era * 400 + yearOfEra + (month <= 2 ? 1 : 0), month, day)
+    static func monthLengths(in year: Int64) -> [Int64] {
+        let isLeap = days(beforeYear: year + 1) - days(beforeYear: year) == 366
+        return [31, isLeap ? 29 : 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31]
     }
 
-    static func days(ofMonth month: Int64, year: Int64) -> Int64 {
-        switch month {
-        case 2: year % 4 == 0 && (year % 100 != 0 || year % 400 == 0) ? 29 : 28
-        case 4, 6, 9, 11: 30
-        default: 31
+    /// The days since 0000-01-01, or nil if there is no such date.
+    static func days(year: Int64, month: Int64, day: Int64) -> Int64? {
+        let lengths = monthLengths(in: year)
+        guard (1...12).contains(month), (1...lengths[Int(month) - 1]).contains(day) else { return nil }
+        return days(beforeYear: year) + lengths.prefix(Int(month) - 1).reduce(0, +) + day - 1
+    }
+
+    static func date(days total: Int64) -> (year: Int64, month: Int64, day: Int64) {
+        var year = total / 366
+        while days(beforeYear: year + 1) <= total { year += 1 }
+        var rest = total - days(beforeYear: year)
+        var month: Int64 = 1
+        for length in monthLengths(in: year) {
+            if rest < length { break }
+            rest -= length
+            month += 1
         }
+        return (year, month, rest + 1)
     }
 }

@@ -1,8 +1,9 @@
-// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
-import API
 import Foundation
 import Testing
 import Vocabulary
+
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+@testable import API
 
 /// Equal as JSON, whatever the order of keys: both are read by a reader that knows nothing of our documents.
 private func expectJSON(
@@ -476,7 +477,7 @@ private let id1034 = String(repeating: "0", count: 5) + "40a" + String(repeating
             ]))
         let messages =
             CanProduceReason.known.map(\.message) + CommitBlockReason.known.map(\.message)
-            + CheckBlockReason.known.map(\.message) + ErrorKind.catalogue.map(\.what)
+            + ErrorKind.catalogue.map(\.what)
         for message in messages { #expect(message.hasSuffix(".") && message.count > 20, "\(message)") }
     }
 

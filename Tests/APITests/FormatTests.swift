@@ -1,6 +1,7 @@
-// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
-import API
 import Testing
+
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+@testable import API
 
 @Suite struct HexTests {
     @Test func everyByteComesBack() throws {
@@ -9,7 +10,7 @@ import Testing
         #expect(text.hasPrefix("000102") && text.hasSuffix("fdfeff") && text.count == 512)
         #expect(try Hex.decode(text) == all)
         #expect(try Hex.decode(text.uppercased()) == all)
-        #expect(Hex.encode(all.lazy.filter { _ in true }.map { $0 }) == text)
+        #expect(Hex.encode(Array(all.lazy.filter { _ in true })) == text)
         #expect(try Hex.decode("") == [] && Hex.encode([UInt8]()).isEmpty)
     }
 

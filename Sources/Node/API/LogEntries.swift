@@ -53,7 +53,7 @@ extension LogEntryDocument.Block {
 extension LogEntryDocument.Region {
     init(_ change: RegionChange) {
         self.init(
-            epoch: change.epoch, expects: change.expects, state: change.activity.description, paused: change.isPaused,
+            epoch: change.epoch, expects: change.expects, state: change.activity, paused: change.isPaused,
             base: change.base.flatMap { try? BlockHeader(parsingPrefixOf: $0) }.map { $0.number },
             act: change.act, givenUp: change.givenUp)
     }

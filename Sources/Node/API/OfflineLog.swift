@@ -52,10 +52,11 @@ public struct OfflineLog {
                     from: next, through: min(last, next.addingReportingOverflow(999).partialValue),
                     prefix: LogEntryDocument.prefixBytes
                 ) { outline in
-                    page.append(LogEntryDocument(outline))
-                    if LogEntryDocument.needsWhole(outline), let whole = whole(outline.entry.index) {
-                        page[page.count - 1] = whole
-                    }
+                    let index = outline.entry.index
+                    let whole =
+                        LogEntryDocument.needsWhole(outline)
+                        ? try? store.entries(from: index, through: index).first : nil
+                    page.append(LogEntryDocument(whole ?? outline.entry, size: outline.size))
                     return true
                 }
             } catch {
@@ -66,11 +67,6 @@ public struct OfflineLog {
             guard let end = page.last?.index else { return }
             next = end + 1
         }
-    }
-
-    private func whole(_ index: LogIndex) -> LogEntryDocument? {
-        guard let entry = try? store.entries(from: index, through: index).first else { return nil }
-        return LogEntryDocument(entry, size: entry.payload.count)
     }
 
     /// The oldest and the newest entry that are kept; nil when there is none.

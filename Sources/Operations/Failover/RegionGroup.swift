@@ -199,7 +199,7 @@ struct CommittedBlock: Hashable, Sendable {
         let slot = bytes[0..<4].reversed().reduce(Int64(0)) { $0 << 8 | Int64($1) }
         reference = BlockReference(blockNum: document.blockNum, blockID: document.blockID)
         self.bytes = bytes
-        previous = Hex.encode(bytes[14..<46])
+        previous = Hex.encode(Array(bytes[14..<46]))
         time = 946_684_800_000 + slot * 500
     }
 }

@@ -1,7 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
 import Failover
-import FoundationEssentials
 import Vocabulary
 
 /// The time, in milliseconds from anywhere, and waiting.
@@ -171,8 +170,7 @@ final class SwitchRun {
     }
 
     private func report(_ step: Step, _ text: String) {
-        let timeOfDay = UTCInstant(unixMilliseconds: Int64(Date().timeIntervalSince1970 * 1000)).description.dropFirst(
-            11)
+        let timeOfDay = UTCInstant.now.description.dropFirst(11)
         runner.tell("\(timeOfDay) \(step.rawValue): \(text)")
     }
 

@@ -44,7 +44,7 @@ extension LogEntryDocument {
         }
         if let region {
             let base = region.base.map { ", from block \($0)" } ?? ""
-            let state = printable(region.state, limit: 20) + (region.paused ? ", paused" : "")
+            let state = printable(region.state.rawValue, limit: 20) + (region.paused ? ", paused" : "")
             let act = region.act.map { " " + $0.words(isDated: isDated) } ?? ""
             let givenUp = region.givenUp.map { "; " + $0.words } ?? ""
             return "region \(state) (epoch \(region.epoch))\(base)\(act)\(givenUp)"
@@ -70,7 +70,8 @@ extension LogEntryDocument {
         let operationID = act?.operation ?? operation?.ends
         return [
             index, term, kind, size, block?.number, block?.id, block?.producer, block?.timestamp, region?.epoch,
-            region?.state, region?.paused, operation?.event, operation?.peer, time, operationID, act?.who, act?.from,
+            region?.state.rawValue, region?.paused, operation?.event, operation?.peer, time, operationID, act?.who,
+            act?.from,
             act?.reason, operation?.outcome,
         ] + GivenUpDocument.tsvFields(region?.givenUp)
     }
