@@ -37,6 +37,8 @@ extension TwoRegions {
             if !isCalm, random.chance(1, in: 3) { planChores() }
             return
         }
+        // A group that begins active asks nodeos for the chain's head, which is not simulated.
+        if case .write(true, let region, _) = chore, worlds[region].checkers.region.epoch == 0 { return }
         if case .await(let activity, let region) = chore {
             guard facts(region)?.standing == activity else { return remind(activity, region) }
         } else {
