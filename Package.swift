@@ -104,7 +104,8 @@ let layers: [Target] = [
     .target(
         name: "Console",
         dependencies: [
-            "API", "CLineEditor", "Operations", "Vocabulary", product("NIOConcurrencyHelpers", "swift-nio"),
+            "API", "CLineEditor", "Operations", "Vocabulary", product("ArgumentParser", "swift-argument-parser"),
+            product("NIOConcurrencyHelpers", "swift-nio"),
             product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"),
         ]),
     .executableTarget(

@@ -55,10 +55,10 @@ enum Builtin: String, CaseIterable {
 extension Session {
     func carryOut(
         _ builtin: Builtin, _ words: [String], _ output: CommandOutput, _ ask: Ask?
-    ) throws(CommandFailure) -> Int32 {
+    ) throws(CommandError) -> Int32 {
         let most = builtin == .watch ? Int.max : builtin.command.arguments.count
         guard words.count <= most else {
-            throw CommandFailure("\(builtin.rawValue) takes \(most == 0 ? "nothing" : "one word"), not \(words.count)")
+            throw .usage("\(builtin.rawValue) takes \(most == 0 ? "nothing" : "one word"), not \(words.count)")
         }
         switch builtin {
         case .connect: try connect(words.first)
@@ -73,8 +73,7 @@ extension Session {
         case .lines:
             let lines = state.withLockedValue { $0.history.lines }
             try print(
-                lines.map { printable($0, limit: .max) + "\n" }.joined(),
-                json: [.init("lines", .list(lines.map { .string($0) }))])
+                lines.map { printable($0, limit: .max) }.joinedLines, json: ["schema_version": 1, "lines": lines])
         case .help: try help(words.first)
         case .quit, .exit: state.withLockedValue { $0.isOver = true }
         }
@@ -83,41 +82,41 @@ extension Session {
 
     // MARK: - Settings
 
-    private func enable(_ word: String?) throws(CommandFailure) {
+    private func enable(_ word: String?) throws(CommandError) {
         guard let minutes = word.map({ Int($0) }) ?? Builtin.usualMinutes, Builtin.enabledMinutes.contains(minutes)
-        else { throw CommandFailure("enable takes minutes from 1 to 120") }
+        else { throw .usage("enable takes minutes from 1 to 120") }
         state.withLockedValue { $0.enabled = (minutes, .now + .seconds(60 * minutes)) }
         if isInteractive {
             try print("changes are allowed, until no command was used for \(minutes) min; disable ends it\n")
         }
     }
 
-    private func setOutput(_ word: String?) throws(CommandFailure) {
+    private func setOutput(_ word: String?) throws(CommandError) {
         guard let word else {
             let format = Invocation.current.usualFormat.rawValue
-            return try print(format + "\n", json: [.init("output", .string(format))])
+            return try print(format + "\n", json: ["schema_version": 1, "output": format])
         }
         let found = OutputFormat.allCases.filter { $0.rawValue.hasPrefix(word) }
-        guard let format = found.first(where: { $0.rawValue == word }) ?? (found.count == 1 ? found.first : nil) else {
-            throw CommandFailure("output takes \(OutputFormat.allCases.map(\.rawValue).joined(separator: ", "))")
+        guard found.count == 1, let format = found.first else {
+            throw .usage("output takes \(OutputFormat.allCases.map(\.rawValue).joined(separator: ", "))")
         }
         state.withLockedValue { $0.format = format }
     }
 
-    private func setTiming(_ word: String?) throws(CommandFailure) {
+    private func setTiming(_ word: String?) throws(CommandError) {
         guard let word else {
             let text = state.withLockedValue { $0.isTiming } ? "on" : "off"
-            return try print(text + "\n", json: [.init("timing", .string(text))])
+            return try print(text + "\n", json: ["schema_version": 1, "timing": text])
         }
-        guard ["on", "off"].contains(word) else { throw CommandFailure("timing takes on or off") }
+        guard ["on", "off"].contains(word) else { throw .usage("timing takes on or off") }
         state.withLockedValue { $0.isTiming = word == "on" }
     }
 
-    private func help(_ word: String?) throws(CommandFailure) {
+    private func help(_ word: String?) throws(CommandError) {
         if let word {
             let command = try command(word)
             if Builtin(rawValue: command.name) == nil,
-                case .text(let text) = table.parse([command.name, "--help"], region: "")
+                case .help(let text) = try? options.table.parse([command.name, "--help"])
             {
                 return try show(command.name, text)
             }
@@ -134,10 +133,6 @@ extension Session {
                 + list(commands.filter { Builtin(rawValue: $0.name) == nil }) + "\nOnly in a session:\n"
                 + list(commands.filter { Builtin(rawValue: $0.name) != nil })
                 + "\nA unique beginning is enough. ? shows what can come next, TAB completes.\n",
-            json: [
-                .init(
-                    "commands",
-                    .list(commands.map { .map([.init("name", .string($0.name)), .init("help", .string($0.help))]) }))
-            ])
+            json: ["schema_version": 1, "commands": commands.map { ["name": $0.name, "help": $0.help] as Tree }])
     }
 }

@@ -92,10 +92,9 @@ struct ClusterEvent: Equatable, Sendable {
     }
 
     func document(at time: UTCInstant) -> Tree {
-        Session.document([
-            .init("at", .string(time.description)), .init("event", .string(kind.rawValue)),
-            .init("region", region.map { .string($0) } ?? .null),
-            .init("peer_id", peer.map { .integer(Int64($0)) } ?? .null), .init("text", .string(text)),
-        ])
+        [
+            "schema_version": 1, "at": time.description, "event": kind.rawValue, "region": region, "peer_id": peer,
+            "text": text,
+        ]
     }
 }

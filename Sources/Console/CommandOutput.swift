@@ -30,21 +30,21 @@ final class CommandOutput: Outlet {
         transcript?.note(.output, text)
     }
 
-    func tell(_ text: String) { writeError(text, while: [.open], isNoted: true) }
+    func tell(_ text: String) { writeError(text, while: [.open]) }
 
     func show(_ text: String) {
         flags.withLockedValue { $0.showsProgress = text != "\r\u{1b}[K" }
-        writeError(text, while: [.open], isNoted: false)
+        try? write(text, to: STDERR_FILENO, while: [.open])
     }
 
     func conclude(_ text: String) {
         if state.withLockedValue({ $0 == .stopped }) { flags.withLockedValue { $0.hasConcluded = true } }
-        writeError(text, while: [.open, .stopped], isNoted: true)
+        writeError(text, while: [.open, .stopped])
     }
 
-    private func writeError(_ text: String, while states: Set<State>, isNoted: Bool) {
+    private func writeError(_ text: String, while states: Set<State>) {
         guard (try? write(text, to: STDERR_FILENO, while: states)) != nil else { return }
-        if isNoted { transcript?.note(.error, text) }
+        transcript?.note(.error, text)
     }
 
     private func write(_ text: String, to descriptor: Int32, while states: Set<State>) throws(StandardOutput.Closed) {

@@ -1,93 +1,118 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import ArgumentParser
+import FoundationEssentials
 import Operations
 
-/// The commands of the command line, as a session uses them.
-public protocol CommandTable: Sendable {
-    /// Their names and purposes.
-    var names: [Grammar.Command] { get }
-    /// With options and arguments, which takes some 50 ms.
-    func described() -> [Grammar.Command]
-    /// Reads a command without carrying it out.
-    /// - Parameter region: the one that questions name.
-    func parse(_ words: [String], region: String) -> ParseResult
-}
-
-public enum ParseResult {
-    case command(ParsedCommand)
-    /// A text to be shown, such as a help text.
-    case text(String)
-    case mistake(String, exitCode: Int32)
-}
-
-/// A command that can be carried out.
-public struct ParsedCommand {
-    public var words: [String]
-    public var confirmation: Confirmation
-    /// It shows something, ends, and writes no files.
-    public var canBeWatched: Bool
-    /// Uses `Invocation.current` and returns the exit code.
-    public var carryOut: () -> Int32
-
-    public init(words: [String], confirmation: Confirmation, canBeWatched: Bool, carryOut: @escaping () -> Int32) {
-        self.words = words
-        self.canBeWatched = canBeWatched
-        self.confirmation = confirmation
-        self.carryOut = carryOut
+/// Parses and describes the subcommands of `prodha` for a session.
+struct CommandTable: Sendable {
+    enum Parsed {
+        /// `words` is the complete command line, without `prodha`.
+        case command(any SessionCommand, words: [String])
+        case help(String)
     }
-}
 
-/// How an operator must confirm a command.
-public enum Confirmation: Hashable, Sendable {
-    /// The command changes nothing.
-    case none
-    /// For a command that can be undone.
-    case yes(question: String)
-    /// For a command that cannot be undone: the operator must type these texts.
-    case typed([FailoverPrompt])
-    /// A switch between regions. It continues when the session ends.
-    case `switch`(FailoverRequest)
+    let root: any (ParsableCommand & SendableMetatype).Type
 
-    var isNeeded: Bool {
-        switch self {
-        case .none: false
-        case .yes, .typed: true
-        case .switch(let request): !request.isDryRun
+    /// The commands without their options and arguments.
+    var names: [Grammar.Command] {
+        root.configuration.subcommands.filter { $0 is any SessionCommand.Type }
+            .map { Grammar.Command($0.configuration.commandName ?? "", $0.configuration.abstract) }
+    }
+
+    func parse(_ words: [String]) throws(CommandError) -> Parsed {
+        do {
+            var parsed = try root.parseAsRoot(words)
+            if let command = parsed as? any SessionCommand { return .command(command, words: words) }
+            // The parser's own commands throw a help text when they run.
+            if !root.configuration.subcommands.contains(where: { $0 == type(of: parsed) }) { try parsed.run() }
+        } catch {
+            let code = root.exitCode(for: error)
+            if code == .success { return .help(root.fullMessage(for: error)) }
+            throw CommandError(root.message(for: error), name: "usage", exitCode: code.rawValue)
         }
+        throw .usage("\(words.first ?? "") cannot be used in a session")
     }
-}
 
-/// The options of `prodha console`.
-public struct SessionOptions: Sendable {
-    public var environment: [String: String]
-    public var source: PeerSource
-    public var credentials: CredentialChoice
-    /// Options with which another process uses the same credentials.
-    public var credentialWords: [String]
-    /// A peer's id, `region/id` or API.
-    public var peer: String?
-    public var timeout: Duration
-    public var format: OutputFormat
-    public var isColoured: Bool
-    /// Lines that contain one are not kept.
-    public var secrets: [String]
-    public var transcript: String?
-    public var version: String
+    /// The parser's description of all commands.
+    private struct Dump: Decodable {
+        struct Command: Decodable {
+            var commandName: String
+            var abstract: String?
+            var arguments: [Argument]?
+            var subcommands: [Command]?
+        }
 
-    public init(
-        environment: [String: String], source: PeerSource, credentials: CredentialChoice, credentialWords: [String],
-        peer: String?, timeout: Duration, format: OutputFormat, isColoured: Bool, secrets: [String],
-        transcript: String?, version: String
-    ) {
-        self.environment = environment
-        self.source = source
-        self.credentials = credentials
-        self.credentialWords = credentialWords
-        self.peer = peer
-        self.timeout = timeout
-        self.format = format
-        self.isColoured = isColoured
-        self.secrets = secrets
-        self.transcript = transcript
-        self.version = version
+        struct Argument: Decodable {
+            struct Name: Decodable {
+                var kind: String
+                var name: String
+            }
+
+            struct Completion: Decodable {
+                struct Anything: Decodable {}
+                var file: Anything?
+                var directory: Anything?
+            }
+
+            var kind: String
+            var abstract: String?
+            var names: [Name]?
+            var valueName: String?
+            var isRepeating: Bool?
+            var shouldDisplay: Bool?
+            var allValues: [String]?
+            var completionKind: Completion?
+
+            var value: Grammar.Value {
+                if let words = allValues { return .words(words) }
+                if completionKind?.file != nil || completionKind?.directory != nil { return .file }
+                switch valueName {
+                case "peer": return .peer
+                case "region": return .region
+                case "host:port": return .api
+                case "index": return .index
+                default: return .text
+                }
+            }
+        }
+
+        var command: Command
+    }
+
+    /// The commands with their options and arguments. This takes about 50 ms.
+    func described() -> [Grammar.Command] {
+        guard let dump = try? JSONDecoder().decode(Dump.self, from: Data(root._dumpHelp().utf8)) else { return names }
+        let described = (dump.command.subcommands ?? []).map(Self.command)
+        return names.map { named in described.first { $0.name == named.name } ?? named }
+    }
+
+    private static func command(_ dumped: Dump.Command) -> Grammar.Command {
+        let shown = (dumped.arguments ?? []).filter { $0.shouldDisplay != false && $0.valueName != "version" }
+        let options = shown.filter { $0.kind != "positional" }.map { argument in
+            Grammar.Option(
+                names: (argument.names ?? []).map { ($0.kind == "long" ? "--" : "-") + $0.name },
+                help: argument.abstract ?? "", value: argument.kind == "flag" ? nil : argument.value)
+        }
+        let arguments = shown.filter { $0.kind == "positional" }.map { argument in
+            Grammar.Argument(
+                name: (argument.valueName ?? "value").uppercased(), help: argument.abstract ?? "",
+                value: argument.value, isRepeating: argument.isRepeating ?? false)
+        }
+        guard let subcommands = dumped.subcommands?.filter({ $0.commandName != "help" }), !subcommands.isEmpty else {
+            return Grammar.Command(dumped.commandName, dumped.abstract ?? "", options: options, arguments: arguments)
+        }
+        // Its name is the first argument. The options of all are offered, and each refuses those of the others.
+        let inner = subcommands.map(Self.command)
+        var all: [Grammar.Option] = []
+        for option in inner.flatMap(\.options) where !all.contains(where: { $0.names == option.names }) {
+            all.append(option)
+        }
+        return Grammar.Command(
+            dumped.commandName, dumped.abstract ?? "", options: all,
+            arguments: [
+                .init(name: "COMMAND", help: "What to do.", value: .words(inner.map(\.name))),
+                .init(name: "PEER", help: "The peer's id.", value: .peer),
+            ])
     }
 }

@@ -1,46 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import Operations
 
-/// The latest known peers, regions and log entries, for completion.
-struct LiveValues: Sendable {
-    struct Peer: Equatable, Sendable {
-        var region: String?
-        var id: Int?
-        var api: String
-        /// "leads", "follows", "does not answer".
-        var note: String
-    }
-
-    var peers: [Peer] = []
-    var regions: [(name: String, note: String)] = []
-    /// Used when the line names none.
-    var region: String?
-    /// The newest committed entry of the region.
-    var commitIndex: UInt64?
-
-    init() {}
-
-    /// - Parameter commitIndexes: the last known, by region.
-    init(_ view: ClusterView, region: String?, commitIndexes: [String: UInt64] = [:]) {
-        self.region = region ?? view.regions.first?.name
-        for known in view.regions {
-            for peer in known.peers {
-                let note = peer.status == nil ? "does not answer" : peer.isLeader ? "leads" : "follows"
-                peers.append(
-                    .init(region: known.name, id: peer.id, api: peer.report.target.api?.place ?? "?", note: note))
-            }
-            if let name = known.name { regions.append((name, "\(known.up) of \(known.total) up")) }
-        }
-        commitIndex = view.region(named: self.region)?.bestCommitIndex ?? self.region.flatMap { commitIndexes[$0] }
-    }
-}
-
-extension LiveValues.Peer {
-    fileprivate func candidate(named prefix: String) -> Completer.Candidate? {
-        id.map { Completer.Candidate(word: "\(prefix)\($0)", help: "\(api), \(note)") }
-    }
-}
-
 /// Finds what can come next in a line. It uses known values only and never asks a peer.
 struct Completer {
     struct Candidate: Equatable {
@@ -63,7 +23,12 @@ struct Completer {
     static let indexSteps: [UInt64] = [0, 10, 100, 1000, 10_000]
 
     var grammar: Grammar
-    var values: LiveValues
+    /// The latest observation of the cluster, if any.
+    var view: ClusterView?
+    /// The region that is meant if the line names none.
+    var region: String?
+    /// The last known commit index of that region.
+    var commitIndex: UInt64?
 
     /// - Parameter line: up to the cursor.
     func offer(_ line: some StringProtocol) -> Offer {
@@ -101,7 +66,7 @@ struct Completer {
         var given: Set<String> = []
         var awaited: Grammar.Option?
         var optionsAreOver = false
-        var region = values.region
+        var region = region
         for word in words {
             if let option = awaited {
                 if option.names.contains("--region") { region = word }
@@ -150,19 +115,21 @@ struct Completer {
     }
 
     private func values(_ value: Grammar.Value, _ begun: String, help: String, of region: String?) -> Offer {
+        let regions = view?.regions ?? []
         let candidates: [Candidate]
         switch value {
-        case .peer: candidates = values.peers.filter { $0.region == region }.compactMap { $0.candidate(named: "") }
+        case .peer: candidates = regions.filter { $0.name == region }.flatMap { peers(of: $0, prefix: "") }
         case .anyPeer:
-            candidates = values.peers.compactMap { peer in
-                peer.candidate(named: peer.region == values.region ? "" : "\(peer.region ?? "")/")
+            candidates = regions.flatMap { peers(of: $0, prefix: $0.name == self.region ? "" : "\($0.name ?? "")/") }
+        case .region:
+            candidates = regions.compactMap { region in
+                region.name.map { Candidate(word: $0, help: "\(region.up) of \(region.total) up") }
             }
-        case .region: candidates = values.regions.map { Candidate(word: $0.name, help: $0.note) }
-        case .api: candidates = values.peers.map { Candidate(word: $0.api, help: $0.note) }
+        case .api: candidates = regions.flatMap(\.peers).map(api(of:))
         case .command: candidates = grammar.commands.map { Candidate(word: $0.name, help: $0.help) }
         case .words(let words): candidates = words.map { Candidate(word: $0, help: help) }
         case .index:
-            let last = values.commitIndex ?? 0
+            let last = view?.region(named: self.region)?.bestCommitIndex ?? commitIndex ?? 0
             candidates = Self.indexSteps.filter { $0 < last }.map { step in
                 Candidate(word: "\(last - step)", help: step == 0 ? "the newest entry" : "\(step) before it")
             }
@@ -172,6 +139,18 @@ struct Completer {
         var offer = matching(candidates, begun)
         if candidates.isEmpty { offer.wanted = [Candidate(word: "VALUE", help: help)] }
         return offer
+    }
+
+    private func peers(of region: RegionView, prefix: String) -> [Candidate] {
+        region.peers.compactMap { peer in
+            let api = api(of: peer)
+            return peer.id.map { Candidate(word: "\(prefix)\($0)", help: "\(api.word), \(api.help)") }
+        }
+    }
+
+    private func api(of peer: PeerView) -> Candidate {
+        let state = peer.status == nil ? "does not answer" : peer.isLeader ? "leads" : "follows"
+        return Candidate(word: peer.report.target.api?.place ?? "?", help: state)
     }
 
     private func matching(_ candidates: [Candidate], _ begun: String) -> Offer {

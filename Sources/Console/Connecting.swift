@@ -5,36 +5,33 @@ import Operations
 // Which peer the prompt shows, and which peers there are.
 
 extension Session {
-    func connect(_ name: String?) throws(CommandFailure) {
+    func connect(_ name: String?) throws(CommandError) {
         guard let name else {
-            throw CommandFailure("connect to whom? connect PEER: an id, REGION/ID, or an API; peers lists them")
+            throw .usage("connect to whom? connect PEER: an id, REGION/ID, or an API; peers lists them")
         }
         try connect(to: name)
         let target = state.withLockedValue { $0.connected }
         let place = target.api.map { " at \($0.place)" } ?? ""
         try print(
             "connected to \(printable(target.label))\(place)\n",
-            json: [
-                .init("connected", .string(target.label)),
-                .init("api", target.api.map { .string($0.description) } ?? .null),
-            ])
+            json: ["schema_version": 1, "connected": target.label, "api": target.api?.description])
     }
 
     /// Changes nothing if the peer does not answer.
-    private func connect(to name: String) throws(CommandFailure) {
+    private func connect(to name: String) throws(CommandError) {
         let target = try peer(named: name)
         // A certificate may have been renewed.
         state.withLockedValue { $0.inspectors = [] }
         let found = try inspector(options.source.with([target])).inspectAndWait()
         guard let report = found.reports.first, let status = report.answer?.status else {
             let why = found.reports.first?.failure?.message ?? "stopped waiting"
-            throw CommandFailure(
+            throw CommandError(
                 "\(printable(target.label)) does not answer (\(printable(why))); still connected to "
                     + state.withLockedValue { $0.connected.label }, name: "unreachable", exitCode: 69)
         }
         try checkGroup(of: status, at: target)
         guard !Invocation.current.isStopped else {
-            throw CommandFailure("stopped waiting", name: "interrupted", exitCode: 130)
+            throw CommandError("stopped waiting", name: "interrupted", exitCode: 130)
         }
         state.withLockedValue { state in
             var connected = target
@@ -52,14 +49,14 @@ extension Session {
 
     /// A session is about one group and its other regions. What is typed next must not act on another group whose peers have
     /// the same names.
-    private func checkGroup(of status: StatusDocument, at target: PeerTarget) throws(CommandFailure) {
+    private func checkGroup(of status: StatusDocument, at target: PeerTarget) throws(CommandError) {
         let (known, view) = state.withLockedValue { ($0.known.targets, $0.view) }
         let (region, id) = (status.peer.region, status.peer.id)
         if known.contains(where: { $0.api == target.api && $0.region == region && $0.id == id }) { return }
         let seen = (view?.regions ?? []).flatMap(\.peers).compactMap(\.status)
         let place = printable(target.label)
         guard !seen.isEmpty else {
-            throw CommandFailure(
+            throw CommandError(
                 "whether \(place) belongs to this group is not known, since no peer of it answers; start a session of "
                     + "its own with --peer", name: "unknown_group", exitCode: 69)
         }
@@ -73,14 +70,14 @@ extension Session {
                 && (status.regions ?? []).contains { other in seen.contains { $0.peer.region == other.name } }
             : sameRegion.contains { !addresses($0).isDisjoint(with: addresses(status)) }
         guard belongs else {
-            throw CommandFailure(
+            throw CommandError(
                 "\(place) is peer \(id) of another group, which is called \(printable(region, limit: 64)); start a "
                     + "session of its own with --peer", name: "another_group", exitCode: 64)
         }
     }
 
     /// A known peer, or an API.
-    private func peer(named name: String) throws(CommandFailure) -> PeerTarget {
+    private func peer(named name: String) throws(CommandError) -> PeerTarget {
         if state.withLockedValue({ !$0.isLearnt }),
             let found = try? inspector(timeout: Watcher.timeout).inspectAndWait()
         {
@@ -96,14 +93,13 @@ extension Session {
         if Int(name) == nil, let given = try? TargetChoice(peer: name).source(environment: [:]).targets.first {
             return given
         }
-        throw CommandFailure(
-            "there is no peer \(printable(name, limit: 60)); peers lists those that are known", name: "unknown_peer")
+        throw CommandError(
+            "there is no peer \(printable(name, limit: 60)); peers lists those that are known", name: "unknown_peer",
+            exitCode: 64)
     }
 
     /// Connects to the peer that the command line names, whether it answers or not, since its return may be awaited.
-    /// - Parameter name: nil: the leader, once it is known.
-    func begin(with name: String?) throws(CommandFailure) {
-        guard let name else { return }
+    func selectFirstPeer(named name: String) throws(CommandError) {
         let target = try peer(named: name)
         state.withLockedValue { state in
             if !state.known.targets.contains(where: { $0.isSame(as: target) }) { state.known.targets.append(target) }
@@ -111,25 +107,22 @@ extension Session {
         }
     }
 
-    func listPeers() throws(CommandFailure) {
+    func listPeers() throws(CommandError) {
         let found = try inspector().inspectAndWait()
-        if Invocation.current.isStopped { throw .outputClosed }
+        if Invocation.current.isStopped { throw .silent(exitCode: 1) }
         let connected = state.withLockedValue { $0.connected }
         let peers = ClusterView(found).regions.flatMap(\.peers)
         let format = Invocation.current.usualFormat
         if [.json, .yaml].contains(format) {
-            func text(_ text: String?) -> Tree { text.map { .string($0) } ?? .null }
             let list = peers.map { peer -> Tree in
                 let target = peer.report.target
-                return .map([
-                    .init("peer", .string(target.label)), .init("region", text(target.region)),
-                    .init("id", target.id.map { .integer(Int64($0)) } ?? .null),
-                    .init("api", text(target.api?.description)), .init("role", text(peer.status?.raft.role.rawValue)),
-                    .init("failure", text(peer.report.failure?.message)),
-                    .init("connected", .bool(target.isSame(as: connected))),
-                ])
+                return [
+                    "peer": target.label, "region": target.region, "id": target.id, "api": target.api?.description,
+                    "role": peer.status?.raft.role.rawValue, "failure": peer.report.failure?.message,
+                    "connected": target.isSame(as: connected),
+                ]
             }
-            let document = Self.document([.init("connected", .string(connected.label)), .init("peers", .list(list))])
+            let document: Tree = ["schema_version": 1, "connected": connected.label, "peers": list]
             return try print(format == .json ? document.json() + "\n" : document.yaml())
         }
         let rows = peers.map { peer in
@@ -144,6 +137,6 @@ extension Session {
         let listing = Listing(
             titles: ["", "peer", "api", "role", "head", "failure"], numbers: [4], rows: rows,
             width: Invocation.current.terminal.width)
-        try print(listing.lines(.plain).map { $0 + "\n" }.joined())
+        try print(listing.lines(.plain).joinedLines)
     }
 }

@@ -3,6 +3,7 @@ import API
 import CLineEditor
 import Glibc
 import NIOConcurrencyHelpers
+import NIOCore
 import Operations
 
 /// The main loop of an interactive session. It handles keys, signals, observations of the group, and the thread that carries
@@ -48,31 +49,14 @@ public final class ConsoleLoop {
 
         func take() -> [Message] {
             _ = pipe.read()
-            return messages.withLockedValue { messages in
-                defer { messages = [] }
-                return messages
-            }
+            return messages.withLockedValue { exchange(&$0, with: []) }
         }
     }
 
-    /// An answer for which the thread of a command waits.
-    private final class Reply: Sendable {
-        private let lock = ConditionLock(value: false)
-        private let answer = NIOLockedValueBox(Answer.none)
+    /// The answer for which a command's thread waits.
+    private typealias Reply = EventLoopPromise<Answer>
 
-        func give(_ answer: Answer) {
-            self.answer.withLockedValue { $0 = answer }
-            lock.lock()
-            lock.unlock(withValue: true)
-        }
-
-        func wait() -> Answer {
-            lock.lock(whenValue: true)
-            lock.unlock()
-            return answer.withLockedValue { $0 }
-        }
-    }
-
+    /// Commands are numbered, so that late messages from a stopped one can be ignored.
     private enum Mode {
         case prompt
         case running(Int, CommandOutput)
@@ -80,7 +64,7 @@ public final class ConsoleLoop {
     }
 
     private let session: Session
-    private let inbox: Inbox
+    private let inbox = Inbox()
     private let signals = Pipe()
     private let editor: LineEditor
     private var mode = Mode.prompt
@@ -93,25 +77,9 @@ public final class ConsoleLoop {
     private var hasReportedHistoryFailure = false
     private var hasObserved = false
 
-    /// Serves an operator until the session ends, and returns the exit code.
-    public static func run(_ options: SessionOptions, _ table: any CommandTable) -> Int32 {
-        let inbox = Inbox()
-        let transcript: Transcript?
-        do throws(Transcript.Failure) {
-            transcript = try Transcript.open(options) { inbox.put(.notice("prodha: \($0)")) }
-        } catch {
-            return error.report()
-        }
-        let session = Session(options, table, isInteractive: true, transcript: transcript)
-        let code = session.report(to: CommandOutput(transcript: transcript)) { () throws(CommandFailure) in
-            try session.begin(with: options.peer)
-            return 0
-        }
-        return code == 0 ? ConsoleLoop(session, inbox).run() : code
-    }
-
-    private init(_ session: Session, _ inbox: Inbox) {
-        (self.session, self.inbox) = (session, inbox)
+    public init(_ options: SessionOptions) throws(CommandError) {
+        let session = try Session(options, isInteractive: true) { [inbox] in inbox.put(.notice("prodha: \($0)")) }
+        self.session = session
         le_watch_signals(signals.reader, signals.writer)
         signal(SIGPIPE, SIG_IGN)
         editor = LineEditor(
@@ -124,7 +92,8 @@ public final class ConsoleLoop {
             })
     }
 
-    private func run() -> Int32 {
+    /// Runs until the session ends, and returns the exit code.
+    public func run() -> Int32 {
         let (session, inbox) = (session, inbox)
         let watcher = Watcher(
             session.loop, inspector: { session.watchInspector },
@@ -135,7 +104,8 @@ public final class ConsoleLoop {
         watcher.begin()
         defer { watcher.end() }
         DetachedThread.start { session.learnGrammar() }
-        say("prodha \(session.options.version), read-only (enable allows changes). ? shows what can be typed.\n")
+        let version = session.options.table.root.configuration.version
+        say("\(version), read-only (enable allows changes). ? shows what can be typed.\n")
         if let failure = session.state.withLockedValue({ $0.history.failure }) { say("\(failure)\n") }
         wait(Self.firstObservationMS)
         for case .observation(let observation) in inbox.take() { take(observation) }
@@ -181,11 +151,11 @@ public final class ConsoleLoop {
         case (.asking(let reply, let number, let output), .line(let text, let wasPasted)):
             mode = .running(number, output)
             session.transcript?.note(.typed, (wasPasted ? "(pasted) " : "") + text + "\n")
-            reply.give(wasPasted ? .pasted : .typed(trimmed(text)))
+            reply.succeed(wasPasted ? .pasted : .typed(trimmed(text)))
         case (.asking(let reply, let number, let output), .end):
             mode = .running(number, output)
             say("\n")
-            reply.give(.none)
+            reply.succeed(.none)
         case (.running, _): break
         }
     }
@@ -201,9 +171,9 @@ public final class ConsoleLoop {
         let (inbox, session) = (inbox, session)
         let ask: Session.Ask = { question in
             guard !output.isStopped else { return .none }
-            let reply = Reply()
+            let reply = session.loop.makePromise(of: Answer.self)
             inbox.put(.question(question, from: number, reply))
-            return reply.wait()
+            return (try? reply.futureResult.wait()) ?? .none
         }
         DetachedThread.start {
             _ = session.carryOut(line, output, ask: ask)
@@ -261,7 +231,7 @@ public final class ConsoleLoop {
             if !hasReportedHistoryFailure { announce(text) }
             hasReportedHistoryFailure = true
         case .question(let question, let asker, let reply):
-            guard case .running(asker, let output) = mode, !output.isStopped else { return reply.give(.none) }
+            guard case .running(asker, let output) = mode, !output.isStopped else { return reply.succeed(.none) }
             mode = .asking(reply, asker, output)
             session.transcript?.note(.question, question + "\n")
             // What was typed before the question could be read does not answer it.
@@ -319,7 +289,7 @@ public final class ConsoleLoop {
         case .asking(let reply, let number, let output):
             editor.drop()
             mode = .running(number, output)
-            reply.give(.none)
+            reply.succeed(.none)
         case .running(let number, let output): stop(number, output)
         }
     }
@@ -327,7 +297,8 @@ public final class ConsoleLoop {
     // MARK: - Prompt and events
 
     private func promptText() -> String {
-        session.prompt.text(session.options.isColoured ? Prompt.coloured : { text, _ in text })
+        let style = Invocation.current.terminal.style(noColor: false, environment: session.options.environment)
+        return session.prompt.text(style == .coloured ? Prompt.coloured : { text, _ in text })
     }
 
     private func showPrompt() {
@@ -354,7 +325,7 @@ public final class ConsoleLoop {
         if !hasObserved, observation.view.verdict == .unreachable { announce("-- \(observation.view.headline)") }
         hasObserved = true
         guard !session.state.withLockedValue({ $0.isFollowing }) else { return }
-        let time = Session.now()
+        let time = UTCInstant.now
         for event in observation.events { announce(session.line(for: event, at: time)) }
     }
 
@@ -374,8 +345,7 @@ public final class ConsoleLoop {
     }
 
     private func trimmed(_ text: String) -> String {
-        var rest = text[...]
-        while rest.first?.isWhitespace == true { rest.removeFirst() }
+        var rest = text.drop(while: \.isWhitespace)
         while rest.last?.isWhitespace == true { rest.removeLast() }
         return String(rest)
     }
@@ -404,10 +374,7 @@ private struct Pipe: Sendable {
         (reader, writer) = (ends[0], ends[1])
     }
 
-    func wake() {
-        var byte: UInt8 = 0
-        _ = write(writer, &byte, 1)
-    }
+    func wake() { _ = write(writer, [0 as UInt8], 1) }
 
     func read() -> [UInt8] {
         var bytes = [UInt8](repeating: 0, count: 256)

@@ -2,9 +2,9 @@
 import API
 
 /// What can be typed: commands, their options and what these take.
-public struct Grammar: Sendable {
+struct Grammar: Sendable {
     /// What a value means, and so what completion offers.
-    public enum Value: Hashable, Sendable {
+    enum Value: Hashable, Sendable {
         /// A peer of the region on which the command acts.
         case peer
         case anyPeer, region, api, file
@@ -16,41 +16,28 @@ public struct Grammar: Sendable {
         case text
     }
 
-    public struct Option: Hashable, Sendable {
+    struct Option: Hashable, Sendable {
         /// With their hyphens.
-        public var names: [String]
-        public var help: String
+        var names: [String]
+        var help: String
         /// Nil for a flag.
-        public var value: Value?
-
-        public init(names: [String], help: String, value: Value?) {
-            self.names = names
-            self.help = help
-            self.value = value
-        }
+        var value: Value?
     }
 
-    public struct Argument: Hashable, Sendable {
-        public var name: String
-        public var help: String
-        public var value: Value
-        public var isRepeating: Bool
-
-        public init(name: String, help: String, value: Value, isRepeating: Bool = false) {
-            self.name = name
-            self.help = help
-            self.value = value
-            self.isRepeating = isRepeating
-        }
+    struct Argument: Hashable, Sendable {
+        var name: String
+        var help: String
+        var value: Value
+        var isRepeating = false
     }
 
-    public struct Command: Hashable, Sendable {
-        public var name: String
-        public var help: String
-        public var options: [Option]
-        public var arguments: [Argument]
+    struct Command: Hashable, Sendable {
+        var name: String
+        var help: String
+        var options: [Option]
+        var arguments: [Argument]
 
-        public init(_ name: String, _ help: String, options: [Option] = [], arguments: [Argument] = []) {
+        init(_ name: String, _ help: String, options: [Option] = [], arguments: [Argument] = []) {
             self.name = name
             self.help = help
             self.options = options
@@ -59,9 +46,7 @@ public struct Grammar: Sendable {
     }
 
     /// Those of the command line first.
-    public var commands: [Command]
-
-    public init(commands: [Command]) { self.commands = commands }
+    var commands: [Command]
 
     /// A short form that stands for none or several names.
     struct Ambiguity: Error, Equatable {
@@ -89,26 +74,15 @@ public struct Grammar: Sendable {
 extension Grammar.Command {
     /// Writes out the short forms of options.
     func expanded(_ words: [String]) throws(Grammar.Ambiguity) -> [String] {
-        var result: [String] = []
-        var areOver = false
-        for word in words {
-            areOver = areOver || word == "--"
-            guard !areOver, word.hasPrefix("--"), word.count > 2 else {
-                result.append(word)
-                continue
-            }
+        let longNames = options.flatMap(\.names).filter { $0.hasPrefix("--") }
+        var result = words
+        for (index, word) in words.prefix(while: { $0 != "--" }).enumerated() where word.hasPrefix("--") {
             let name = String(word.prefix { $0 != "=" })
-            let long = options.flatMap(\.names).filter { $0.hasPrefix("--") }
-            let found = long.filter { $0.hasPrefix(name) }
-            // The command itself refuses an unknown option.
-            guard !long.contains(name), !found.isEmpty else {
-                result.append(word)
-                continue
-            }
-            guard found.count == 1, let only = found.first else {
-                throw Grammar.Ambiguity(word: name, candidates: found)
-            }
-            result.append(only + word.dropFirst(name.count))
+            let found = longNames.filter { $0.hasPrefix(name) }
+            // The command itself rejects an unknown option.
+            if found.isEmpty || found.contains(name) { continue }
+            if found.count > 1 { throw Grammar.Ambiguity(word: name, candidates: found) }
+            result[index] = found[0] + word.dropFirst(name.count)
         }
         return result
     }

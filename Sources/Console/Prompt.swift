@@ -13,7 +13,11 @@ struct Prompt: Equatable {
     /// The age of an older answer is shown.
     static let freshFor = Duration.seconds(4)
 
-    enum Mood: Equatable { case well, unwell, stale }
+    /// ANSI colour codes.
+    enum Colour: Int {
+        case red = 31
+        case green, yellow
+    }
 
     /// `east/2`, or the peer's API before its first answer.
     var label: String
@@ -22,7 +26,7 @@ struct Prompt: Equatable {
     var head: UInt32?
     /// `ok`, why the peer may not produce, or the answer's age.
     var state: String?
-    var mood: Mood
+    var colour: Colour
     var isEnabled: Bool
 
     init(_ target: PeerTarget, _ last: LastStatus?, now: ContinuousClock.Instant, isEnabled: Bool) {
@@ -30,7 +34,7 @@ struct Prompt: Equatable {
         guard let last else {
             label = printable(target.label, limit: 64)
             state = "?"
-            mood = .stale
+            colour = .red
             return
         }
         let status = last.status
@@ -40,10 +44,10 @@ struct Prompt: Equatable {
         let age = now - last.at
         if age > Self.freshFor {
             state = "?\(age.components.seconds)s"
-            mood = .stale
+            colour = .red
         } else {
             state = Self.state(status.production)
-            mood = state == nil || state == "ok" ? .well : .unwell
+            colour = state == nil || state == "ok" ? .green : .yellow
         }
     }
 
@@ -61,15 +65,9 @@ struct Prompt: Equatable {
 
     /// - Parameter paint: colours a text.
     func text(_ paint: (_ text: String, _ code: String) -> String) -> String {
-        let code =
-            switch mood {
-            case .well: "32"
-            case .unwell: "33"
-            case .stale: "31"
-            }
         let parts = [
             label, role.map { $0 == "LEADER" ? paint($0, "1") : $0 }, head.map { "#\($0)" },
-            state.map { paint($0, code) },
+            state.map { paint($0, "\(colour.rawValue)") },
             isEnabled ? paint("enabled", "1;31") : nil,
         ]
         return parts.compactMap { $0 }.joined(separator: " ") + "> "

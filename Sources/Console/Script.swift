@@ -10,32 +10,21 @@ public enum Script {
     /// - Parameters:
     ///   - commands: nil: those of standard input.
     ///   - keepsGoing: continues after a command that failed.
-    public static func run(
-        _ commands: [String]?, keepsGoing: Bool, _ options: SessionOptions, _ table: any CommandTable
-    ) -> Int32 {
-        let transcript: Transcript?
-        do throws(Transcript.Failure) {
-            transcript = try Transcript.open(options) {
-                try? StandardOutput.write("prodha: \($0)\n", to: STDERR_FILENO)
-            }
-        } catch {
-            return error.report()
-        }
+    public static func run(_ commands: [String]?, keepsGoing: Bool, _ options: SessionOptions) throws(CommandError)
+        -> Int32
+    {
         signal(SIGPIPE, SIG_IGN)
-        let session = Session(options, table, isInteractive: false, transcript: transcript)
-        let output = CommandOutput(transcript: transcript)
-        let code = session.report(to: output) { () throws(CommandFailure) in
-            try session.begin(with: options.peer)
-            return 0
+        let session = try Session(options, isInteractive: false) {
+            try? StandardOutput.write("prodha: \($0)\n", to: STDERR_FILENO)
         }
-        guard code == 0 else { return code }
+        let output = CommandOutput(transcript: session.transcript)
         var reader = LineReader(STDIN_FILENO, maxBytes: maxLineBytes)
         var given = (commands ?? []).map { LineReader.checked($0, maxBytes: maxLineBytes) }[...]
         var first: Int32 = 0
         while let line = commands == nil ? reader.next() : given.popFirst() {
-            let code = session.report(to: output) { () throws(CommandFailure) in
+            let code = session.report(to: output) { () throws(CommandError) in
                 let line = try line.get()
-                transcript?.note(.typed, line + "\n")
+                session.transcript?.note(.typed, line + "\n")
                 return session.carryOut(line, output, ask: nil)
             }
             if first == 0 { first = code }
@@ -52,8 +41,7 @@ public enum Script {
 struct LineReader {
     private let descriptor: Int32
     private let maxBytes: Int
-    private var buffer: [UInt8] = []
-    private var start = 0
+    private var buffer: ArraySlice<UInt8> = []
     private var isOver = false
     private var number = 0
 
@@ -62,55 +50,41 @@ struct LineReader {
         self.maxBytes = maxBytes
     }
 
-    static func checked(_ command: String, maxBytes: Int) -> Result<String, CommandFailure> {
+    static func checked(_ command: String, maxBytes: Int) -> Result<String, CommandError> {
         command.utf8.count <= maxBytes
             ? .success(command)
-            : .failure(CommandFailure("a command is longer than \(maxBytes) bytes; nothing of it was carried out"))
+            : .failure(.usage("a command is longer than \(maxBytes) bytes; nothing of it was carried out"))
     }
 
     /// Nil at the end. The last line needs no newline.
-    mutating func next() -> Result<String, CommandFailure>? {
+    mutating func next() -> Result<String, CommandError>? {
+        var line: [UInt8] = []
         var isTooLong = false
-        while true {
-            if let end = buffer[start...].firstIndex(of: UInt8(ascii: "\n")) {
-                let line = buffer[start..<end]
-                start = end + 1
-                return take(line, isTooLong)
-            }
-            if buffer.count - start > maxBytes {
+        while let byte = nextByte(), byte != UInt8(ascii: "\n") {
+            if line.count < maxBytes {
+                line.append(byte)
+            } else {
                 isTooLong = true
-                start = buffer.count
             }
-            if isOver {
-                guard isTooLong || start < buffer.count else { return nil }
-                defer { start = buffer.count }
-                return take(buffer[start...], isTooLong)
-            }
-            fill()
         }
-    }
-
-    private mutating func take(_ bytes: ArraySlice<UInt8>, _ isTooLong: Bool) -> Result<String, CommandFailure> {
+        if isOver, line.isEmpty { return nil }
         number += 1
-        if isTooLong || bytes.count > maxBytes {
-            return .failure(
-                CommandFailure("line \(number) is longer than \(maxBytes) bytes; nothing of it was carried out"))
+        if isTooLong {
+            return .failure(.usage("line \(number) is longer than \(maxBytes) bytes; nothing of it was carried out"))
         }
-        guard let text = String(validating: bytes, as: UTF8.self), !text.contains("\0") else {
-            return .failure(CommandFailure("line \(number) is not text (UTF-8); nothing of it was carried out"))
+        guard let text = String(validating: line, as: UTF8.self), !text.contains("\0") else {
+            return .failure(.usage("line \(number) is not text (UTF-8); nothing of it was carried out"))
         }
         return .success(text)
     }
 
-    private mutating func fill() {
-        buffer.removeFirst(start)
-        start = 0
-        var bytes = [UInt8](repeating: 0, count: 65_536)
-        let count = read(descriptor, &bytes, bytes.count)
-        if count > 0 {
-            buffer += bytes[..<count]
-        } else if count == 0 || errno != EINTR {
-            isOver = true
+    private mutating func nextByte() -> UInt8? {
+        while buffer.isEmpty, !isOver {
+            var bytes = [UInt8](repeating: 0, count: 65_536)
+            let count = read(descriptor, &bytes, bytes.count)
+            isOver = count == 0 || count < 0 && errno != EINTR
+            buffer = bytes.prefix(max(0, count))
         }
+        return buffer.popFirst()
     }
 }

@@ -1,36 +1,9 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
-import FoundationEssentials
 import NIOConcurrencyHelpers
 import NIOCore
 import NIOPosix
 import Operations
-
-/// Why a line was not carried out, or not to its end.
-struct CommandFailure: Error {
-    /// Empty: there is nobody to tell.
-    var message: String
-    var name: String
-    var exitCode: Int32
-
-    init(_ message: String, name: String = "usage", exitCode: Int32 = 64) {
-        (self.message, self.name, self.exitCode) = (message, name, exitCode)
-    }
-
-    static let outputClosed = CommandFailure("", exitCode: 1)
-    static let notConfirmed = CommandFailure(
-        "nothing was done: it was not confirmed", name: "not_confirmed", exitCode: 3)
-    /// A question was open for longer than changes were allowed.
-    static let readOnlyAgain = CommandFailure(
-        "nothing was done: read-only again, since the answer came late; enable first", name: "read_only", exitCode: 3)
-}
-
-enum Answer: Equatable, Sendable {
-    case typed(String)
-    case pasted
-    /// ^C, ^D, or nobody is there any more.
-    case none
-}
 
 /// What a session knows, and how it carries out a line. Lines are carried out one after the other, each on a thread of its
 /// caller's choice, while the watcher brings the knowledge up to date.
@@ -73,7 +46,6 @@ final class Session: Sendable {
     private static let grammarSeconds = 0.15
 
     let options: SessionOptions
-    let table: any CommandTable
     let loop: any EventLoop
     let transcript: Transcript?
     let state: NIOLockedValueBox<State>
@@ -81,11 +53,15 @@ final class Session: Sendable {
     /// An operator sits at a terminal.
     let isInteractive: Bool
 
-    init(_ options: SessionOptions, _ table: any CommandTable, isInteractive: Bool, transcript: Transcript?) {
+    /// Opens the transcript and selects the first peer.
+    init(_ options: SessionOptions, isInteractive: Bool, onTranscriptError: @escaping @Sendable (String) -> Void)
+        throws(CommandError)
+    {
         self.options = options
-        self.table = table
-        self.transcript = transcript
         self.isInteractive = isInteractive
+        transcript = try options.transcript.map { path throws(CommandError) in
+            try Transcript(path, secrets: options.secrets, onError: onTranscriptError)
+        }
         loop = MultiThreadedEventLoopGroup(numberOfThreads: 1).next()
         let targets = options.source.targets
         let known = options.source.with(targets)
@@ -94,15 +70,20 @@ final class Session: Sendable {
             State(
                 connected: targets.first ?? PeerTarget(region: nil, id: nil, api: nil, origin: .given), known: known,
                 isLearnt: isLearnt, isChosen: !isLearnt, format: options.format,
-                grammar: Grammar(commands: table.names + Builtin.commands),
+                grammar: Grammar(commands: options.table.names + Builtin.commands),
                 history: LineHistory(folder: isInteractive ? StateFolder.path(options.environment) : nil)))
+        let code = report(to: CommandOutput(transcript: transcript)) { () throws(CommandError) in
+            if let peer = options.peer { try selectFirstPeer(named: peer) }
+            return 0
+        }
+        if code != 0 { throw .silent(exitCode: code) }
     }
 
     var grammar: Grammar { state.withLockedValue { $0.grammar } }
 
     /// Learns the options of all commands, which takes some 50 ms.
     func learnGrammar() {
-        let grammar = Grammar(commands: table.described() + Builtin.commands)
+        let grammar = Grammar(commands: options.table.described() + Builtin.commands)
         state.withLockedValue { $0.grammar = grammar }
         isGrammarLearnt.lock()
         isGrammarLearnt.unlock(withValue: true)
@@ -124,33 +105,25 @@ final class Session: Sendable {
     /// The region that is meant when none is named. Nil before any peer has answered.
     var region: String? { state.withLockedValue { $0.connected.region ?? $0.view?.regions.first?.name } }
 
-    /// Keeps inspectors, since their connections stay open for the next command.
-    func inspector(
-        _ source: PeerSource, _ timeout: Duration, _ choice: CredentialChoice, _ environment: [String: String]
-    ) throws(CommandError) -> Inspector {
-        let choice = choice == CredentialChoice() ? options.credentials : choice
+    /// An API client, by default with the session's settings. Clients are cached so that their connections stay open.
+    func inspector(_ source: PeerSource? = nil, timeout: Duration? = nil, credentials: CredentialChoice = .init())
+        throws(CommandError) -> Inspector
+    {
+        let source = source ?? self.source
+        let timeout = timeout ?? options.timeout
+        let choice = credentials == CredentialChoice() ? options.credentials : credentials
         let key = InspectorKey(source: source, timeout: timeout, choice: choice)
         if let known = state.withLockedValue({ state in state.inspectors.first { $0.key == key }?.inspector }) {
             return known
         }
         let made = Inspector(
             source: source, timeout: timeout,
-            credentials: try choice.credentials(for: source, environment: environment), eventLoop: loop)
+            credentials: try choice.credentials(for: source, environment: options.environment), eventLoop: loop)
         state.withLockedValue { state in
             if state.inspectors.count >= Self.maxInspectors { state.inspectors.removeFirst() }
             state.inspectors.append((key, made))
         }
         return made
-    }
-
-    /// For a command of the session.
-    func inspector(_ source: PeerSource? = nil, timeout: Duration? = nil) throws(CommandFailure) -> Inspector {
-        do throws(CommandError) {
-            return try inspector(
-                source ?? self.source, timeout ?? options.timeout, options.credentials, options.environment)
-        } catch {
-            throw CommandFailure("\(error)", name: "credentials", exitCode: 78)
-        }
     }
 
     func take(_ observation: Watcher.Observation) {
@@ -194,27 +167,6 @@ final class Session: Sendable {
         state.known.targets = Array(targets.prefix(Self.maxKnownPeers))
     }
 
-    // MARK: - Permission to change something
-
-    var isEnabled: Bool { state.withLockedValue { $0.enabled.map { $0.until > .now } ?? false } }
-
-    /// Returns true once when the permission has expired.
-    func permissionExpired() -> Bool {
-        state.withLockedValue { state in
-            guard let enabled = state.enabled, enabled.until <= .now else { return false }
-            state.enabled = nil
-            return true
-        }
-    }
-
-    /// Each command prolongs the permission.
-    private func prolongPermission() {
-        state.withLockedValue { state in
-            guard let enabled = state.enabled, enabled.until > .now else { return }
-            state.enabled = (enabled.minutes, .now + .seconds(60 * enabled.minutes))
-        }
-    }
-
     // MARK: - Prompt, completion and events
 
     var prompt: Prompt {
@@ -226,11 +178,11 @@ final class Session: Sendable {
 
     var completer: Completer {
         if isGrammarLearnt.lock(whenValue: true, timeoutSeconds: Self.grammarSeconds) { isGrammarLearnt.unlock() }
+        let region = region
         return state.withLockedValue { state in
-            let values =
-                state.view.map { LiveValues($0, region: state.connected.region, commitIndexes: state.commitIndexes) }
-                ?? LiveValues()
-            return Completer(grammar: state.grammar, values: values)
+            Completer(
+                grammar: state.grammar, view: state.view, region: region,
+                commitIndex: region.flatMap { state.commitIndexes[$0] })
         }
     }
 
@@ -264,12 +216,8 @@ final class Session: Sendable {
     private func carryOut(part line: Substring, _ output: CommandOutput, _ ask: Ask?) -> Int32 {
         guard let first = line.first(where: { !$0.isWhitespace }), first != "#" else { return 0 }
         let start = ContinuousClock.now
-        let code = report(to: output) { () throws(CommandFailure) in
-            let words: [String]
-            do throws(ShellWords.Unfinished) { words = try ShellWords.all(of: line) } catch {
-                throw CommandFailure("\(error)")
-            }
-            return try carryOut(words, output, ask)
+        let code = report(to: output) { () throws(CommandError) in
+            try carryOut(ShellWords.all(of: line), output, ask)
         }
         if !output.isStopped {
             prolongPermission()
@@ -279,152 +227,71 @@ final class Session: Sendable {
     }
 
     /// Runs a command that writes to `output`. If it fails, prints why. Returns its exit code.
-    func report(to output: CommandOutput, _ command: () throws(CommandFailure) -> Int32) -> Int32 {
+    func report(to output: CommandOutput, _ command: () throws(CommandError) -> Int32) -> Int32 {
         Invocation.$current.withValue(invocation(output)) { report(command) }
     }
 
-    func report(_ command: () throws(CommandFailure) -> Int32) -> Int32 {
-        do throws(CommandFailure) {
+    func report(_ command: () throws(CommandError) -> Int32) -> Int32 {
+        do throws(CommandError) {
             return try command()
         } catch {
-            if !error.message.isEmpty {
-                Invocation.current.fail(error.name, error.message, exitCode: error.exitCode, isJSON: isJSON)
-            }
-            return error.exitCode
+            return error.report(isJSON: isJSON)
         }
     }
 
-    private func carryOut(_ words: [String], _ output: CommandOutput, _ ask: Ask?) throws(CommandFailure) -> Int32 {
+    private func carryOut(_ words: [String], _ output: CommandOutput, _ ask: Ask?) throws(CommandError) -> Int32 {
         guard let first = words.first else { return 0 }
         let rest = Array(words.dropFirst())
         let command = try command(first == "?" ? "help" : first)
         if let builtin = Builtin(rawValue: command.name) { return try carryOut(builtin, rest, output, ask) }
-        switch parse(command, rest) {
-        case .text(let text): try show(command.name, text)
-        case .mistake(let text, let code): throw CommandFailure(text, exitCode: code)
-        case .command(let parsed): return try carryOut(parsed, ask)
+        switch try parse(command, rest) {
+        case .help(let text): try show(command.name, text)
+        case .command(let parsed, let words): return try confirmAndRun(parsed, words, ask)
         }
         return 0
     }
 
     /// The command that a word stands for.
-    func command(_ word: String) throws(CommandFailure) -> Grammar.Command {
+    func command(_ word: String) throws(CommandError) -> Grammar.Command {
         do throws(Grammar.Ambiguity) {
             return try grammar.command(word)
         } catch {
-            throw CommandFailure(error.text("command") + (error.candidates.isEmpty ? "; help lists all" : ""))
+            throw .usage(error.text("command") + (error.candidates.isEmpty ? "; help lists all" : ""))
         }
     }
 
-    func parse(_ command: Grammar.Command, _ words: [String]) -> ParseResult {
+    func parse(_ command: Grammar.Command, _ words: [String]) throws(CommandError) -> CommandTable.Parsed {
         // A short form of an option can only be expanded when the options are known.
         if command.options.isEmpty, words.contains(where: { $0.hasPrefix("--") }) { learnGrammar() }
-        do throws(Grammar.Ambiguity) {
-            let all = [command.name] + (try grammar.command(command.name).expanded(words))
-            return table.parse(all, region: Self.value(of: "--region", in: all) ?? region ?? "")
+        let expanded: [String]
+        do {
+            expanded = try grammar.command(command.name).expanded(words)
         } catch {
-            return .mistake(error.text("option"), exitCode: 64)
+            throw .usage(error.text("option"))
         }
-    }
-
-    private func carryOut(_ parsed: ParsedCommand, _ ask: Ask?) throws(CommandFailure) -> Int32 {
-        guard parsed.confirmation.isNeeded else { return parsed.carryOut() }
-        guard isEnabled else {
-            throw CommandFailure(
-                "read-only: enable first, then \(parsed.words[0]) again", name: "read_only", exitCode: 3)
-        }
-        // Without an operator to ask, a session is a command line.
-        guard isInteractive, let ask else { return parsed.carryOut() }
-        guard !["--config", "--peer"].contains(where: { Self.value(of: $0, in: parsed.words) != nil }) else {
-            throw CommandFailure(
-                "--config and --peer cannot be used here, since the question would be about another group; connect to "
-                    + "it first")
-        }
-        if case .switch(let request) = parsed.confirmation { return try carryOut(request, parsed.words, ask) }
-
-        // The command must act on the very region that the question names.
-        var parsed = parsed
-        if Self.value(of: "--region", in: parsed.words) == nil {
-            guard let region, !region.isEmpty else {
-                throw CommandFailure(
-                    "the region is not known, since no peer has answered yet; give --region", name: "unknown_region")
-            }
-            guard case .command(let named) = table.parse(parsed.words + ["--region", region], region: region) else {
-                throw CommandFailure("\(parsed.words[0]) takes no region")
-            }
-            parsed = named
-        }
-        let remark = state.withLockedValue { state -> String? in
-            guard let view = state.view, let region = view.region(named: Self.value(of: "--region", in: parsed.words))
-            else { return nil }
-            return view.remark(onActingOn: region)
-        }
-        if let remark { Invocation.current.outlet.tell("\(remark)\n") }
-        switch parsed.confirmation {
-        case .yes(let question): try confirm(question, ask)
-        case .typed(let prompts): try confirm(prompts, ask)
-        case .none, .switch: break
-        }
-        guard isEnabled else { throw .readOnlyAgain }
-        return parsed.carryOut()
-    }
-
-    /// The value of an option; the last one counts.
-    static func value(of option: String, in words: [String]) -> String? {
-        var value: String?
-        for (place, word) in words.enumerated() {
-            if word.hasPrefix(option + "=") { value = String(word.dropFirst(option.count + 1)) }
-            if word == option, place + 1 < words.count { value = words[place + 1] }
-        }
-        return value
-    }
-
-    // MARK: - Questions
-
-    func confirm(_ question: String, _ ask: Ask) throws(CommandFailure) {
-        try check(ask(question + " [y/N] ")) { ["y", "yes"].contains($0.lowercased()) }
-    }
-
-    func confirm(_ prompts: [FailoverPrompt], _ ask: Ask) throws(CommandFailure) {
-        for prompt in prompts { try check(ask(prompt.question)) { !$0.isEmpty && $0 == prompt.expected } }
-    }
-
-    private func check(_ answer: Answer, _ isExpected: (String) -> Bool) throws(CommandFailure) {
-        if case .typed(let text) = answer, isExpected(text) { return }
-        if answer == .pasted { Invocation.current.outlet.tell("pasted text is no answer\n") }
-        throw .notConfirmed
+        return try options.table.parse([command.name] + expanded)
     }
 
     // MARK: - Output
 
     var isJSON: Bool { Invocation.current.usualFormat == .json }
 
-    func print(_ text: String) throws(CommandFailure) {
-        do throws(StandardOutput.Closed) { try Invocation.current.outlet.write(text) } catch { throw .outputClosed }
+    func print(_ text: String) throws(CommandError) {
+        do { try Invocation.current.outlet.write(text) } catch { throw .silent(exitCode: 1) }
     }
 
     /// Prints a text, or a document where JSON is wanted.
-    func print(_ text: String, json fields: [Tree.Field]) throws(CommandFailure) {
-        try print(isJSON ? Self.document(fields).json() + "\n" : text)
-    }
+    func print(_ text: String, json: Tree) throws(CommandError) { try print(isJSON ? json.json() + "\n" : text) }
 
-    static func document(_ fields: [Tree.Field]) -> Tree { .map([.init("schema_version", .integer(1))] + fields) }
-
-    func show(_ name: String, _ text: String) throws(CommandFailure) {
+    func show(_ name: String, _ text: String) throws(CommandError) {
         try print(
-            text.hasSuffix("\n") ? text : text + "\n",
-            json: [.init("command", .string(name)), .init("text", .string(text))])
+            text.hasSuffix("\n") ? text : text + "\n", json: ["schema_version": 1, "command": name, "text": text])
     }
 
     private func printTime(_ time: Duration, _ output: CommandOutput) {
         let tenths = (time / .milliseconds(1) * 10).rounded() / 10
         let isJSON = state.withLockedValue { $0.format == .json }
         try? output.write(isJSON ? "{\"schema_version\": 1, \"time_ms\": \(tenths)}\n" : "Time: \(tenths) ms\n")
-    }
-
-    /// By this machine's clock.
-    static func now() -> UTCInstant {
-        UTCInstant(unixMilliseconds: Int64(Date().timeIntervalSince1970 * 1000))
     }
 
     private func invocation(_ output: CommandOutput) -> Invocation {
@@ -437,8 +304,8 @@ final class Session: Sendable {
             environment: environment, terminal: terminal(1), errorTerminal: terminal(2),
             jsonLayout: format == .json ? .oneLine : .lines, usualFormat: format, usualTimeout: options.timeout,
             usualSource: source, outlet: output, ask: nil, isStopped: { output.isStopped },
-            inspector: { (source, timeout, choice, environment) throws(CommandError) in
-                try self.inspector(source, timeout, choice, environment)
+            inspector: { (source, timeout, choice, _) throws(CommandError) in
+                try self.inspector(source, timeout: timeout, credentials: choice)
             })
     }
 }

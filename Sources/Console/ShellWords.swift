@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Operations
+
 /// A line, split into words as shells do it: at blanks that are not within '...' or "...". Outside '...' a backslash quotes
 /// the next character.
 struct ShellWords: Equatable {
@@ -10,53 +12,36 @@ struct ShellWords: Equatable {
     /// The quote that is open at the end.
     var openQuote: Character?
 
-    struct Unfinished: Error, Equatable, CustomStringConvertible {
-        var quote: Character?
-        var description: String {
-            quote.map { "the quote \($0) has no end" } ?? "the line ends with a backslash"
-        }
-    }
+    /// Whether the last character was a backslash that quotes the next one.
+    private var isEscaped = false
 
+    /// Splits a line that may still be incomplete.
     init(partOf line: some StringProtocol) {
-        (self, _) = Self.read(line)
-    }
-
-    /// All words of a line that is complete.
-    static func all(of line: some StringProtocol) throws(Unfinished) -> [String] {
-        let (words, endsInBackslash) = read(line)
-        if let quote = words.openQuote { throw Unfinished(quote: quote) }
-        if endsInBackslash { throw Unfinished(quote: nil) }
-        return words.complete + [words.last].compactMap { $0 }
-    }
-
-    private init() {}
-
-    private static func read(_ line: some StringProtocol) -> (ShellWords, endsInBackslash: Bool) {
-        var words = ShellWords()
-        var isEscaped = false
         for character in line {
             if isEscaped {
-                words.last = (words.last ?? "") + String(character)
+                last = (last ?? "") + String(character)
                 isEscaped = false
-            } else if character == "\\", words.openQuote != "'" {
+            } else if character == "\\", openQuote != "'" {
                 isEscaped = true
-            } else if let quote = words.openQuote {
-                if character == quote {
-                    words.openQuote = nil
-                } else {
-                    words.last = (words.last ?? "") + String(character)
-                }
-            } else if character == "'" || character == "\"" {
-                words.openQuote = character
+            } else if character == openQuote {
+                openQuote = nil
+            } else if openQuote == nil, character == "'" || character == "\"" {
+                openQuote = character
                 // An empty pair of quotes is a word.
-                words.last = words.last ?? ""
-            } else if character.isWhitespace {
-                if let word = words.last { words.complete.append(word) }
-                words.last = nil
+                last = last ?? ""
+            } else if openQuote == nil, character.isWhitespace {
+                if let word = last.take() { complete.append(word) }
             } else {
-                words.last = (words.last ?? "") + String(character)
+                last = (last ?? "") + String(character)
             }
         }
-        return (words, isEscaped)
+    }
+
+    /// Splits a complete line.
+    static func all(of line: some StringProtocol) throws(CommandError) -> [String] {
+        let words = ShellWords(partOf: line)
+        if let quote = words.openQuote { throw .usage("the quote \(quote) has no end") }
+        if words.isEscaped { throw .usage("the line ends with a backslash") }
+        return words.complete + [words.last].compactMap { $0 }
     }
 }

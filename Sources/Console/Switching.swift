@@ -11,20 +11,18 @@ extension Session {
 
     /// Shows the plan, asks for the region's name, and begins.
     /// - Parameter words: the command, written out.
-    func carryOut(
-        _ request: FailoverRequest, _ words: [String], _ ask: Ask
-    ) throws(CommandFailure) -> Int32 {
+    func confirmAndSwitch(_ request: FailoverRequest, _ words: [String], _ ask: Ask) throws(CommandError) -> Int32 {
         var words = words
         switch request.purpose {
         case .planned, .forced, .drill:
             guard request.confirmation == nil else {
-                throw CommandFailure("--confirm is for scripts: here the region's name is asked for")
+                throw .usage("--confirm is for scripts: here the region's name is asked for")
             }
             let region = request.region ?? ""
-            guard case .command(let rehearsal) = table.parse(words + ["--dry-run"], region: region) else {
-                throw CommandFailure("this cannot be rehearsed")
+            guard case .command(let rehearsal, _) = try? options.table.parse(words + ["--dry-run"]) else {
+                throw .usage("this cannot be rehearsed")
             }
-            let code = rehearsal.carryOut()
+            let code = rehearsal.runInSession()
             if code != 0 || Invocation.current.isStopped { return code }
             // The rehearsal has said that there is nothing to do.
             if try view().region(named: region)?.isActive == true { return code }
@@ -34,21 +32,21 @@ extension Session {
             let open = try openSwitch(request)
             try confirm("\(request.purpose == .resume ? "Continue" : "Undo") \(open.words)?", ask)
         }
-        guard isEnabled else { throw .readOnlyAgain }
+        try checkStillEnabled()
         return try begin(words)
     }
 
-    private func view() throws(CommandFailure) -> ClusterView { ClusterView(try inspector().inspectAndWait()) }
+    private func view() throws(CommandError) -> ClusterView { ClusterView(try inspector().inspectAndWait()) }
 
     /// The switch that is to be continued or undone. There must be no doubt which one.
-    private func openSwitch(_ request: FailoverRequest) throws(CommandFailure) -> SwitchDocument {
+    private func openSwitch(_ request: FailoverRequest) throws(CommandError) -> SwitchDocument {
         var open: [SwitchDocument] = []
         for found in try view().regions.compactMap(\.openSwitch)
         where (request.region == nil || found.to == request.region) && !open.contains(where: { $0.id == found.id }) {
             open.append(found)
         }
         guard let only = open.first, open.count == 1 else {
-            throw CommandFailure(
+            throw CommandError(
                 "nothing was done: "
                     + (open.isEmpty ? "no switch is open" : "several switches are open; give --region"),
                 name: "no_such_switch", exitCode: 3)
@@ -58,33 +56,35 @@ extension Session {
 
     /// Starts the process that carries out the switch, and follows it.
     /// - Parameter words: as on the command line.
-    private func begin(_ words: [String]) throws(CommandFailure) -> Int32 {
+    private func begin(_ words: [String]) throws(CommandError) -> Int32 {
         guard let folder = StateFolder.path(options.environment, inner: "switches") else {
-            throw CommandFailure(
+            throw CommandError(
                 "there is no folder for the switch's record; set XDG_STATE_HOME or HOME", name: "no_state_folder",
                 exitCode: 1)
         }
         // Removes old records.
         _ = SwitchJournal.all(in: folder)
-        let stamp = Self.now().description.filter { $0.isNumber || $0 == "T" }
+        let stamp = UTCInstant.now.description.filter { $0.isNumber || $0 == "T" }
         let path = "\(folder)/\(stamp)-\(String(UInt32.random(in: 0 ... .max), radix: 36)).jsonl"
         // The plan was shown for these peers, so the switch uses them and no others.
         let peers = path + ".peers"
         do throws(CommandError) {
             try NewFile.write(peers, state.withLockedValue { $0.known }.json())
         } catch {
-            throw CommandFailure("nothing was done: \(error)", name: "cannot_write", exitCode: 74)
+            throw CommandError("nothing was done: \(error)", name: "cannot_write", exitCode: 74)
         }
         let timeout = "\(Int(options.timeout / .milliseconds(1)))ms"
-        let all =
-            words + (Self.value(of: "--timeout", in: words) == nil ? ["--timeout", timeout] : [])
-            + options.credentialWords + ["--record", path, "--known", peers]
+        var arguments = words + ["--record", path, "--known", peers]
+        if Self.value(of: "--timeout", in: words) == nil { arguments += ["--timeout", timeout] }
+        if let file = options.credentials.authorityFile { arguments += ["--cacert", file] }
+        if let file = options.credentials.certificateFile { arguments += ["--cert", file] }
+        if let file = options.credentials.keyFile { arguments += ["--key", file] }
         let child: pid_t
-        do throws(SwitchProcess.Failure) {
-            child = try SwitchProcess.start(all, environment: options.environment)
+        do {
+            child = try SwitchProcess.start(arguments, environment: options.environment)
         } catch {
             unlink(peers)
-            throw CommandFailure("nothing was done: \(error)", name: "cannot_start", exitCode: 1)
+            throw error
         }
         defer { SwitchProcess.reap(child) }
         // The process writes its record before it does anything else.
@@ -92,7 +92,7 @@ extension Session {
         while access(path, R_OK) != 0 {
             if .now > deadline || SwitchProcess.hasEnded(child) {
                 unlink(peers)
-                throw CommandFailure(
+                throw CommandError(
                     "the process that was to carry it out ended at once; prodha status shows the present state",
                     name: "cannot_start", exitCode: 5)
             }
@@ -103,12 +103,12 @@ extension Session {
     }
 
     /// Shows the progress in a record until the switch has ended, and returns its exit code.
-    private func follow(_ path: String, process: pid_t? = nil) throws(CommandFailure) -> Int32 {
+    private func follow(_ path: String, process: pid_t? = nil) throws(CommandError) -> Int32 {
         var reader: SwitchJournal.Reader
         do throws(SwitchJournal.Failure) {
             reader = try SwitchJournal.Reader(path)
         } catch {
-            throw CommandFailure("\(error)", name: "no_record", exitCode: 1)
+            throw CommandError("\(error)", name: "no_record", exitCode: 1)
         }
         defer { reader.end() }
         while true {
@@ -122,14 +122,14 @@ extension Session {
                     } else if code == 0 {
                         try print(text + "\n")
                     } else {
-                        throw CommandFailure(text, exitCode: code)
+                        throw CommandError(text, name: "usage", exitCode: code)
                     }
                     return code
                 }
             }
             if Invocation.current.isStopped { return stoppedFollowing() }
             if !isAlive {
-                throw CommandFailure(
+                throw CommandError(
                     "its process ended without a result; failover --resume continues the switch, history shows what was "
                         + "done", name: "outcome_unknown", exitCode: 5)
             }
@@ -149,7 +149,7 @@ extension Session {
 
     /// Follows the running switch of this machine, else the one that is open in the logs; else shows the last one of this
     /// machine.
-    func attach(_ output: CommandOutput) throws(CommandFailure) -> Int32 {
+    func attach(_ output: CommandOutput) throws(CommandError) -> Int32 {
         let records = StateFolder.path(options.environment, inner: "switches").map { SwitchJournal.all(in: $0) } ?? []
         let running = records.first { record in
             guard let reader = try? SwitchJournal.Reader(record) else { return false }
@@ -162,13 +162,13 @@ extension Session {
         if output.isStopped { return 1 }
         if let open = view.regions.compactMap(\.openSwitch).first { return try follow(open, inspector, output) }
         if let last = records.first { return try follow(last) }
-        throw CommandFailure("no switch is running; history shows earlier ones", name: "no_such_switch", exitCode: 1)
+        throw CommandError("no switch is running; history shows earlier ones", name: "no_such_switch", exitCode: 1)
     }
 
     /// Follows a switch that somebody else carries out, by the regions' logs.
     private func follow(
         _ open: SwitchDocument, _ inspector: Inspector, _ output: CommandOutput
-    ) throws(CommandFailure) -> Int32 {
+    ) throws(CommandError) -> Int32 {
         note("\(open.words) is open; from the logs:")
         var last = ""
         while !output.isStopped {
@@ -201,16 +201,11 @@ extension Session {
 /// The process that carries out a switch. It has a POSIX session of its own, so neither ^C nor the end of the terminal reaches
 /// it.
 enum SwitchProcess {
-    struct Failure: Error, CustomStringConvertible {
-        var number: Int32
-        var description: String { "its process cannot be started: \(String(cString: strerror(number)))" }
-    }
-
     /// glibc's POSIX_SPAWN_SETSID, which Swift does not import.
     private static let newSession: Int16 = 0x80
 
     /// - Parameter words: without `prodha`.
-    static func start(_ words: [String], environment: [String: String]) throws(Failure) -> pid_t {
+    static func start(_ words: [String], environment: [String: String]) throws(CommandError) -> pid_t {
         var actions = posix_spawn_file_actions_t()
         posix_spawn_file_actions_init(&actions)
         defer { posix_spawn_file_actions_destroy(&actions) }
@@ -233,7 +228,11 @@ enum SwitchProcess {
         defer { for pointer in arguments + variables { free(pointer) } }
         var process: pid_t = 0
         let number = posix_spawn(&process, "/proc/self/exe", &actions, &attributes, arguments, variables)
-        guard number == 0 else { throw Failure(number: number) }
+        guard number == 0 else {
+            throw CommandError(
+                "nothing was done: its process cannot be started: \(String(cString: strerror(number)))",
+                name: "cannot_start", exitCode: 1)
+        }
         return process
     }
 
@@ -245,8 +244,5 @@ enum SwitchProcess {
     }
 
     /// If it still runs, init reaps it once this process has ended.
-    static func reap(_ process: pid_t) {
-        var status: Int32 = 0
-        _ = waitpid(process, &status, WNOHANG)
-    }
+    static func reap(_ process: pid_t) { waitpid(process, nil, WNOHANG) }
 }

@@ -1,6 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
-import FoundationEssentials
 import Glibc
 import NIOConcurrencyHelpers
 import Operations
@@ -16,16 +15,6 @@ final class Transcript: Sendable {
         case question = "?"
     }
 
-    struct Failure: Error, CustomStringConvertible {
-        var description: String
-
-        /// Prints why there is no transcript, and returns the exit code.
-        func report() -> Int32 {
-            try? StandardOutput.write("prodha: \(description)\n", to: STDERR_FILENO)
-            return 74
-        }
-    }
-
     private struct State {
         var descriptor: Int32
         /// Text without a newline yet.
@@ -35,25 +24,17 @@ final class Transcript: Sendable {
     private let state: NIOLockedValueBox<State>
     private let secrets: [String]
     /// Called once, when the file can no longer be written.
-    private let fails: @Sendable (String) -> Void
-
-    /// The transcript that the command line asks for, if any.
-    static func open(
-        _ options: SessionOptions, fails: @escaping @Sendable (String) -> Void
-    ) throws(Failure) -> Transcript? {
-        guard let path = options.transcript else { return nil }
-        return try Transcript(path, secrets: options.secrets, fails: fails)
-    }
+    private let onError: @Sendable (String) -> Void
 
     /// - Parameter secrets: replaced in each line.
-    init(_ path: String, secrets: [String], fails: @escaping @Sendable (String) -> Void) throws(Failure) {
+    init(_ path: String, secrets: [String], onError: @escaping @Sendable (String) -> Void) throws(CommandError) {
         let descriptor = Glibc.open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o600)
         guard descriptor >= 0 else {
-            throw Failure(description: "cannot write \(path): \(String(cString: strerror(errno)))")
+            throw .cannotWrite("cannot write \(path): \(String(cString: strerror(errno)))")
         }
         state = NIOLockedValueBox(State(descriptor: descriptor))
         self.secrets = secrets.filter { $0.count >= 4 }
-        self.fails = fails
+        self.onError = onError
     }
 
     func note(_ kind: Kind, _ text: String) {
@@ -82,7 +63,7 @@ final class Transcript: Sendable {
             }
         }
         if let failure {
-            fails("the transcript can no longer be written: \(String(cString: strerror(failure)))")
+            onError("the transcript can no longer be written: \(String(cString: strerror(failure)))")
         }
     }
 
@@ -92,12 +73,9 @@ final class Transcript: Sendable {
     }
 
     private func line(_ kind: Kind, _ text: some StringProtocol) -> String {
-        let now = UTCInstant(unixMilliseconds: Int64(Date().timeIntervalSince1970 * 1000))
         var clean = String(text)
-        for secret in secrets {
-            clean = clean.split(separator: secret, omittingEmptySubsequences: false).joined(separator: "(secret)")
-        }
-        return "\(now) \(kind.rawValue) \(clean)\n"
+        for secret in secrets { clean.replace(secret, with: "(secret)") }
+        return "\(UTCInstant.now) \(kind.rawValue) \(clean)\n"
     }
 
     /// The text without control sequences.

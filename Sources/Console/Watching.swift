@@ -39,47 +39,46 @@ struct WatchRequest: Equatable {
     var condition: Condition?
 
     /// - Parameter words: without `watch`.
-    init(_ words: [String]) throws(CommandFailure) {
+    init(_ words: [String]) throws(CommandError) {
         var rest = words[...]
         if let first = rest.first, let seconds = Double(first) {
-            guard (0.1...3600).contains(seconds) else { throw CommandFailure("watch takes seconds from 0.1 to 3600") }
+            guard (0.1...3600).contains(seconds) else { throw .usage("watch takes seconds from 0.1 to 3600") }
             period = .milliseconds(Int64(seconds * 1000))
             rest = rest.dropFirst()
         }
         if let mark = rest.lastIndex(of: "until") {
             guard mark == rest.endIndex - 2, let word = rest.last else {
-                throw CommandFailure("until takes one word: ok, fails, changes, or a text in quotes")
+                throw .usage("until takes one word: ok, fails, changes, or a text in quotes")
             }
             condition = Condition(word)
             rest = rest[..<mark]
         }
-        guard !rest.isEmpty else { throw CommandFailure("watch what? watch [SECONDS] COMMAND [until CONDITION]") }
+        guard !rest.isEmpty else { throw .usage("watch what? watch [SECONDS] COMMAND [until CONDITION]") }
         command = Array(rest)
     }
 }
 
 extension Session {
-    func watch(_ words: [String], _ output: CommandOutput, _ ask: Ask?) throws(CommandFailure) {
+    func watch(_ words: [String], _ output: CommandOutput, _ ask: Ask?) throws(CommandError) {
         let request = try WatchRequest(words)
         let command = try command(request.command[0])
         let rest = Array(request.command.dropFirst())
         if let builtin = Builtin(rawValue: command.name) {
             guard builtin == .peers else {
-                throw CommandFailure("watch takes a command that shows something and ends; \(command.name) does not")
+                throw .usage("watch takes a command that shows something and ends; \(command.name) does not")
             }
             return repeating(request, output) {
-                self.report { () throws(CommandFailure) in try self.carryOut(builtin, rest, output, ask) }
+                self.report { () throws(CommandError) in try self.carryOut(builtin, rest, output, ask) }
             }
         }
-        switch parse(command, rest) {
-        case .text(let text): try show(command.name, text)
-        case .mistake(let text, let code): throw CommandFailure(text, exitCode: code)
-        case .command(let parsed):
-            guard parsed.canBeWatched else { throw CommandFailure("\(command.name) cannot be watched") }
-            guard !parsed.confirmation.isNeeded else {
-                throw CommandFailure("watch takes a command that changes nothing; \(command.name) changes something")
+        switch try parse(command, rest) {
+        case .help(let text): try show(command.name, text)
+        case .command(let parsed, _):
+            guard parsed.canBeWatched else { throw .usage("\(command.name) cannot be watched") }
+            guard !parsed.confirmation(region: region ?? "").isNeeded else {
+                throw .usage("watch takes a command that changes nothing; \(command.name) changes something")
             }
-            repeating(request, output, parsed.carryOut)
+            repeating(request, output, parsed.runInSession)
         }
     }
 
@@ -89,7 +88,7 @@ extension Session {
         var first: String?
         while !output.isStopped {
             let next = ContinuousClock.now + request.period
-            if isInteractive { output.show("-- \(Session.now().description)\n") }
+            if isInteractive { output.show("-- \(UTCInstant.now.description)\n") }
             let code = Invocation.$current.withValue(invocation) { command() }
             let text = copy.take()
             if request.condition?.isMet(exitCode: code, output: text, first: first ?? text) ?? false { return }
@@ -98,7 +97,7 @@ extension Session {
         }
     }
 
-    func follow(_ output: CommandOutput) throws(CommandFailure) {
+    func follow(_ output: CommandOutput) throws(CommandError) {
         let inspector = try inspector(timeout: Watcher.timeout)
         state.withLockedValue { $0.isFollowing = true }
         defer { state.withLockedValue { $0.isFollowing = false } }
@@ -111,7 +110,7 @@ extension Session {
             let found = inspector.inspectAndWait()
             if output.isStopped { return }
             let view = ClusterView(Watcher.smoothed(last, found))
-            let time = Session.now()
+            let time = UTCInstant.now
             for event in shown.map({ ClusterEvent.between($0, view) }) ?? [] {
                 try print((isJSON ? event.document(at: time).json(.oneLine) : line(for: event, at: time)) + "\n")
             }
@@ -132,12 +131,7 @@ private final class CopyingOutput: Outlet {
     init(_ base: any Outlet) { self.base = base }
 
     /// What was written since the last call.
-    func take() -> String {
-        copy.withLockedValue { text in
-            defer { text = "" }
-            return text
-        }
-    }
+    func take() -> String { copy.withLockedValue { exchange(&$0, with: "") } }
 
     func write(_ text: String) throws(StandardOutput.Closed) {
         copy.withLockedValue { if $0.utf8.count < Self.maxBytes { $0 += text } }

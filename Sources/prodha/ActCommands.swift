@@ -2,8 +2,31 @@
 
 import API
 import ArgumentParser
+import Console
 import Glibc
 import Operations
+
+/// A subcommand that changes something in one region.
+protocol ActCommand: ClientCommand, SessionCommand {
+    var act: Act { get throws }
+    var options: ActOptions { get }
+    /// `--now`
+    var now: Bool { get }
+}
+
+extension ActCommand {
+    var target: TargetOptions { options.target }
+    var now: Bool { false }
+
+    func confirmation(region: String) -> Confirmation {
+        // An act that cannot be built also makes `execute` fail.
+        guard let question = try? act.question(region: region) else { return .none }
+        guard let expected = question.expected else { return .yes(question: question.text) }
+        return .typed([FailoverPrompt(question: question.text, expected: expected)])
+    }
+
+    func execute() throws { try options.carryOut(act, isNow: now) }
+}
 
 /// What every command takes that changes something.
 struct ActOptions: ParsableArguments {
@@ -47,7 +70,6 @@ struct ActOptions: ParsableArguments {
     func conclude(
         _ name: String, _ body: (ActRunner, RequestMetadata, _ tell: (String) -> Void) throws -> ActOutcome
     ) throws {
-        let environment = Invocation.current.environment
         let progress = ProgressLine()
         let invocation = Invocation.current
         var question: (@Sendable (String) -> String?)?
@@ -60,11 +82,11 @@ struct ActOptions: ParsableArguments {
                 return answer
             }
         }
-        let inspector = try target.inspector(environment: environment)
+        let inspector = try target.inspector()
         let actor = ActRunner(inspector, progress: progress.show, ask: question)
-        var random = SystemRandomNumberGenerator()
         let metadata = RequestMetadata(
-            operation: "\(name)-\(String(random.next(), radix: 36))", who: Self.whoami(environment), reason: reason)
+            operation: "\(name)-\(String(UInt64.random(in: 0 ... .max), radix: 36))", who: Self.whoami(), reason: reason
+        )
         if question == nil { invocation.stopsOnInterrupt() }
         let isPlain = target.output == .table || target.output == .tsv
         let outcome = try body(actor, metadata) { text in
@@ -83,7 +105,8 @@ struct ActOptions: ParsableArguments {
         throw ExitCode(outcome.kind.exitCode)
     }
 
-    static func whoami(_ environment: [String: String]) -> String {
+    static func whoami() -> String {
+        let environment = Invocation.current.environment
         let user = ["SUDO_USER", "LOGNAME", "USER"].lazy.compactMap { environment[$0] }.first { !$0.isEmpty }
         var name = [CChar](repeating: 0, count: 256)
         let host =
@@ -94,7 +117,7 @@ struct ActOptions: ParsableArguments {
     }
 }
 
-struct PauseCommand: ParsableCommand {
+struct PauseCommand: ActCommand {
     static let configuration = CommandConfiguration(
         commandName: "pause",
         abstract: "Stop a region's production, until it is resumed.",
@@ -113,7 +136,7 @@ struct PauseCommand: ParsableCommand {
     var act: Act { .pause }
 }
 
-struct ResumeCommand: ParsableCommand {
+struct ResumeCommand: ActCommand {
     static let configuration = CommandConfiguration(
         commandName: "resume", abstract: "Let a paused region produce again.",
         discussion: """
@@ -130,7 +153,7 @@ struct ResumeCommand: ParsableCommand {
     var act: Act { .resume }
 }
 
-struct ConfirmCommand: ParsableCommand {
+struct ConfirmCommand: ActCommand {
     static let configuration = CommandConfiguration(
         commandName: "confirm",
         abstract: "Confirm that no other region is producing.",
@@ -150,7 +173,7 @@ struct ConfirmCommand: ParsableCommand {
     var act: Act { .confirm }
 }
 
-struct TransferCommand: ParsableCommand {
+struct TransferCommand: ActCommand {
     static let configuration = CommandConfiguration(
         commandName: "transfer",
         abstract: "Move leadership to another peer of the region.",
@@ -188,7 +211,7 @@ struct TransferCommand: ParsableCommand {
     var act: Act { .transfer(to: to.map { PeerName($0) }, site: site) }
 }
 
-struct MaintenanceCommand: ParsableCommand {
+struct MaintenanceCommand: ActCommand {
     static let configuration = CommandConfiguration(
         commandName: "maintenance",
         abstract: "Keep a peer from leading, or let it lead again.",
@@ -220,7 +243,7 @@ struct MaintenanceCommand: ParsableCommand {
     var act: Act { .maintenance(PeerName(peer), isOn: state == .on) }
 }
 
-struct HistoryCommand: ParsableCommand {
+struct HistoryCommand: ClientCommand, SessionCommand {
     static let configuration = CommandConfiguration(
         commandName: "history",
         abstract: "Show who changed what and who led, as the replicated log has it.",
@@ -245,22 +268,17 @@ struct HistoryCommand: ParsableCommand {
     @Flag(name: .long, help: "The blocks that are in a region alone, because another one went on without it.")
     var loss = false
 
-    func run() throws {
-        let environment = Invocation.current.environment
-        let terminal = Invocation.current.terminal
-        let style = terminal.style(noColor: target.noColor, environment: environment)
-        let runner = ActRunner(try target.inspector(environment: environment))
+    func execute() throws {
+        let runner = ActRunner(try target.inspector())
         if loss {
-            let losses = try target.naming { try runner.losses(region: region) }
-            let report = Report<RegionLoss>(format: target.output, style: style, width: terminal.width)
-            try target.print(report.text(losses))
+            let losses = try runner.losses(region: region)
+            try target.print(target.report(of: RegionLoss.self).text(losses))
             if losses.contains(where: \.isDenied) { throw ExitCode.denied }
             if losses.contains(where: { $0.document == nil }) { throw ExitCode.unreachable }
             return
         }
-        let histories = try target.naming { try runner.histories(region: region) }
-        let report = Report<RegionHistory>(format: target.output, style: style, width: terminal.width)
-        try target.print(report.text(histories))
+        let histories = try runner.histories(region: region)
+        try target.print(target.report(of: RegionHistory.self).text(histories))
         if histories.contains(where: \.isDenied) { throw ExitCode.denied }
         if histories.contains(where: { $0.teller == nil }) { throw ExitCode.unreachable }
     }

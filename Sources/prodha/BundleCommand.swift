@@ -1,10 +1,11 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import ArgumentParser
+import Console
 import Node
 import Operations
 
-struct BundleCommand: ParsableCommand {
+struct BundleCommand: ClientCommand, SessionCommand {
     static let configuration = CommandConfiguration(
         commandName: "bundle",
         abstract: "Put what support needs into one archive: state, logs, metrics, configuration.",
@@ -35,6 +36,8 @@ struct BundleCommand: ParsableCommand {
 
     @OptionGroup var target: TargetOptions
 
+    var canBeWatched: Bool { false }
+
     func validate() throws {
         guard BundleCollector.logEntries.contains(logEntries) else {
             throw ValidationError(
@@ -45,28 +48,20 @@ struct BundleCommand: ParsableCommand {
         }
     }
 
-    func run() throws {
-        let environment = Invocation.current.environment
-        let terminal = Invocation.current.terminal
+    func execute() throws {
         let progress = ProgressLine()
         let collector = BundleCollector(
-            try target.inspector(environment: environment), logEntries: logEntries, toolVersion: Version.current,
+            try target.inspector(), logEntries: logEntries, toolVersion: Version.current,
             progress: { progress.show($0) })
-        do {
-            defer { progress.clear() }
-            if let file { try NewFile.check(file) }
-            let bundle = try collector.collect()
-            let path = file ?? bundle.folder + ".tar.gz"
-            progress.show("writing \(path)")
-            try bundle.write(to: path)
-            progress.clear()
-            let report = Report<SupportBundle>(
-                format: target.output, style: terminal.style(noColor: target.noColor, environment: environment),
-                width: terminal.width)
-            try target.print(report.text(bundle, path: path))
-            throw ExitCode(bundle.exitCode)
-        } catch let failure as CommandError {
-            throw target.failure(failure.name, "\(failure)", failure.exitCode)
-        }
+        defer { progress.clear() }
+        if let file { try NewFile.check(file) }
+        let bundle = try collector.collect()
+        let path = file ?? bundle.folder + ".tar.gz"
+        progress.show("writing \(path)")
+        try bundle.write(to: path)
+        progress.clear()
+        let report = target.report(of: SupportBundle.self)
+        try target.print(report.text(bundle, path: path))
+        throw ExitCode(bundle.exitCode)
     }
 }

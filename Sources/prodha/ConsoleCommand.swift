@@ -2,10 +2,9 @@
 import ArgumentParser
 import Console
 import Glibc
-import Node
 import Operations
 
-struct ConsoleCommand: ParsableCommand {
+struct ConsoleCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "console",
         abstract: "Work with a running group in an interactive session.",
@@ -48,46 +47,24 @@ struct ConsoleCommand: ParsableCommand {
 
     @OptionGroup var target: TargetOptions
 
-    func run() throws {
+    func execute() throws {
         let invocation = Invocation.current
         let environment = invocation.environment
         // An API in place of a peer's name is enough to find the group.
-        let isLost =
+        let hasNoSource =
             target.config == nil && target.peer == nil
             && ["PRODHA_CONFIG", "PRODHA_PEER"].allSatisfy { (environment[$0] ?? "").isEmpty }
         var found = target
-        if isLost, let to, Int(to) == nil { found.peer = to }
-        let source = try found.source(environment: environment)
-        let choice = target.credentials.choice
-        let credentials: Credentials
-        do throws(CommandError) {
-            credentials = try choice.credentials(for: source, environment: environment)
-        } catch {
-            throw target.failure("credentials", "\(error)", ExitCode.badConfiguration.rawValue)
+        if hasNoSource, let to, Int(to) == nil { found.peer = to }
+        let options = try SessionOptions(
+            root: Prodha.self,
+            // The session's commands inherit --no-color through the environment.
+            environment: target.noColor ? environment.merging(["NO_COLOR": "1"]) { $1 } : environment,
+            source: found.source(), credentials: target.credentials.choice, peer: hasNoSource ? nil : to,
+            timeout: target.timeout.duration, format: target.output, transcript: transcript)
+        if commands.isEmpty, isatty(STDIN_FILENO) == 1, invocation.terminal.kind != .none {
+            throw ExitCode(try ConsoleLoop(options).run())
         }
-        let isAttended =
-            commands.isEmpty && isatty(STDIN_FILENO) == 1 && invocation.terminal.kind != .none
-        let style = invocation.terminal.style(noColor: target.noColor, environment: environment)
-        // The commands of the session find it there.
-        let inner = target.noColor ? environment.merging(["NO_COLOR": "1"]) { $1 } : environment
-        let options = SessionOptions(
-            environment: inner, source: source, credentials: choice, credentialWords: target.credentials.words,
-            peer: isLost ? nil : to, timeout: target.timeout.duration, format: target.output,
-            isColoured: style == .coloured, secrets: credentials.secrets, transcript: transcript,
-            version: Version.current)
-        let table = ConsoleCommands()
-        let code =
-            isAttended
-            ? ConsoleLoop.run(options, table)
-            : Script.run(commands.isEmpty ? nil : commands, keepsGoing: keepGoing, options, table)
-        throw ExitCode(code)
-    }
-}
-
-extension CredentialOptions {
-    /// Options with which another process uses the same credentials. It has the same environment anyway.
-    fileprivate var words: [String] {
-        func pair(_ name: String, _ value: String?) -> [String] { value.map { [name, $0] } ?? [] }
-        return pair("--cacert", cacert) + pair("--cert", cert) + pair("--key", key)
+        throw ExitCode(try Script.run(commands.isEmpty ? nil : commands, keepsGoing: keepGoing, options))
     }
 }

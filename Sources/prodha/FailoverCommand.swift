@@ -1,10 +1,11 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import ArgumentParser
+import Console
 import FoundationEssentials
 import Glibc
 import Operations
 
-struct FailoverCommand: ParsableCommand {
+struct FailoverCommand: ClientCommand, SessionCommand {
     static let configuration = CommandConfiguration(
         commandName: "failover",
         abstract: "Switch the active region: planned, or forced when the old one is lost.",
@@ -90,19 +91,17 @@ struct FailoverCommand: ParsableCommand {
             isDryRun: dryRun, confirmation: confirm, acceptsLoss: acceptLoss, isNow: now)
     }
 
-    func run() throws {
-        let environment = Invocation.current.environment
-        let terminal = Invocation.current.terminal
-        let report = Report<FailoverOutcome>(
-            format: target.output, style: terminal.style(noColor: target.noColor, environment: environment),
-            width: terminal.width)
+    func confirmation(region _: String) -> Confirmation { .switch(request) }
+
+    func execute() throws {
+        let report = target.report(of: FailoverOutcome.self)
         let recorder = try recorder()
         let isTold = target.output == .table || Invocation.current.errorTerminal.kind != .none
         let outlet = Invocation.current.outlet
         // Whoever looks on has seen the plan.
         var hasBegun = false
         let runner = FailoverRunner(
-            try inspector(environment), who: ActOptions.whoami(environment), reason: reason,
+            try inspector(), who: ActOptions.whoami(), reason: reason,
             interruptions: { Interruptions.count },
             tell: { text in
                 if hasBegun { recorder?.says(text) }
@@ -123,19 +122,14 @@ struct FailoverCommand: ParsableCommand {
         throw ExitCode(outcome.kind.exitCode)
     }
 
-    private func inspector(_ environment: [String: String]) throws -> Inspector {
-        guard let known else { return try target.inspector(environment: environment) }
+    private func inspector() throws -> Inspector {
+        guard let known else { return try target.inspector() }
         guard let bytes = try? Data(contentsOf: URL(filePath: known)), let peers = PeerSource(json: bytes) else {
-            throw target.failure("cannot_read", "\(known) cannot be read", ExitCode.usage.rawValue)
+            throw CommandError("\(known) cannot be read", name: "cannot_read", exitCode: ExitCode.usage.rawValue)
         }
         // It was for this alone.
         unlink(known)
-        do throws(CommandError) {
-            return try Invocation.current.inspector(
-                peers, timeout: target.timeout.duration, target.credentials.choice)
-        } catch {
-            throw target.failure("credentials", "\(error)", ExitCode.badConfiguration.rawValue)
-        }
+        return try target.inspector(for: peers)
     }
 
     /// For whoever began it and looks on.
@@ -147,11 +141,11 @@ struct FailoverCommand: ParsableCommand {
                 force
                 ? "forced switch" : drill ? "drill" : resume ? "resumption" : rollback ? "rollback" : "planned switch"
             writer.says(
-                "\(what)\(region.map { " to \($0)" } ?? ""), begun by \(ActOptions.whoami(Invocation.current.environment))"
+                "\(what)\(region.map { " to \($0)" } ?? ""), begun by \(ActOptions.whoami())"
             )
             return writer
         } catch {
-            throw target.failure("cannot_write", "\(error)", ExitCode.cannotWrite.rawValue)
+            throw CommandError("\(error)", name: "cannot_write", exitCode: ExitCode.cannotWrite.rawValue)
         }
     }
 }

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import ArgumentParser
+import Console
 import Glibc
 import Node
 import Operations
@@ -15,7 +16,7 @@ struct Span: ExpressibleByArgument {
     }
 }
 
-struct LogCommand: ParsableCommand {
+struct LogCommand: ClientCommand, SessionCommand {
     static let configuration = CommandConfiguration(
         commandName: "log",
         abstract: "Show the replicated log: blocks, changes of the region, operators, leaders.",
@@ -91,39 +92,26 @@ struct LogCommand: ParsableCommand {
         if follow, to != nil { throw ValidationError("--follow has no end, so --to makes no sense") }
     }
 
-    func run() throws {
-        let environment = Invocation.current.environment
-        let terminal = Invocation.current.terminal
-        var report = LogReport(
-            Report(
-                format: target.output, style: terminal.style(noColor: target.noColor, environment: environment),
-                width: terminal.width))
-        if incident { return try showIncident(terminal, environment) }
+    func execute() throws {
+        var report = LogReport(target.report())
+        if incident { return try showIncident() }
         if let dataDir { return try readOffline(dataDir, &report) }
         let range = LogRange(from: from, to: to, limit: limit ?? (from == nil ? Self.tail : nil))
-        let feed = LogFeed(try target.inspector(environment: environment))
+        let feed = LogFeed(try target.inspector())
         if follow { Invocation.current.endsOnInterrupt() }
-        do {
-            try feed.read(
-                range, region: region, peer: peer.map { PeerName($0) }, follows: follow,
-                note: { target.note($0) },
-                body: { try target.print(report.text($0)) })
-        } catch let failure as CommandError {
-            throw target.failure(failure.name, "\(failure)", failure.exitCode)
-        }
+        try feed.read(
+            range, region: region, peer: peer.map { PeerName($0) }, follows: follow,
+            note: { target.note($0) },
+            body: { try target.print(report.text($0)) })
     }
 
-    private func showIncident(_ terminal: Terminal, _ environment: [String: String]) throws {
+    private func showIncident() throws {
         let progress = ProgressLine()
-        let runner = ActRunner(try target.inspector(environment: environment), progress: progress.show)
+        let runner = ActRunner(try target.inspector(), progress: progress.show)
         defer { progress.clear() }
-        let incident = try target.naming {
-            try runner.incident(region: region, lastSeconds: since?.seconds)
-        }
+        let incident = try runner.incident(region: region, lastSeconds: since?.seconds)
         progress.clear()
-        let report = Report<Incident>(
-            format: target.output, style: terminal.style(noColor: target.noColor, environment: environment),
-            width: terminal.width)
+        let report = target.report(of: Incident.self)
         try target.print(report.text(incident))
         if incident.clocks.isEmpty, incident.items.isEmpty { throw ExitCode.unreachable }
     }
@@ -136,9 +124,8 @@ struct LogCommand: ParsableCommand {
             defer { progress.clear() }
             log = try OfflineLog(dataDirectory: directory)
         } catch {
-            throw target.failure("cannot_read", error.words, error.exitCode)
+            throw CommandError(error.words, name: "cannot_read", exitCode: error.exitCode)
         }
-        var shown: UInt64 = 0
         var last: UInt64?
         do {
             guard let kept = try log.bounds() else {
@@ -157,12 +144,11 @@ struct LogCommand: ParsableCommand {
             let through = most > end - first ? end : first + most - 1
             try log.entries(from: first, through: through) { entry in
                 last = entry.index
-                shown += 1
                 try target.print(report.text([entry]))
             }
         } catch let error as OfflineLog.Failure {
             let place = last.map { "; the last sound entry shown is \($0)" } ?? ""
-            throw target.failure("damaged", error.words + place, ExitCode.failure.rawValue)
+            throw CommandError(error.words + place, name: "damaged", exitCode: ExitCode.failure.rawValue)
         }
     }
 }

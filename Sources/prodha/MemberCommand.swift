@@ -3,9 +3,10 @@
 import API
 import ArgumentParser
 import Configuration
+import Console
 import Operations
 
-struct MemberCommand: ParsableCommand {
+struct MemberCommand: SessionCommand {
     static let configuration = CommandConfiguration(
         commandName: "member",
         abstract: "Show, add, remove or replace the peers of a group.",
@@ -35,7 +36,7 @@ struct MemberCommand: ParsableCommand {
         """
 }
 
-struct MemberListCommand: ParsableCommand {
+struct MemberListCommand: ClientCommand, SessionCommand {
     static let configuration = CommandConfiguration(
         commandName: "list", abstract: "Show the members of each region's group.",
         discussion: "As the leader has them, else as the peer has them that has applied most of the log.")
@@ -45,14 +46,10 @@ struct MemberListCommand: ParsableCommand {
     @Option(name: .long, help: ArgumentHelp("This region alone.", valueName: "region"), completion: .regions)
     var region: String?
 
-    func run() throws {
-        let environment = Invocation.current.environment
-        let terminal = Invocation.current.terminal
-        let report = Report<RegionMembers>(
-            format: target.output, style: terminal.style(noColor: target.noColor, environment: environment),
-            width: terminal.width)
-        let view = ClusterView(try target.inspector(environment: environment).inspectAndWait())
-        let groups = try target.naming { try view.regions(named: region) }.map { RegionMembers($0) }
+    func execute() throws {
+        let report = target.report(of: RegionMembers.self)
+        let view = ClusterView(try target.inspector().inspectAndWait())
+        let groups = try view.regions(named: region).map { RegionMembers($0) }
         try target.print(report.text(groups))
         if view.isDenied { throw ExitCode.denied }
         if groups.contains(where: { $0.members == nil }) { throw ExitCode.unreachable }
@@ -115,14 +112,7 @@ struct NewMemberOptions: ParsableArguments {
     }
 }
 
-extension ActOptions {
-    /// Where the peers are known from. New lines have its form.
-    fileprivate var file: String? {
-        try? target.source(environment: Invocation.current.environment).file
-    }
-}
-
-struct MemberAddCommand: ParsableCommand {
+struct MemberAddCommand: ActCommand {
     static let configuration = CommandConfiguration(
         commandName: "add",
         abstract: "Add a peer to the group.",
@@ -135,18 +125,19 @@ struct MemberAddCommand: ParsableCommand {
     @OptionGroup var options: ActOptions
 
     var act: Act { get throws { .addMember(try new.request) } }
+    var canBeWatched: Bool { false }
 
-    func run() throws {
+    func execute() throws {
         let request = try new.request
         try options.conclude("member-add") { runner, metadata, tell in
             runner.add(request, region: options.region, metadata, waitMS: Int64(new.wait.milliseconds)) {
-                tell(new.instructions($0, file: options.file))
+                tell(new.instructions($0, file: try? target.source().file))
             }
         }
     }
 }
 
-struct MemberRemoveCommand: ParsableCommand {
+struct MemberRemoveCommand: ActCommand {
     static let configuration = CommandConfiguration(
         commandName: "remove",
         abstract: "Remove a peer from the group for good.",
@@ -172,16 +163,17 @@ struct MemberRemoveCommand: ParsableCommand {
 
     var act: Act { .removeMember(PeerName(peer), isForced: force) }
 
-    func run() throws {
+    func execute() throws {
         if force, options.isMute {
-            throw options.target.failure(
-                "not_confirmed", "--force can stop the region: without a terminal it needs --yes; nothing was done", 3)
+            throw CommandError(
+                "--force can stop the region: without a terminal it needs --yes; nothing was done",
+                name: "not_confirmed", exitCode: 3)
         }
         try options.carryOut(act, isNow: now)
     }
 }
 
-struct MemberReplaceCommand: ParsableCommand {
+struct MemberReplaceCommand: ActCommand {
     static let configuration = CommandConfiguration(
         commandName: "replace",
         abstract: "Add a peer, and remove another one once the new one has its vote.",
@@ -200,14 +192,15 @@ struct MemberReplaceCommand: ParsableCommand {
     @OptionGroup var options: ActOptions
 
     var act: Act { get throws { .addMember(try new.request, replacing: PeerName(old)) } }
+    var canBeWatched: Bool { false }
 
-    func run() throws {
+    func execute() throws {
         let request = try new.request
         try options.conclude("member-replace") { runner, metadata, tell in
             runner.replace(
                 PeerName(old), with: request, region: options.region, metadata, isNow: now,
                 waitMS: Int64(new.wait.milliseconds)
-            ) { tell(new.instructions($0, file: options.file)) }
+            ) { tell(new.instructions($0, file: try? target.source().file)) }
         }
     }
 }

@@ -19,12 +19,9 @@ struct Prodha: ParsableCommand {
         version: "prodha \(Version.current)",
         subcommands: [
             RunCommand.self, StatusCommand.self, FailoverCommand.self, LogCommand.self, HistoryCommand.self,
-            TransferCommand.self,
-            PauseCommand.self,
-            ResumeCommand.self, ConfirmCommand.self, MaintenanceCommand.self, MemberCommand.self, ValidateCommand.self,
-            BundleCommand.self,
-            SetupCommand.self, CertificateCommand.self, ReloadCommand.self,
-            ConsoleCommand.self, DemoCommand.self, BenchCommand.self,
+            TransferCommand.self, PauseCommand.self, ResumeCommand.self, ConfirmCommand.self, MaintenanceCommand.self,
+            MemberCommand.self, ValidateCommand.self, BundleCommand.self, SetupCommand.self, CertificateCommand.self,
+            ReloadCommand.self, ConsoleCommand.self, DemoCommand.self, BenchCommand.self,
         ]
     )
 

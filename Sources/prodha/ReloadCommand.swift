@@ -5,7 +5,7 @@ import FoundationEssentials
 import Glibc
 import Operations
 
-struct ReloadCommand: ParsableCommand {
+struct ReloadCommand: Command {
     static let configuration = CommandConfiguration(
         commandName: "reload",
         abstract: "Have a peer of this machine read its files again, if they can be used.",
@@ -23,12 +23,9 @@ struct ReloadCommand: ParsableCommand {
     @Argument(help: ArgumentHelp("The peer's process.", valueName: "pid"))
     var process: Int32
 
-    func run() throws {
-        let invocation = Invocation.current
-        func refuse(_ why: String) -> ExitCode {
-            invocation.fail(
-                "no_peer", "process \(process) \(why)", exitCode: ExitCode.unreachable.rawValue, isJSON: false)
-            return .unreachable
+    func execute() throws {
+        func refuse(_ reason: String) -> CommandError {
+            CommandError("process \(process) \(reason)", name: "no_peer", exitCode: ExitCode.unreachable.rawValue)
         }
         guard process > 1, let words = ProgramArguments.read(from: "/proc/\(process)/cmdline") else {
             throw refuse("is not there, or tells nothing to this user")

@@ -5,7 +5,7 @@ import Configuration
 import FoundationEssentials
 import Operations
 
-struct SetupCommand: ParsableCommand {
+struct SetupCommand: Command {
     static let configuration = CommandConfiguration(
         commandName: "setup",
         abstract: "Make the files of a new group: configuration, certificates and tokens.",
@@ -54,7 +54,7 @@ struct SetupCommand: ParsableCommand {
     @Flag(name: .shortAndLong, help: "Do not ask, at a terminal either.")
     var yes = false
 
-    func run() throws {
+    func execute() throws {
         let invocation = Invocation.current
         var (regions, nodeosConfig) = (regions, nodeosConfig)
         if regions.isEmpty {
@@ -85,12 +85,7 @@ struct SetupCommand: ParsableCommand {
                 throw ExitCode.failure
             }
         }
-        do throws(CommandError) {
-            try SetupFolder(directory).create(setup)
-        } catch {
-            invocation.fail("cannot_write", "\(error)", exitCode: ExitCode.cannotWrite.rawValue, isJSON: false)
-            throw ExitCode.cannotWrite
-        }
+        try SetupFolder(directory).create(setup)
         try invocation.print("\n" + setup.nextSteps(in: directory), isJSON: false)
     }
 
@@ -114,7 +109,7 @@ struct SetupCommand: ParsableCommand {
     }
 }
 
-struct CertificateCommand: ParsableCommand {
+struct CertificateCommand: Command {
     static let configuration = CommandConfiguration(
         commandName: "certificate",
         abstract: "Renew a peer's certificate with the authority that setup made.",
@@ -142,14 +137,9 @@ struct CertificateCommand: ParsableCommand {
         guard !peer.contains("/") else { throw ValidationError("\(peer) is no peer: write REGION-ID, like east-2") }
     }
 
-    func run() throws {
+    func execute() throws {
         let invocation = Invocation.current
-        do throws(CommandError) {
-            let archive = try SetupFolder(directory).renew(peer, days: days)
-            try? invocation.outlet.write(SetupFolder.renewalSteps(peer, archive))
-        } catch {
-            invocation.fail("cannot_write", "\(error)", exitCode: ExitCode.cannotWrite.rawValue, isJSON: false)
-            throw ExitCode.cannotWrite
-        }
+        let archive = try SetupFolder(directory).renew(peer, days: days)
+        try? invocation.outlet.write(SetupFolder.renewalSteps(peer, archive))
     }
 }

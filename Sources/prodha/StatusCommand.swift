@@ -1,9 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import ArgumentParser
+import Console
 import Operations
 
-struct StatusCommand: ParsableCommand {
+struct StatusCommand: ClientCommand, SessionCommand {
     static let configuration = CommandConfiguration(
         commandName: "status",
         abstract: "Show every peer of every region, dead ones too, and where they disagree.",
@@ -24,22 +25,19 @@ struct StatusCommand: ParsableCommand {
     @Flag(name: .shortAndLong, help: "Ask again every second, until ^C; the exit code is that of the last answers.")
     var watch = false
 
-    func run() throws {
-        let environment = Invocation.current.environment
-        let inspector = try target.inspector(environment: environment)
-        let terminal = Invocation.current.terminal
-        let report = Report<ClusterView>(
-            format: target.output, style: terminal.style(noColor: target.noColor, environment: environment),
-            width: terminal.width)
+    func execute() throws {
+        let inspector = try target.inspector()
+        let report = target.report(of: ClusterView.self)
         guard watch else {
             let view = ClusterView(inspector.inspectAndWait())
             try target.print(report.text(view))
             throw ExitCode(view.exitCode)
         }
-        try repeatedly(inspector, report, terminal)
+        try repeatedly(inspector)
     }
 
-    private func repeatedly(_ inspector: Inspector, _ report: Report<ClusterView>, _ terminal: Terminal) throws {
+    private func repeatedly(_ inspector: Inspector) throws {
+        let terminal = Invocation.current.terminal
         let isPainted = terminal.kind == .full && target.output == .table
         let invocation = Invocation.current
         // In a session the cursor and ^C are the session's.
@@ -53,13 +51,13 @@ struct StatusCommand: ParsableCommand {
             let view = ClusterView(inspector.inspectAndWait())
             if invocation.isStopped { return }
             Cursor.setExitCode(view.exitCode)
+            let report = target.report(of: ClusterView.self)
             if isPainted {
                 let size = terminal.size ?? (rows: 24, columns: terminal.width)
                 let lines = StatusScreen(width: size.columns, style: report.style).lines(view)
                 try target.print(screen.repaint(lines, rows: size.rows, columns: size.columns))
             } else {
-                let resized = Report<ClusterView>(format: report.format, style: report.style, width: terminal.width)
-                try target.print(resized.streamedText(view))
+                try target.print(report.streamedText(view))
             }
             Pause.until(next, clock)
         }

@@ -35,42 +35,21 @@ struct TargetOptions: ParsableArguments {
     @Flag(name: .long, help: "No colours. (environment: NO_COLOR)")
     var noColor = false
 
-    /// Whom to ask. Says on standard error what is wrong, in JSON where that is asked for, and ends the command.
-    func source(environment: [String: String]) throws -> PeerSource {
-        do throws(CommandError) {
-            if config == nil, peer == nil, let usual = Invocation.current.usualSource { return usual }
-            return try TargetChoice(config: config, peer: peer).source(environment: environment)
-        } catch {
-            if output == .json {
-                Invocation.current.outlet.tell(error.document.json() + "\n")
-            } else {
-                for finding in error.findings ?? [] { Invocation.current.outlet.tell("\(finding)\n") }
-                Invocation.current.outlet.tell("prodha: \(error)\n")
-            }
-            throw ExitCode(error.exitCode)
-        }
+    /// The peers to call.
+    func source() throws(CommandError) -> PeerSource {
+        if config == nil, peer == nil, let source = Invocation.current.usualSource { return source }
+        return try TargetChoice(config: config, peer: peer).source(environment: Invocation.current.environment)
     }
 
-    func inspector(environment: [String: String]) throws -> Inspector {
-        let source = try source(environment: environment)
-        do throws(CommandError) {
-            return try Invocation.current.inspector(source, timeout: timeout.duration, credentials.choice)
-        } catch {
-            throw failure("credentials", "\(error)", ExitCode.badConfiguration.rawValue)
-        }
+    func inspector(for peers: PeerSource? = nil) throws -> Inspector {
+        try Invocation.current.inspector(peers ?? source(), timeout: timeout.duration, credentials.choice)
     }
 
-    /// Says on standard error what went wrong, in JSON where that is asked for, and gives the exit code to throw.
-    func failure(_ name: String, _ message: String, _ code: Int32) -> ExitCode {
-        Invocation.current.fail(name, message, exitCode: code, isJSON: output == .json)
-        return ExitCode(code)
-    }
-
-    /// Looks something up in a region that the operator names, or ends the command because there is none of that name.
-    func naming<Value>(_ body: () throws -> Value) throws -> Value {
-        do { return try body() } catch let error as CommandError {
-            throw failure(error.name, "\(error)", error.exitCode)
-        }
+    /// A formatter for the chosen output format and the terminal's present width.
+    func report<Subject>(of _: Subject.Type = Subject.self) -> Report<Subject> {
+        let terminal = Invocation.current.terminal
+        let style = terminal.style(noColor: noColor, environment: Invocation.current.environment)
+        return Report(format: output, style: style, width: terminal.width)
     }
 
     /// Says what is worth knowing beside the result, in JSON where that is asked for.
@@ -112,21 +91,17 @@ struct Timeout: ExpressibleByArgument {
 
     let milliseconds: Int
 
-    init(_ duration: Duration) {
-        let (seconds, attoseconds) = duration.components
-        milliseconds = Int(seconds) * 1000 + Int(attoseconds / 1_000_000_000_000_000)
-    }
+    init(_ duration: Duration) { milliseconds = Int((duration / .milliseconds(1)).rounded()) }
 
     init?(argument: String) {
         let isMilliseconds = argument.hasSuffix("ms")
         let number =
             isMilliseconds ? argument.dropLast(2) : argument.hasSuffix("s") ? argument.dropLast() : argument[...]
-        guard let value = Double(number), value.isFinite else { return nil }
-        let milliseconds = (isMilliseconds ? value : value * 1000).rounded()
-        guard milliseconds >= Double(Self.range.lowerBound), milliseconds <= Double(Self.range.upperBound) else {
-            return nil
-        }
-        self.milliseconds = Int(milliseconds)
+        guard let value = Double(number),
+            let milliseconds = Int(exactly: (isMilliseconds ? value : value * 1000).rounded()),
+            Self.range.contains(milliseconds)
+        else { return nil }
+        self.milliseconds = milliseconds
     }
 
     var duration: Duration { .milliseconds(milliseconds) }

@@ -2,11 +2,12 @@
 
 import ArgumentParser
 import Configuration
+import Console
 import FoundationEssentials
 import Node
 import Operations
 
-struct ValidateCommand: ParsableCommand {
+struct ValidateCommand: Command, SessionCommand {
     static let configuration = CommandConfiguration(
         commandName: "validate",
         abstract: "Check configuration files.",
@@ -64,12 +65,12 @@ struct ValidateCommand: ParsableCommand {
         if files.isEmpty, nodeosFiles.isEmpty || live { files = [try usualFile()] }
         if files.count > 1, !nodeosFiles.isEmpty, nodeosFiles.count != files.count {
             throw ValidationError(
-                "\(Self.count(files.count, "file")) and \(nodeosFiles.count) --nodeos-config: give one for each file, in the "
+                "\(counted(files.count, "file")) and \(nodeosFiles.count) --nodeos-config: give one for each file, in the "
                     + "same order, or a single file")
         }
     }
 
-    func run() throws {
+    func execute() throws {
         let environment = Invocation.current.environment
         let results = files.map { file in
             ConfigurationLoader.load(
@@ -118,21 +119,13 @@ struct ValidateCommand: ParsableCommand {
         var checks: [LiveCheck] = []
         for (file, result) in zip(files, results) {
             let forTools = ConfigurationLoader.load(file: file, environment: environment, purpose: .tool)
-            guard let directory = result.directory ?? forTools.directory,
-                case let known = checks.firstIndex(where: { $0.region == directory.regionName })
-            else { continue }
-            if let known {
+            guard let directory = result.directory ?? forTools.directory else { continue }
+            if let known = checks.firstIndex(where: { $0.region == directory.regionName }) {
                 checks[known].compareMembers(directory)
                 continue
             }
-            let source = PeerSource.directory(directory)
-            let inspector: Inspector
-            do throws(CommandError) {
-                inspector = try Invocation.current.inspector(source, timeout: timeout.duration, credentials.choice)
-            } catch {
-                Invocation.current.outlet.tell("prodha: \(error)\n")
-                throw ExitCode.badConfiguration
-            }
+            let inspector = try Invocation.current.inspector(
+                .directory(directory), timeout: timeout.duration, credentials.choice)
             checks.append(LiveCheck(directory, result.configuration, inspector.inspectAndWait()))
         }
         return checks
@@ -147,15 +140,15 @@ struct ValidateCommand: ParsableCommand {
         let errors = findings.count { $0.severity == .error }
         let warnings = findings.count - errors
         if errors > 0 {
-            return try print("\(file): \(Self.count(errors, "error")), \(Self.count(warnings, "warning"))")
+            return try print("\(file): \(counted(errors, "error")), \(counted(warnings, "warning"))")
         }
-        try print("\(file): valid" + (warnings > 0 ? ", \(Self.count(warnings, "warning"))" : ""))
+        try print("\(file): valid" + (warnings > 0 ? ", \(counted(warnings, "warning"))" : ""))
     }
 
     private func show(_ across: [Diagnostic], loaded: Int) throws {
         for finding in across { try print("\(finding)") }
         let errors = across.count { $0.severity == .error }
-        let numbers = "\(Self.count(errors, "error")), \(Self.count(across.count - errors, "warning"))"
+        let numbers = "\(counted(errors, "error")), \(counted(across.count - errors, "warning"))"
         if loaded < files.count { return try print("\(loaded) of \(files.count) files could be compared: \(numbers)") }
         try print(across.isEmpty ? "the \(files.count) files agree" : "the \(files.count) files compared: \(numbers)")
     }
@@ -182,5 +175,4 @@ struct ValidateCommand: ParsableCommand {
         try print("{\"schema_version\": 1, \"files\": \(list), \"live\": [\(regions)]}")
     }
 
-    private static func count(_ number: Int, _ noun: String) -> String { "\(number) \(noun)\(number == 1 ? "" : "s")" }
 }

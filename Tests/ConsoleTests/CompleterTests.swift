@@ -30,7 +30,7 @@ private let grammar = Grammar(
 private func completer(_ reports: [PeerReport] = said(.follower(1), .leader(), .follower(3)) + standby("west"))
     -> Completer
 {
-    Completer(grammar: grammar, values: LiveValues(ClusterView(Inspection(reports: reports)), region: "east"))
+    Completer(grammar: grammar, view: ClusterView(Inspection(reports: reports)), region: "east")
 }
 
 private func said(_ said: PeerFixture...) -> [PeerReport] { said.map(\.report) }
@@ -88,7 +88,7 @@ private func said(_ said: PeerFixture...) -> [PeerReport] { said.map(\.report) }
         let dead = completer([missing(1)] + said(.leader(), .follower(3)))
         let help = dead.help("transfer --to ", width: 80)
         #expect(help.contains("1  10.0.0.1:9988, does not answer") && help.contains("2  10.0.0.2:9988, leads"))
-        #expect(words("transfer --to ", Completer(grammar: grammar, values: LiveValues())) == [])
+        #expect(words("transfer --to ", Completer(grammar: grammar)) == [])
     }
 
     @Test func shortFormsStandForOneThingOrNothing() throws {

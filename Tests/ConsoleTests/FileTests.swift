@@ -128,7 +128,7 @@ private final class Counter: @unchecked Sendable {
         while let line = reader.next() {
             switch line {
             case .success(let text): found.append(text)
-            case .failure(let mistake): found.append("! " + mistake.message)
+            case .failure(let mistake): found.append("! " + mistake.description)
             }
         }
         return found

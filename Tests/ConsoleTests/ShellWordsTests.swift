@@ -1,4 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+import Operations
 import Testing
 
 @testable import Console
@@ -17,9 +18,11 @@ import Testing
     }
 
     @Test func anOpenQuoteIsAMistakeAndNeverHalfAWord() {
-        #expect(throws: ShellWords.Unfinished(quote: "'")) { try ShellWords.all(of: "pause --reason 'new disk") }
-        #expect(throws: ShellWords.Unfinished(quote: "\"")) { try ShellWords.all(of: "\"") }
-        #expect(throws: ShellWords.Unfinished(quote: nil)) { try ShellWords.all(of: "status \\") }
+        #expect(throws: CommandError.usage("the quote ' has no end")) {
+            try ShellWords.all(of: "pause --reason 'new disk")
+        }
+        #expect(throws: CommandError.usage("the quote \" has no end")) { try ShellWords.all(of: "\"") }
+        #expect(throws: CommandError.usage("the line ends with a backslash")) { try ShellWords.all(of: "status \\") }
     }
 
     @Test func aPartOfALineKnowsTheWordThatIsBeingTyped() {
@@ -52,7 +55,7 @@ import Testing
         ["status", "until", "ok", "x"],
     ])
     func whatMakesNoSenseIsRefused(_ words: [String]) {
-        #expect(throws: CommandFailure.self) { try WatchRequest(words) }
+        #expect(throws: CommandError.self) { try WatchRequest(words) }
     }
 
     @Test func conditionsSayWhenItEnds() {

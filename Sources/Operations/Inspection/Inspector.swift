@@ -235,5 +235,5 @@ extension HTTPAnswer {
 }
 
 extension UTCInstant {
-    static var now: UTCInstant { UTCInstant(unixMilliseconds: Int64(Date().timeIntervalSince1970 * 1000)) }
+    package static var now: UTCInstant { UTCInstant(unixMilliseconds: Int64(Date().timeIntervalSince1970 * 1000)) }
 }

@@ -11,12 +11,14 @@ public struct CommandError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The warnings and errors of the configuration file. Only errors of peer discovery have this list.
     public var findings: [Diagnostic]?
 
-    static func usage(_ message: String) -> Self { Self(name: "usage", exitCode: 64, description: message) }
-    static func unreachable(_ message: String) -> Self { Self(name: "unreachable", exitCode: 69, description: message) }
+    package static func usage(_ message: String) -> Self { Self(name: "usage", exitCode: 64, description: message) }
+    package static func unreachable(_ message: String) -> Self {
+        Self(name: "unreachable", exitCode: 69, description: message)
+    }
     static func denied(_ message: String) -> Self { Self(name: "unauthorized", exitCode: 77, description: message) }
     static func credentials(_ message: String) -> Self { Self(name: "credentials", exitCode: 78, description: message) }
 
-    static func cannotWrite(_ message: String) -> Self {
+    package static func cannotWrite(_ message: String) -> Self {
         Self(name: "cannot_write", exitCode: 74, description: message)
     }
 
@@ -35,6 +37,22 @@ public struct CommandError: Error, Hashable, Sendable, CustomStringConvertible {
             ? ["name": name, "message": description, "exit_code": exitCode]
             : ["name": name, "message": description, "exit_code": exitCode, "findings": findings]
         return ["schema_version": 1, "error": error]
+    }
+}
+
+extension CommandError {
+    package init(_ message: String, name: String, exitCode: Int32) {
+        self.init(name: name, exitCode: exitCode, description: message)
+    }
+
+    /// Ends a command without a message, because it is already printed or cannot be.
+    package static func silent(exitCode: Int32) -> Self { Self("", name: "", exitCode: exitCode) }
+
+    /// Writes the error to standard error, and returns the exit code.
+    package func report(isJSON: Bool) -> Int32 {
+        let lines = isJSON ? [document.json()] : (findings ?? []).map(\.description) + ["prodha: \(self)"]
+        if !description.isEmpty { Invocation.current.outlet.tell(lines.joinedLines) }
+        return exitCode
     }
 }
 

@@ -1,0 +1,112 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Operations
+
+// Guards against accidental changes: a session is read-only until `enable`, and asks before each change.
+
+/// The operator's answer to a question.
+enum Answer: Equatable, Sendable {
+    case typed(String)
+    case pasted
+    /// ^C, ^D, or the command was stopped.
+    case none
+}
+
+extension Session {
+    var isEnabled: Bool { state.withLockedValue { $0.enabled.map { $0.until > .now } ?? false } }
+
+    /// Returns true once when the permission has expired.
+    func permissionExpired() -> Bool {
+        state.withLockedValue { state in
+            guard let enabled = state.enabled, enabled.until <= .now else { return false }
+            state.enabled = nil
+            return true
+        }
+    }
+
+    /// Each command prolongs the permission.
+    func prolongPermission() {
+        state.withLockedValue { state in
+            guard let enabled = state.enabled, enabled.until > .now else { return }
+            state.enabled = (enabled.minutes, .now + .seconds(60 * enabled.minutes))
+        }
+    }
+
+    /// The permission may have expired while a question was open.
+    func checkStillEnabled() throws(CommandError) {
+        guard isEnabled else {
+            throw CommandError(
+                "nothing was done: read-only again, since the answer came late; enable first", name: "read_only",
+                exitCode: 3)
+        }
+    }
+
+    func confirmAndRun(_ command: any SessionCommand, _ words: [String], _ ask: Ask?) throws(CommandError) -> Int32 {
+        let givenRegion = Self.value(of: "--region", in: words)
+        let region = givenRegion ?? region ?? ""
+        let confirmation = command.confirmation(region: region)
+        guard confirmation.isNeeded else { return command.runInSession() }
+        guard isEnabled else {
+            throw CommandError("read-only: enable first, then \(words[0]) again", name: "read_only", exitCode: 3)
+        }
+        // A script is not asked; it behaves like the command line.
+        guard isInteractive, let ask else { return command.runInSession() }
+        guard !["--config", "--peer"].contains(where: { Self.value(of: $0, in: words) != nil }) else {
+            throw .usage(
+                "--config and --peer cannot be used here, since the question would be about another group; connect to "
+                    + "it first")
+        }
+        if case .switch(let request) = confirmation { return try confirmAndSwitch(request, words, ask) }
+
+        // The command must act on exactly the region that the question names.
+        var command = command
+        if givenRegion == nil {
+            guard !region.isEmpty else {
+                throw CommandError(
+                    "the region is not known, since no peer has answered yet; give --region", name: "unknown_region",
+                    exitCode: 64)
+            }
+            guard case .command(let pinned, _) = try? options.table.parse(words + ["--region", region]) else {
+                throw .usage("\(words[0]) takes no region")
+            }
+            command = pinned
+        }
+        if let view = state.withLockedValue({ $0.view }), let target = view.region(named: region),
+            let remark = view.remark(onActingOn: target)
+        {
+            Invocation.current.outlet.tell("\(remark)\n")
+        }
+        switch confirmation {
+        case .yes(let question): try confirm(question, ask)
+        case .typed(let prompts): try confirm(prompts, ask)
+        case .none, .switch: break
+        }
+        try checkStillEnabled()
+        return command.runInSession()
+    }
+
+    /// The value of an option; the last one counts.
+    static func value(of option: String, in words: [String]) -> String? {
+        var value: String?
+        for (place, word) in words.enumerated() {
+            if word.hasPrefix(option + "=") { value = String(word.dropFirst(option.count + 1)) }
+            if word == option, place + 1 < words.count { value = words[place + 1] }
+        }
+        return value
+    }
+
+    func confirm(_ question: String, _ ask: Ask) throws(CommandError) {
+        try check(ask(question + " [y/N] ")) { ["y", "yes"].contains($0.lowercased()) }
+    }
+
+    func confirm(_ prompts: [FailoverPrompt], _ ask: Ask) throws(CommandError) {
+        for prompt in prompts { try check(ask(prompt.question)) { !$0.isEmpty && $0 == prompt.expected } }
+    }
+
+    private func check(_ answer: Answer, _ isExpected: (String) -> Bool) throws(CommandError) {
+        if case .typed(let text) = answer, isExpected(text) { return }
+        if answer == .pasted { Invocation.current.outlet.tell("pasted text is no answer\n") }
+        throw CommandError("nothing was done: it was not confirmed", name: "not_confirmed", exitCode: 3)
+    }
+
+}

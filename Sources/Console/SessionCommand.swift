@@ -1,0 +1,51 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import ArgumentParser
+import Operations
+
+/// A subcommand of `prodha` that is also available in the console.
+public protocol SessionCommand: ParsableCommand {
+    /// How the operator must confirm the command before it acts on `region`.
+    func confirmation(region: String) -> Confirmation
+    /// Whether `watch` may repeat the command: it shows something, ends, and writes no files.
+    var canBeWatched: Bool { get }
+}
+
+extension SessionCommand {
+    public func confirmation(region _: String) -> Confirmation { .none }
+    public var canBeWatched: Bool { true }
+
+    /// Runs the command in `Invocation.current`, and returns its exit code.
+    func runInSession() -> Int32 {
+        do {
+            var command = self
+            try command.run()
+            return 0
+        } catch let code as ExitCode {
+            return code.rawValue
+        } catch {
+            return CommandError(Self.message(for: error), name: "failed", exitCode: Self.exitCode(for: error).rawValue)
+                .report(isJSON: Invocation.current.usualFormat == .json)
+        }
+    }
+}
+
+/// How an operator must confirm a command.
+public enum Confirmation: Hashable, Sendable {
+    /// The command changes nothing.
+    case none
+    /// For a command that can be undone.
+    case yes(question: String)
+    /// For a command that cannot be undone: the operator must type these texts.
+    case typed([FailoverPrompt])
+    /// A switch between regions. It continues when the session ends.
+    case `switch`(FailoverRequest)
+
+    var isNeeded: Bool {
+        switch self {
+        case .none: false
+        case .yes, .typed: true
+        case .switch(let request): !request.isDryRun
+        }
+    }
+}
