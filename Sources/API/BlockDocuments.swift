@@ -52,7 +52,7 @@ public struct CheckBlockRequest: Document {
 public struct CheckBlockDocument: Document {
     public var schemaVersion = SchemaVersion.current
     public var accept: Bool
-    /// Null when the block is let in.
+    /// Null if the block is accepted.
     @Nullable public var reason: CheckBlockReason?
 
     public init(accept: Bool, reason: CheckBlockReason? = nil) {
@@ -75,7 +75,7 @@ public struct BlockDocument: Document {
         self.block = block
     }
 
-    /// As `json()`, but fast enough for a block of 8 MiB on the consensus loop.
+    /// The same bytes as `json()`, but fast enough to encode a block of 8 MiB on the event loop.
     public func quickJSON() -> [UInt8] {
         let head = #"{"block":""#
         let tail = #"","block_id":"\#(blockID)","block_num":\#(blockNum),"schema_version":\#(schemaVersion.number)}"#

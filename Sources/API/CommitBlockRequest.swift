@@ -1,20 +1,19 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-/// The body of `commit_block`, unless it is the bytes alone.
+/// The JSON body of `commit_block`. The route also accepts the raw bytes.
 public struct CommitBlockRequest: Document {
     /// A packed signed_block.
     public var block: HexBytes
 }
 
 extension CommitBlockRequest {
-    /// Reads the body of `commit_block`, which may be 16 MiB of hex on the way to the consensus loop: a body that holds
-    /// the block alone is read in place, any other as JSON in general.
+    /// Parses a body of up to 16 MiB on the event loop. A body with only the `block` member bypasses the JSON decoder.
     public init(body: UnsafeRawBufferPointer) throws(MalformedDocument) {
-        // What is not hex is not plain either, or is refused with more to say.
+        // If the value is not plain hex, the JSON decoder either unescapes it or explains the error.
         if let digits = Self.digits(ofPlain: body), let bytes = try? Hex.decode(ascii: Array(digits)) {
             block = HexBytes(bytes)
         } else {
-            // JSON in general takes the consensus loop's time; nobody needs a large body of that kind.
+            // The JSON decoder would stall the event loop on a large body.
             guard body.count <= Self.largestUnusualBody else {
                 throw MalformedDocument(what: "a body of this size is {\"block\": \"<hex>\"} and nothing else")
             }
@@ -24,7 +23,7 @@ extension CommitBlockRequest {
 
     private static let largestUnusualBody = 64 << 10
 
-    /// What stands between the quotes of `{"block":"..."}`; nil where it surely is something else.
+    /// Returns the text between the quotes of `{"block":"..."}`, or nil if the body has a different form.
     private static func digits(ofPlain body: UnsafeRawBufferPointer) -> Slice<UnsafeRawBufferPointer>? {
         var rest = body[...]
         func isSpace(_ byte: UInt8) -> Bool { byte == 0x20 || byte == 0x09 || byte == 0x0a || byte == 0x0d }

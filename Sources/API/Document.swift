@@ -1,24 +1,22 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 //
-// The API layer: the documents that peers, commands and other people's scripts exchange with a peer over HTTP, as
-// values. Names are spelled in JSON exactly as the reference says, and a field without a value is written as null, not
-// left out. Reading is tolerant, because peers of other versions talk to each other: unknown fields are skipped,
-// unknown words of a closed set are kept as they came, and a field that an older peer does not know may be missing.
-// Errors have the form that nodeos gives them; every one that exists is in ErrorKind.
-// It knows nothing of sockets, of Raft or of the chain: plain numbers and text in, JSON out.
-// May import FoundationEssentials, for JSON alone (all of Foundation would cost a static binary 44 MB), and of our layers
-// Vocabulary.
+// API declares the JSON documents of the HTTP API. It knows nothing about sockets, Raft or the chain. A member without
+// a value is written as null. Decoding is tolerant because different versions talk to each other: it skips unknown
+// members, preserves unknown names (see `Word`), and accepts that newer members are missing. Errors have the same form
+// as those of nodeos, and `ErrorKind` lists them all.
+//
+// The module imports only FoundationEssentials, because all of Foundation would add 44 MB to a static binary.
 
 import FoundationEssentials
 @_exported import Vocabulary
 
-/// Something that goes over the HTTP API as one JSON object. A property `uptimeMS` is the member `uptime_ms`.
+/// A JSON object that the HTTP API sends or receives. The property `uptimeMS` becomes the member `uptime_ms`.
 public protocol Document: Codable, Hashable, Sendable {}
 
 /// A value inside a document.
 public typealias DocumentPart = Codable & Hashable & Sendable
 
-/// How properties are called in JSON.
+/// Converts between the names of Swift properties and JSON members.
 private struct MemberName: CodingKey {
     let stringValue: String
     var intValue: Int? { nil }
@@ -26,7 +24,7 @@ private struct MemberName: CodingKey {
     init(stringValue: String) { self.stringValue = stringValue }
     init?(intValue: Int) { nil }
 
-    /// Written in capitals in Swift.
+    /// The words that property names spell in capitals.
     private static let initials: Set<Substring> = ["id", "ms", "us"]
 
     /// `uptime_ms` for `uptimeMS`, for messages; the encoder does the same.
@@ -55,7 +53,7 @@ private struct MemberName: CodingKey {
 }
 
 extension JSONEncoder {
-    /// For documents and parts of them: keys sorted, on one line.
+    /// An encoder for documents and their parts, which writes one line with sorted keys.
     public static func ofDocuments() -> JSONEncoder {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
@@ -78,7 +76,7 @@ extension Document {
         do {
             return try Array(JSONEncoder.ofDocuments().encode(self))
         } catch {
-            // No document holds a number that JSON lacks; nothing else can fail.
+            // Only an infinite number or NaN could fail, and no document holds one.
             preconditionFailure("a \(Self.self) cannot be written as JSON: \(error)")
         }
     }
@@ -94,7 +92,7 @@ extension Document {
     public init(json text: String) throws(MalformedDocument) { try self.init(json: text.utf8) }
 }
 
-/// JSON that is not the document that was asked for.
+/// The JSON does not match the expected document.
 public struct MalformedDocument: Error, Hashable, Sendable, CustomStringConvertible {
     /// What is wrong, naming the field: "raft.term is missing".
     public var what: String
@@ -117,7 +115,7 @@ public struct MalformedDocument: Error, Hashable, Sendable, CustomStringConverti
             what = "\(field(context.codingPath)): \(context.debugDescription)"
         default: what = "it cannot be read: \(error)"
         }
-        // It may quote the document.
+        // The message may quote untrusted input.
         what = printable(what, limit: 300)
     }
 

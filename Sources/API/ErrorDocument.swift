@@ -53,7 +53,7 @@ extension ErrorKind {
     public static let headersTooLarge = Self(
         "headers_too_large", 431, "The head of the request is over the limit; nothing was done.")
 
-    // The state of the group stands against it.
+    // The group's state does not allow the request.
     public static let notLeader = Self("not_leader", 409, "This peer does not lead; nothing was done; ask the leader.")
     public static let noQuorum = Self(
         "no_quorum", 409, "The group has no quorum; nothing was done; bring back the peers that are down.")
@@ -103,7 +103,7 @@ extension ErrorKind {
     public static let unhealthy = Self(
         "unhealthy", 503, "The peer is not in the state that was asked for; the reason is in details.")
 
-    // Another peer is, which the call was to be passed on to.
+    // The peer to which the request was forwarded is at fault.
     public static let peerUnreachable = Self(
         "peer_unreachable", 502,
         "This peer cannot reach the one that was asked for; nothing was done; ask that one, or by way of another.")
@@ -111,7 +111,7 @@ extension ErrorKind {
         "peer_silent", 504,
         "The peer that was asked for gave no answer; whether it was done is unknown; look at how things stand.")
 
-    /// Every error there is, those of `commit_block` last; `not_leader`, `no_quorum` and `overloaded` are there twice.
+    /// All errors, for the reference. Those of `commit_block` come last, and repeat three of the names.
     public static let catalogue: [ErrorKind] =
         [
             malformedRequest, malformedBlock, unauthorized, forbidden, misdirected, notFound, blockNotFound,
@@ -127,13 +127,13 @@ public struct ErrorDocument: Document {
     public struct Details: Codable, Hashable, Sendable {
         public var name: String
         public var what: String
-        /// What a script may want to know, by name: `leader_id`, `epoch`.
+        /// Values for scripts, such as `leader_id` or `epoch`.
         public var details: [String: JSONValue]
     }
 
     /// The HTTP status.
     public var code: Int
-    /// What happened this time.
+    /// Describes this occurrence of the error.
     public var message: String
     public var error: Details
 

@@ -2,20 +2,20 @@
 
 import Vocabulary
 
-/// Something that happened at one peer: an item of the stream `events`, and what `on_change` reads.
+/// An event at one peer, as the `events` stream and the `on_change` hook receive it.
 public struct EventDocument: Document {
     public var schemaVersion = SchemaVersion.current
-    /// Of this run of the peer's process, and counting up: for `Last-Event-ID`.
+    /// Identifies the process and increases with each event. Clients send it as `Last-Event-ID`.
     public var id: String
     /// By this peer's clock.
     public var at: UTCInstant
     public var type: EventType
     public var region: String
-    /// The peer that tells it.
+    /// The peer that reports the event.
     public var peer: Int
     /// What happened, in a sentence.
     public var message: String
-    /// What a script may want to know, by name: `term`, `leader_id`, `index`, `block_num`, `epoch`.
+    /// Values for scripts, such as `term`, `leader_id`, `index`, `block_num` or `epoch`.
     public var details: [String: JSONValue]
 
     public init(
@@ -32,12 +32,12 @@ public struct EventDocument: Document {
     }
 }
 
-/// The answer of `events?once=true`: what is kept, and no stream.
+/// The answer of `events?once=true`: the buffered events, instead of a stream.
 public struct EventsDocument: Document {
     public var schemaVersion = SchemaVersion.current
-    /// Of the newest event that there is; for the next question.
+    /// The id of the newest event, to be sent with the next request.
     public var lastID: String
-    /// Some events before these are not kept any more.
+    /// True if some earlier events have been dropped.
     public var missed: Bool
     public var events: [EventDocument]
 
@@ -48,12 +48,11 @@ public struct EventsDocument: Document {
     }
 }
 
-/// What kind of thing happened.
 public struct EventType: Word {
     public let rawValue: String
     public init(rawValue: String) { self.rawValue = rawValue }
 
-    /// This peer leads, leads no more, or another one is known to lead.
+    /// This peer gained or lost leadership, or learned of another leader.
     public static let role: Self = "role"
     /// This peer holds the lease of a new term.
     public static let lease: Self = "lease"
@@ -70,7 +69,7 @@ public struct EventType: Word {
     public static let member: Self = "member"
     /// The local nodeos.
     public static let nodeos: Self = "nodeos"
-    /// Some events are not kept any more: those between the last one that the reader had and the next one.
+    /// Events were dropped between the last one that the client received and the next.
     public static let missed: Self = "missed"
 
     public static let known: [Self] = [

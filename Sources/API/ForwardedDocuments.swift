@@ -1,10 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-// What goes over the peers' links when a caller asks one peer and means another.
+// The messages with which one peer forwards an API call to another over the peer link.
 
-/// A call of the API. Its body comes behind it.
+/// The head of a forwarded request. The body follows it.
 public struct ForwardedCall: Document {
-    /// What the peer that was asked lets the caller do; a later one may know more.
+    /// What the forwarding peer has authorized the caller to do.
     public enum Permission: String, Codable, Hashable, Sendable {
         case reading, inspecting, operating
     }
@@ -25,7 +25,7 @@ public struct ForwardedCall: Document {
     public var query: [Parameter]
     public var accept: String?
     public var permission: Permission
-    /// Where the caller is, and how it proved who it is, in words.
+    /// The caller's address and means of authentication.
     public var from: String
 
     public init(
@@ -40,7 +40,7 @@ public struct ForwardedCall: Document {
     }
 }
 
-/// The answer. Its body comes behind it.
+/// The head of the response. The body follows it.
 public struct ForwardedAnswer: Document {
     public var status: Int
     public var contentType: String?
@@ -52,14 +52,14 @@ public struct ForwardedAnswer: Document {
 }
 
 extension Document {
-    /// How long it is, in four bytes, the first the lowest, then itself and what belongs to it.
+    /// Returns the length of the JSON in four little-endian bytes, the JSON, and `body`.
     public func packed(with body: some Sequence<UInt8>) -> [UInt8] {
         let head = json()
         let length = withUnsafeBytes(of: UInt32(head.count).littleEndian) { Array($0) }
         return length + head + body
     }
 
-    /// What `packed` made.
+    /// The inverse of `packed`.
     public static func unpack(_ bytes: ArraySlice<UInt8>) throws(MalformedDocument) -> (Self, body: ArraySlice<UInt8>) {
         let length = bytes.prefix(4).reversed().reduce(0) { $0 << 8 | Int($1) }
         guard bytes.count >= 4, length <= bytes.count - 4 else {

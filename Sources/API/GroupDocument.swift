@@ -1,7 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-/// What one peer knows of every peer of its group, itself included: peers ask each other over their links, so that one
-/// API that is reached tells of all.
+/// The status of all peers of a group. Peers exchange statuses over their links, so one reachable API is enough.
 public struct GroupDocument: Document {
     public var schemaVersion = SchemaVersion.current
     public var region: String
@@ -17,12 +16,11 @@ public struct GroupDocument: Document {
     }
 }
 
-/// The last status of one peer that another has.
+/// The last status that the answering peer has received from a peer.
 public struct KnownStatus: Codable, Hashable, Sendable {
     public var id: Int
-    /// Since it came. Null while none has come since the peer that tells it started.
+    /// Null, like `status`, if none has arrived since the answering peer started.
     @Nullable public var ageMS: Milliseconds?
-    /// Null while none has come.
     @Nullable public var status: StatusDocument?
 
     public init(id: Int, ageMS: Milliseconds? = nil, status: StatusDocument? = nil) {

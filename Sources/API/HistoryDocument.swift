@@ -1,12 +1,12 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-/// The answer of `history`: the latest operators' actions and leaders, as the log of the group tells them, oldest first.
+/// The answer of `history`: the most recent operator actions and leaders, oldest first.
 public struct HistoryDocument: Document {
     public var schemaVersion = SchemaVersion.current
     public var region: String
     public var entries: [HistoryEntry]
-    /// The latest time slots in which the group should have made a block and made none: each entry is that of the next block, and
-    /// its `outcome` says what happened between. Null from a peer that does not say.
+    /// Recent time slots in which the group failed to produce. Each entry has the index of the next block, and its
+    /// `outcome` gives the cause. Null from older versions.
     @Nullable public var missedSlots: [HistoryEntry]?
 
     public init(region: String, entries: [HistoryEntry], missedSlots: [HistoryEntry]? = nil) {
@@ -15,31 +15,30 @@ public struct HistoryDocument: Document {
         self.missedSlots = missedSlots
     }
 
-    /// All of them, in the order of the log.
+    /// Both lists, in log order.
     public var all: [HistoryEntry] { (entries + (missedSlots ?? [])).sorted { $0.index < $1.index } }
 }
 
 public struct HistoryEntry: Codable, Hashable, Sendable {
-    /// Of the log.
     public var index: UInt64
     public var term: UInt64
-    /// The region's epoch after it.
+    /// The region's epoch after the event.
     public var epoch: UInt64
-    /// By the clock of the peer that wrote it; null when the entry does not say.
+    /// By the clock of the peer that wrote the entry. Null if the entry has no time.
     @Nullable public var at: UTCInstant?
     public var event: HistoryEvent
-    /// Whom it is about: who leads, who is to lead, who is in maintenance. Null for a region.
+    /// The peer that the event concerns. Null for an event of the region.
     @Nullable public var peer: Int?
-    /// The block that the region goes on from, when a change named one or gave another region up.
+    /// The block from which the region continues, if the change named one or gave up another region.
     @Nullable public var base: UInt32?
-    /// Of an activation by force.
+    /// Set for a forced activation.
     @Nullable public var givenUp: GivenUpDocument?
-    /// Of a switch: from where to where, and of which kind: "east to west, planned". Of `left_behind`: who went on, and where.
+    /// For a switch, a text like "east to west, planned". For `left_behind`, which region continued from which block.
     @Nullable public var about: String?
-    /// Null where no operator asked for it.
+    /// Null if no operator requested it.
     @Nullable public var act: ActDocument?
     public var result: HistoryResult
-    /// The result in a few words, where there is more to say.
+    /// A short explanation of the result.
     @Nullable public var outcome: String?
     /// How long it took, by the clocks of the two peers that wrote its beginning and its end.
     @Nullable public var durationMS: Milliseconds?
@@ -65,7 +64,7 @@ public struct HistoryEntry: Codable, Hashable, Sendable {
     }
 }
 
-/// What happened.
+/// The kind of a history entry.
 public struct HistoryEvent: Word {
     public let rawValue: String
     public init(rawValue: String) { self.rawValue = rawValue }
@@ -73,7 +72,7 @@ public struct HistoryEvent: Word {
     /// A peer leads a new term.
     public static let leads: Self = "leads"
     public static let transfer: Self = "transfer"
-    /// In the log alone: the end of a transfer whose leader of before still leads.
+    /// Only in the log: a transfer ended, and the previous leader still leads.
     public static let transferFailed: Self = "transfer_failed"
     public static let maintenanceOn: Self = "maintenance_on"
     public static let maintenanceOff: Self = "maintenance_off"
@@ -84,22 +83,21 @@ public struct HistoryEvent: Word {
     public static let activating: Self = "activating"
     /// Only in `missed_slots`.
     public static let missedSlots: Self = "missed_slots"
-    /// An operator's word that no other region is active.
+    /// An operator confirmed that no other region is active.
     public static let confirm: Self = "confirm"
     /// A switch between regions, from its beginning to its end.
     public static let failover: Self = "failover"
-    /// Another region went on without the last blocks of this one, which had stopped.
+    /// Another region continued without the last blocks of this one, which had stopped.
     public static let leftBehind: Self = "left_behind"
     /// A new member gets the log, and has no vote yet.
     public static let memberAdded: Self = "member_added"
-    /// It has caught up, and its vote counts.
+    /// A new member has caught up and became a voter.
     public static let memberVotes: Self = "member_votes"
     public static let memberRemoved: Self = "member_removed"
     /// Only in the log: a removed peer may stop.
     public static let memberReleased: Self = "member_released"
 }
 
-/// How it ended.
 public struct HistoryResult: Word {
     public let rawValue: String
     public init(rawValue: String) { self.rawValue = rawValue }

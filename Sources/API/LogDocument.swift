@@ -19,7 +19,7 @@ public struct LogDocument: Document {
     }
 }
 
-/// One entry. A block's facts stand beside the entry's own; what belongs to another kind is left out.
+/// One log entry. In JSON, the members of `block` are at the top level, and the parts for other kinds are left out.
 public struct LogEntryDocument: Codable, Hashable, Sendable {
     public struct Block: Codable, Hashable, Sendable {
         public var number: UInt32
@@ -46,14 +46,14 @@ public struct LogEntryDocument: Codable, Hashable, Sendable {
     /// A change of the region's state.
     public struct Region: Codable, Hashable, Sendable {
         public var epoch: UInt64
-        /// The epoch that had to stand before.
+        /// The epoch that the change required.
         public var expects: UInt64
         public var state: RegionActivity
         public var paused: Bool
-        /// The number of the block that the region goes on from, if the change names one.
+        /// The number of the block from which the region continues, if the change names one.
         @Nullable public var base: UInt32?
         @Nullable public var act: ActDocument?
-        /// Of an activation by force.
+        /// Set for a forced activation.
         @Nullable public var givenUp: GivenUpDocument?
 
         public init(
@@ -75,12 +75,12 @@ public struct LogEntryDocument: Codable, Hashable, Sendable {
     public struct Operation: Codable, Hashable, Sendable {
         public var event: HistoryEvent
         @Nullable public var peer: Int?
-        /// Of a switch: as in the history.
+        /// See `HistoryEntry.about`.
         @Nullable public var about: String?
         /// By the clock of the peer that wrote it.
         public var at: UTCInstant
         @Nullable public var act: ActDocument?
-        /// The operation whose end this is.
+        /// The id of the operation that this entry ends.
         @Nullable public var ends: String?
         @Nullable public var outcome: String?
 
@@ -98,10 +98,10 @@ public struct LogEntryDocument: Codable, Hashable, Sendable {
         }
     }
 
-    /// What the group is.
+    /// The group's identity.
     public struct Settings: Codable, Hashable, Sendable {
         public var group: String
-        /// Null for a group that was founded without a nodeos.
+        /// Null if the group was bootstrapped without a nodeos.
         @Nullable public var chain: String?
         /// `sole` or `several`.
         public var producers: String
@@ -116,9 +116,9 @@ public struct LogEntryDocument: Codable, Hashable, Sendable {
     public var index: UInt64
     public var term: UInt64
     public var kind: LogEntryKind
-    /// Of the entry's payload, in bytes.
+    /// The size of the payload in bytes.
     public var size: Int
-    /// Nil unless the entry is a block. The same for those below.
+    /// At most one of these four is set, depending on `kind`.
     public var block: Block?
     public var region: Region?
     public var operation: Operation?
@@ -161,7 +161,6 @@ public struct LogEntryDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// What an entry is.
 public struct LogEntryKind: Word {
     public let rawValue: String
     public init(rawValue: String) { self.rawValue = rawValue }

@@ -1,12 +1,12 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-/// What `member/add` is asked for.
+/// The body of `member/add`.
 public struct MemberAddRequest: Codable, Hashable, Sendable {
     /// Higher than that of any peer the group ever had.
     public var id: Int
     /// Where the others connect: `host:port`.
     public var address: String
-    /// Left out: the host of its address, and the port + 1000.
+    /// Defaults to the host of `address`, with its port + 1000.
     public var api: String?
     public var site: String?
     public var witness: Bool?
@@ -20,10 +20,10 @@ public struct MemberAddRequest: Codable, Hashable, Sendable {
     }
 }
 
-/// What `member/remove` is asked for.
+/// The body of `member/remove`.
 public struct MemberRemoveRequest: Codable, Hashable, Sendable {
     public var id: Int
-    /// True: although the others that answer are no quorum then.
+    /// Removes the peer even if the remaining reachable peers are not a quorum.
     public var force: Bool?
 
     public init(id: Int, force: Bool? = nil) {
@@ -40,7 +40,7 @@ public struct MembersDocument: Document {
         public var api: String
         @Nullable public var site: String?
         public var witness: Bool
-        /// False: it is new and has not caught up yet.
+        /// False while a new member is catching up.
         public var voter: Bool
 
         public init(id: Int, address: String, api: String, site: String? = nil, witness: Bool, voter: Bool) {
@@ -54,7 +54,7 @@ public struct MembersDocument: Document {
     }
 
     public var schemaVersion = SchemaVersion.current
-    /// The entry that changed them last; 0: they are still those of the configuration files.
+    /// The entry of the last membership change, or 0 if the configuration files still define the members.
     public var index: UInt64
     public var quorumSize: Int
     public var leaderID: Int

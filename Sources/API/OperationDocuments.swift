@@ -2,11 +2,11 @@
 
 import Vocabulary
 
-/// Who asks for a change, and why.
+/// Optional fields of every mutating request: who is asking, and why.
 public struct RequestMetadata: Codable, Hashable, Sendable {
-    /// Names the request. Null: the peer makes a name up.
+    /// The idempotency key. If null, the peer generates one.
     @Nullable public var operation: String?
-    /// As callers call themselves: `alice@bp1`. Null: only the address is kept.
+    /// The name that the caller gives, such as `alice@bp1`. If null, only its address is recorded.
     @Nullable public var who: String?
     @Nullable public var reason: String?
 
@@ -20,7 +20,7 @@ public struct RequestMetadata: Codable, Hashable, Sendable {
     public func body(requesting change: some DocumentPart) -> [UInt8] { OperatorRequest(change, self).json() }
 }
 
-/// The body of every call that changes something: the members of the change and those of the metadata, side by side.
+/// The body of a mutating request: one JSON object with the members of both the change and the metadata.
 public struct OperatorRequest<Change: DocumentPart>: Document {
     public var change: Change
     public var metadata: RequestMetadata
@@ -41,25 +41,23 @@ public struct OperatorRequest<Change: DocumentPart>: Document {
     }
 }
 
-/// What `region/pause`, `resume`, `deactivate`, `activate`, `confirm` and `rebase` are asked for. Every field may be left out, and so
-/// may the body.
+/// The body of `region/pause`, `resume`, `deactivate`, `activate`, `confirm` and `rebase`. All of it is optional.
 public struct RegionRequest: Codable, Hashable, Sendable {
-    /// The epoch that must stand, or nothing is done. Null: whichever stands.
+    /// If set, the request is refused unless this is the current epoch.
     @Nullable public var expects: UInt64?
-    /// The epoch to be set, above `expects`. Null: the next one.
+    /// The new epoch. Defaults to the next one.
     @Nullable public var epoch: UInt64?
-    /// Of `deactivate`: what it becomes, standby or activating. Null: standby.
+    /// For `deactivate`: standby, which is the default, or activating.
     @Nullable public var state: RegionStanding?
-    /// The packed block that the region goes on from, in hex.
+    /// The packed block from which the region continues, in hex.
     @Nullable public var base: String?
-    /// The switch that this is a step of: nothing is done unless that one is open in the region's log.
+    /// If set, the request is refused unless this switch is open in the region.
     @Nullable public var `switch`: String?
-    /// True: the epoch grows although the state that is asked for stands, so that what was asked for with the epoch before
-    /// is refused.
+    /// Raises the epoch even if the state stays the same, which fences off requests that expect the previous epoch.
     @Nullable public var renew: Bool?
-    /// Of `activate`: true, although another region is active or cannot be asked.
+    /// For `activate`: proceeds even if another region is active or unreachable.
     @Nullable public var force: Bool?
-    /// Of a forced `activate`: which region is given up, and what the caller knows of it. The peer adds what it knows.
+    /// For a forced `activate`: what the caller knows about the lost region. The peer adds what it knows.
     @Nullable public var givenUp: GivenUpDocument?
 
     public init(
@@ -77,18 +75,18 @@ public struct RegionRequest: Codable, Hashable, Sendable {
     }
 }
 
-/// The answer of every call under `region/`: the region's state as it stands now, committed by the quorum.
+/// The answer to every change below `region/`: the region's committed state.
 public struct RegionDocument: Document {
     public var schemaVersion = SchemaVersion.current
-    /// False: it was so already, and nothing was done.
+    /// False if the requested state was already in effect.
     public var changed: Bool
     public var epoch: UInt64
     public var regionActive: Bool
     @Nullable public var state: RegionStanding?
     public var paused: Bool
-    /// As in the region's report. Null from a peer that does not say.
+    /// See `RegionReportDocument`. Null from older versions.
     @Nullable public var activatedEpoch: UInt64?
-    /// The entry that made it so; null when nothing was done.
+    /// The entry that made the change. Null if nothing changed.
     @Nullable public var index: UInt64?
     @Nullable public var head: BlockReference?
     @Nullable public var `switch`: SwitchDocument?
@@ -110,7 +108,7 @@ public struct RegionDocument: Document {
     }
 }
 
-/// What `maintenance` is asked for.
+/// The body of `maintenance`.
 public struct MaintenanceRequest: Codable, Hashable, Sendable {
     public var peer: Int
     public var on: Bool
@@ -124,12 +122,12 @@ public struct MaintenanceRequest: Codable, Hashable, Sendable {
 /// The answer of `maintenance`: committed by the quorum.
 public struct MaintenanceDocument: Document {
     public var schemaVersion = SchemaVersion.current
-    /// False: it was so already, and nothing was done.
+    /// False if the requested state was already in effect.
     public var changed: Bool
     public var peer: Int
     public var on: Bool
     @Nullable public var index: UInt64?
-    /// Who leads afterwards, -1 when nobody is known to; a leader in maintenance hands over first.
+    /// The leader afterwards, or -1 if none is known. A leader that enters maintenance hands over before it answers.
     public var leaderID: Int
 
     public init(changed: Bool, peer: Int, on: Bool, index: UInt64? = nil, leaderID: Int) {
@@ -141,11 +139,11 @@ public struct MaintenanceDocument: Document {
     }
 }
 
-/// What `transfer` is asked for.
+/// The body of `transfer`.
 public struct TransferRequest: Codable, Hashable, Sendable {
-    /// The id of the peer that is to lead. Null: the leader chooses the one that is closest behind and well.
+    /// The id of the next leader. If null, the leader chooses the most up-to-date healthy peer.
     @Nullable public var to: Int?
-    /// Left out: a peer of any site. Of several the leader chooses.
+    /// Restricts the leader's choice to the peers of this site.
     public var site: String?
 
     public init(to: Int? = nil, site: String? = nil) {

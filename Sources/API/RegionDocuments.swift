@@ -2,29 +2,28 @@
 
 import Vocabulary
 
-/// What a region says to others: the answer of `/v1/prodha/region`.
+/// The answer of `/v1/prodha/region`: the state that a region reports to other regions.
 public struct RegionReportDocument: Document {
     public var schemaVersion = SchemaVersion.current
     public var region: String
-    /// Who says so. In what others tell of it: who told them of its head, -1 when they do not know.
+    /// The reporting peer. In a second-hand report, the peer that reported the head, or -1.
     public var peer: Int
-    /// Of the region's state. Grows with every change of it.
+    /// Increases with every change of the region's state.
     public var epoch: UInt64
     public var state: RegionStanding
     public var paused: Bool
-    /// The epoch at which it became active last; 0: it never was. Of two regions that with the higher one is right.
+    /// The epoch of the last activation, or 0. Of two active regions, the one with the higher value wins.
     public var activatedEpoch: UInt64
-    /// This peer leads with a lease, or follows a leader that it heard a moment ago, and has applied what was committed
-    /// before that leader's term: so this is how the region stands.
+    /// True if the report is up to date: the peer holds the lease or has just heard from the leader, and it has applied
+    /// everything that was committed before that leader's term.
     public var current: Bool
-    /// -1 when it knows of none.
+    /// -1 if no leader is known.
     public var leaderID: Int
     public var term: UInt64
     @Nullable public var head: BlockReference?
-    /// The block that the region went on from when it became active last, or that it was given since. Null in what others tell of
-    /// it.
+    /// The block from which the last activation or rebase continued. Null in a second-hand report.
     @Nullable public var base: BlockReference?
-    /// The last block that the region has of others: it made those above itself. Null: not known.
+    /// The last block that came from another region, if known. This region produced all later ones.
     @Nullable public var inherited: BlockReference?
     @Nullable public var `switch`: SwitchDocument?
 
@@ -49,11 +48,11 @@ public struct RegionReportDocument: Document {
     }
 }
 
-/// What `region/switch/end` is asked for; `region/switch/begin` takes a `SwitchRecord`.
+/// The body of `region/switch/end`. That of `region/switch/begin` is a `SwitchRecord`.
 public struct SwitchEndRequest: Codable, Hashable, Sendable {
     public var id: String
     public var result: SwitchResult
-    /// How it ended, in a few words, up to 512 bytes.
+    /// A description of the result, at most 512 bytes long.
     public var words: String
     /// From the old region's last block to the new one's first, by the blocks' times, in milliseconds.
     @Nullable public var gapMS: Int64?
@@ -66,25 +65,24 @@ public struct SwitchEndRequest: Codable, Hashable, Sendable {
     }
 }
 
-/// The blocks that a region had committed when another one had already gone on from an earlier block: the answer of
-/// `/v1/prodha/loss`.
+/// The answer of `/v1/prodha/loss`: committed blocks that were orphaned when another region took over.
 public struct LossDocument: Document {
     public var schemaVersion = SchemaVersion.current
     public var region: String
-    /// Null: this region was never overtaken.
+    /// Null if no region has superseded this one.
     @Nullable public var superseded: Superseded?
     /// Blocks of this region's log that the other region does not have, oldest first.
     public var blocks: [Block]
-    /// False: this region does not have the block that the other one went on from, so `blocks` are all that it may not have.
+    /// If false, this region lacks the other region's base, and `blocks` lists every block that may be orphaned.
     public var forkKnown: Bool
-    /// There are more than can be told, or some are no longer in the log.
+    /// True if the list reached its limit, or if some blocks are no longer in the log.
     public var truncated: Bool
 
     /// The region that overtook this one.
     public struct Superseded: Codable, Hashable, Sendable {
         public var by: String
         public var epoch: UInt64
-        /// The block that the other region went on from; null when it named none.
+        /// The block from which the other region continued, if it reported one.
         @Nullable public var base: BlockReference?
         /// The last block of this region.
         @Nullable public var head: BlockReference?

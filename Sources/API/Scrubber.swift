@@ -2,34 +2,33 @@
 import FoundationEssentials
 import Vocabulary
 
-/// Takes what must stay secret out of texts: passwords in URLs, bearer tokens, private keys, the values of words like
-/// `password` and `token`, and secrets that are known by heart.
+/// Removes secrets from text: passwords in URLs, bearer tokens, private keys, the values of names like `password` and
+/// `token`, and a given list of known secrets.
 ///
-/// Rather too much than too little: what stands between a `://` and the last `@` of the same word goes, and a private key
-/// in PEM without its end goes with all that follows. Doing it twice does what doing it once does.
+/// When in doubt it removes too much, such as everything between `://` and the last `@` of a word, or everything after
+/// an unterminated PEM key. Scrubbing is idempotent.
 public struct Scrubber: Sendable {
-    /// What stands in the place of a secret.
+    /// The text that replaces a secret.
     public static let mark = "***"
-    /// Shorter secrets that are known by heart are left alone where they stand alone, in bytes: they are words like any
-    /// other.
+    /// Known secrets with fewer bytes are not searched for, because they could be ordinary words.
     public static let shortestKnown = 8
 
     private let known: [[UInt8]]
 
-    /// - Parameter known: secrets, wherever they stand. Those shorter than `shortestKnown` are not looked for.
+    /// - Parameter known: secrets to remove wherever they appear.
     public init(known: [String] = []) {
-        // The longer first: one may be the beginning of another.
+        // Longest first, because one secret may be a prefix of another.
         self.known = known.map { Array($0.utf8) }.filter { $0.count >= Self.shortestKnown }
             .sorted { $0.count > $1.count }
     }
 
-    /// Whether what stands under this name is a secret: `PRODHA_TOKEN`, `api-key`. Not `token_file`.
+    /// Whether a value with this name is a secret. True for `PRODHA_TOKEN` and `api-key`, false for `token_file`.
     public static func isSecret(_ name: String) -> Bool { Scan.isSecretName(Array(name.utf8)[...]) }
 
     /// Takes time in proportion to the length of `text`.
     public func scrubbed(_ text: String) -> String {
         let bytes = Array(text.utf8)
-        // First of all: nothing that stands beside them may hide them.
+        // Known secrets go first, because a later pass could remove only a part of one.
         var clean = known.isEmpty ? bytes : withoutKnown(bytes)
         for pass in [Scan.Pass.forms, .places] {
             var scan = Scan(clean)
@@ -56,7 +55,7 @@ public struct Scrubber: Sendable {
 }
 
 extension JSONValue {
-    /// Without secrets in its texts, and without the texts that stand under a word like `password`.
+    /// Scrubs all strings, and masks those with a key like `password`.
     public func scrubbed(_ scrubber: Scrubber) -> JSONValue {
         switch self {
         case .null, .bool, .integer, .number: return self
@@ -75,12 +74,11 @@ extension JSONValue {
 }
 
 extension Document {
-    /// Without secrets.
-    /// - Throws: when what is left is no such document.
+    /// Returns the document without secrets. Throws if the result is no longer a valid document.
     public func scrubbed(_ scrubber: Scrubber) throws(MalformedDocument) -> Self {
         let written = json()
         let text = String(decoding: written, as: UTF8.self)
-        // Most have none. What is escaped in JSON is seen only when it has been read.
+        // Most documents have no secret. One with escapes must be decoded, because they could hide a secret.
         if !written.contains(UInt8(ascii: "\\")), scrubber.scrubbed(text) == text { return self }
         let clean: [UInt8]
         do {
@@ -96,36 +94,36 @@ extension Document {
 /// One pass over a text.
 private struct Scan {
     enum Pass {
-        /// Keys and tokens, which are secret by their form. They go before what could take a part of one.
+        /// Finds keys and tokens by their form. It runs first, because the other pass could remove only a part of one.
         case forms
-        /// What is secret by where it stands.
+        /// Finds secrets by their position: in a URL, or after a name like `password`.
         case places
     }
 
     private let input: [UInt8]
     private(set) var output: [UInt8] = []
-    /// The next byte to be looked at.
+    /// The position of the next byte.
     private var at = 0
-    /// The words before this place have been searched for passwords.
+    /// The text before this position has been searched for passwords in URLs, which keeps the scan linear.
     private var searched = 0
 
     init(_ input: [UInt8]) { self.input = input }
 
-    /// False: there was nothing to take out.
+    /// Returns whether anything was removed.
     mutating func run(_ pass: Pass) -> Bool {
         output.reserveCapacity(input.count)
         var isChanged = false
         while at < input.count {
             let byte = input[at]
-            let isTaken =
+            let isMasked =
                 switch (pass, byte) {
-                case (.forms, UInt8(ascii: "-")): takeKeyBlock()
-                case (.forms, UInt8(ascii: "P")): takePrivateKey()
-                case (.forms, UInt8(ascii: "5")): takeWIF()
-                case (.forms, UInt8(ascii: "b")), (.forms, UInt8(ascii: "B")): takeAuthorization()
+                case (.forms, UInt8(ascii: "-")): maskKeyBlock()
+                case (.forms, UInt8(ascii: "P")): maskPrivateKey()
+                case (.forms, UInt8(ascii: "5")): maskWIF()
+                case (.forms, UInt8(ascii: "b")), (.forms, UInt8(ascii: "B")): maskAuthorization()
                 default: false
                 }
-            if isTaken {
+            if isMasked {
                 isChanged = true
                 continue
             }
@@ -133,9 +131,9 @@ private struct Scan {
             at += 1
             switch (pass, byte) {
             case (.places, UInt8(ascii: ":")):
-                if takePassword() || takeValue() { isChanged = true }
+                if maskPassword() || maskValue() { isChanged = true }
             case (.places, UInt8(ascii: "=")):
-                if takeValue() { isChanged = true }
+                if maskValue() { isChanged = true }
             default: break
             }
         }
@@ -148,7 +146,7 @@ private struct Scan {
         case exact, anyCase
     }
 
-    /// - Parameter text: in lower case for any.
+    /// - Parameter text: must be lowercase for `.anyCase`.
     private func has(_ text: StaticString, at place: Int, _ letters: Letters = .exact) -> Bool {
         let count = text.utf8CodeUnitCount
         guard place + count <= input.count else { return false }
@@ -156,7 +154,7 @@ private struct Scan {
         return (0..<count).allSatisfy { input[place + $0] | ignored == text.utf8Start[$0] }
     }
 
-    /// Where a run of such bytes ends.
+    /// The position after the run of matching bytes that starts at `place`.
     private func end(from place: Int, while belongs: (UInt8) -> Bool) -> Int {
         var place = place
         while place < input.count, belongs(input[place]) { place += 1 }
@@ -166,7 +164,7 @@ private struct Scan {
     // MARK: - Secrets with a form of their own
 
     /// `-----BEGIN EC PRIVATE KEY-----` to the end of a whole END line, or of the text.
-    private mutating func takeKeyBlock() -> Bool {
+    private mutating func maskKeyBlock() -> Bool {
         guard let begin = endOfMark("-----BEGIN ", at: at) else { return false }
         put(Scrubber.mark)
         at = begin
@@ -180,7 +178,7 @@ private struct Scan {
         return true
     }
 
-    /// Where a line that begins so, and names a private key, ends.
+    /// The position after a PEM marker for a private key, or nil if none starts at `place`.
     private func endOfMark(_ beginning: StaticString, at place: Int) -> Int? {
         guard has(beginning, at: place) else { return nil }
         let label = place + beginning.utf8CodeUnitCount
@@ -192,7 +190,7 @@ private struct Scan {
     }
 
     /// `PVT_K1_...`
-    private mutating func takePrivateKey() -> Bool {
+    private mutating func maskPrivateKey() -> Bool {
         guard ["PVT_K1_", "PVT_R1_", "PVT_WA_"].contains(where: { has($0, at: at) }) else { return false }
         let end = end(from: at + 7, while: Self.isLetterOrDigit)
         guard end > at + 7 else { return false }
@@ -203,7 +201,7 @@ private struct Scan {
     }
 
     /// A private key as wallets import it: 51 characters that begin with 5H, 5J or 5K.
-    private mutating func takeWIF() -> Bool {
+    private mutating func maskWIF() -> Bool {
         guard at + 51 <= input.count, "HJK".utf8.contains(input[at + 1]),
             input[at..<at + 51].allSatisfy(Self.isBase58)
         else { return false }
@@ -213,7 +211,7 @@ private struct Scan {
     }
 
     /// `Bearer <token>`, `Basic <base64>`.
-    private mutating func takeAuthorization() -> Bool {
+    private mutating func maskAuthorization() -> Bool {
         let word = has("bearer", at: at, .anyCase) ? at + 6 : has("basic", at: at, .anyCase) ? at + 5 : at
         guard word > at else { return false }
         let start = end(from: word) { $0 == UInt8(ascii: " ") || $0 == UInt8(ascii: "\t") }
@@ -228,18 +226,18 @@ private struct Scan {
 
     // MARK: - URLs
 
-    /// Behind the colon of `scheme://user:password@host`. A lone user stays for AMQP, where it is one; elsewhere it may be
-    /// a token.
-    private mutating func takePassword() -> Bool {
+    /// Masks the password in `scheme://user:password@host`, starting after the first colon. A user without a password
+    /// may be a token, so it is masked too, except for AMQP.
+    private mutating func maskPassword() -> Bool {
         guard has("//", at: at), at >= 2, Self.isLetterOrDigit(input[at - 2]) else { return false }
         let start = at + 2
         guard start >= searched else { return false }
-        searched = end(from: start, while: Self.isOfWord)
+        searched = end(from: start, while: Self.isURLByte)
         guard let mark = input[start..<searched].lastIndex(of: UInt8(ascii: "@")) else { return false }
         let colon = input[start..<mark].firstIndex(of: UInt8(ascii: ":"))
         let user = input[start..<(colon ?? mark)]
-        // What looks like more than a name goes too.
-        let isName = user.count <= 48 && user.allSatisfy { Self.isOfName($0) || ".%".utf8.contains($0) }
+        // The user is masked too, unless it looks like a plain name.
+        let isName = user.count <= 48 && user.allSatisfy { Self.isNameByte($0) || ".%".utf8.contains($0) }
         var scheme = at - 1
         while scheme > 0, Self.isLetterOrDigit(input[scheme - 1]) { scheme -= 1 }
         let isAMQP = ["amqp", "amqps"].contains(String(decoding: input[scheme..<at - 1], as: UTF8.self).lowercased())
@@ -250,8 +248,8 @@ private struct Scan {
         return true
     }
 
-    /// Where a URL may go on. A `'` may stand in a password.
-    private static func isOfWord(_ byte: UInt8) -> Bool { byte > 0x20 && byte != 0x7f && !"\"<>`".utf8.contains(byte) }
+    /// Whether the byte can be part of a URL. A password may contain `'`.
+    private static func isURLByte(_ byte: UInt8) -> Bool { byte > 0x20 && byte != 0x7f && !"\"<>`".utf8.contains(byte) }
 
     // MARK: - Names and values
 
@@ -261,30 +259,30 @@ private struct Scan {
     ].map { Array($0.utf8) }
 
     static func isSecretName(_ name: ArraySlice<UInt8>) -> Bool {
-        // The shortest has five letters.
+        // The shortest of `secretNames` has five letters.
         guard name.count >= 5 else { return false }
         let letters = name.filter(isLetterOrDigit).map { isUpper($0) ? $0 | 0x20 : $0 }
         return secretNames.contains { letters.suffix($0.count) == $0[...] }
     }
 
-    /// Behind `name=`, `name: `, `"name":"`: the value goes, up to the quote that ends it, or as one word. All of the line
-    /// for `Authorization: Bearer x`.
-    private mutating func takeValue() -> Bool {
+    /// Masks the value after `name=`, `name: ` or `"name":"`, up to the closing quote or the end of the word. After
+    /// `Authorization:`, it masks the rest of the line.
+    private mutating func maskValue() -> Bool {
         let delimiter = at - 1
         func isQuote(_ byte: UInt8) -> Bool { "\"'\\".utf8.contains(byte) }
         var nameEnd = delimiter
         while nameEnd > 0, delimiter - nameEnd < 4, isQuote(input[nameEnd - 1]) { nameEnd -= 1 }
         var name = nameEnd
-        while name > 0, nameEnd - name < 64, Self.isOfName(input[name - 1]) { name -= 1 }
+        while name > 0, nameEnd - name < 64, Self.isNameByte(input[name - 1]) { name -= 1 }
         guard Self.isSecretName(input[name..<nameEnd]) else { return false }
-        // `/etc/prodha/operator.token: Permission denied`
+        // A file name is not a key: `/etc/prodha/operator.token: Permission denied`.
         if input[delimiter] == UInt8(ascii: ":"), name > 0, "./".utf8.contains(input[name - 1]) { return false }
         let start = end(from: at) { $0 == UInt8(ascii: " ") || isQuote($0) }
         let quote = start > at ? input[start - 1] : 0
         let isWholeLine = input[name..<nameEnd].suffix(13).map { $0 | 0x20 } == Array("authorization".utf8)
         let end: Int
         if quote == UInt8(ascii: "\"") || quote == UInt8(ascii: "'") {
-            // JSON within a JSON text: the quotes are escaped, too, and a backslash is the end.
+            // In JSON that is nested in a JSON string, the quotes are escaped, so a backslash ends the value.
             let isNested = start >= at + 2 && input[start - 2] == UInt8(ascii: "\\")
             end = endOfQuoted(from: start, quote, isNested: isNested)
         } else if isWholeLine {
@@ -312,7 +310,7 @@ private struct Scan {
         return min(place, input.count)
     }
 
-    private static func isOfName(_ byte: UInt8) -> Bool {
+    private static func isNameByte(_ byte: UInt8) -> Bool {
         isLetterOrDigit(byte) || byte == UInt8(ascii: "_") || byte == UInt8(ascii: "-")
     }
 

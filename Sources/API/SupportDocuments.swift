@@ -1,13 +1,13 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-// What a peer tells of itself to who has to find out what is wrong with it. Neither has a secret in it.
+// The diagnostic documents that `prodha bundle` collects. Neither contains secrets.
 
 /// The answer of `daemon_log`: the latest lines that the peer's process has logged.
 public struct DaemonLogDocument: Document {
     public var schemaVersion = SchemaVersion.current
     public var region: String
     public var peer: Int
-    /// Lines before these that are no longer kept.
+    /// The number of earlier lines that have been dropped.
     public var dropped: UInt64
     /// Oldest first.
     public var lines: [String]
@@ -25,9 +25,9 @@ public struct ConfigurationDocument: Document {
     public var schemaVersion = SchemaVersion.current
     public var region: String
     public var peer: Int
-    /// The path of the file that it came from, as it was given.
+    /// The path of the configuration file, as it was given.
     public var file: String
-    /// In the form of the file.
+    /// Has the same structure as the file.
     public var configuration: [String: JSONValue]
 
     public init(region: String, peer: Int, file: String, configuration: [String: JSONValue]) {

@@ -1,6 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 //
-// The two calls of EOSIO-Taurus's plugin, whose answers scripts of its users read: exactly these fields.
+// The answers of the routes taken from EOSIO-Taurus. Existing scripts read them, so they have exactly these members.
 
 /// The answer of `get_info`.
 public struct GetInfoDocument: Document {

@@ -2,13 +2,15 @@
 
 import Vocabulary
 
-extension RegionSwitch {
-    /// How far the old region is, from its state alone.
-    enum Place { case running, stopped, handedOver, restarted, foreign }
+// The decision table of a switch: which move follows from the states of the two regions.
 
-    func place(of region: RegionFacts) -> Place {
+extension RegionSwitch {
+    /// How far the switch has taken the old region. `foreign` is a state that this switch cannot have caused.
+    enum Progress { case running, stopped, handedOver, restarted, foreign }
+
+    func progress(of region: RegionFacts) -> Progress {
         if region.activatedEpoch > record.fromExpects { return .restarted }
-        switch region.standing {
+        switch region.activity {
         case .active: return .running
         case .standby where region.epoch == Self.after(record.fromExpects): return .stopped
         case .activating where region.epoch == Self.after(Self.after(record.fromExpects)): return .handedOver
@@ -16,32 +18,32 @@ extension RegionSwitch {
         }
     }
 
-    /// What the regions' states ask for. Changes nothing but what can no longer change: that there is no way back.
+    /// Chooses the next move from the regions' states. It changes the goal only once the result is irreversible.
     mutating func decide() -> Move {
-        if isHistory {
-            switch said {
-            case .done?: return .end(.done(witnessed: false, gapMS: nil, words: "\(record.to) was active"))
+        if isResultHidden {
+            switch loggedResult {
+            case .done?: return .end(.done(witnessed: false, gapMS: nil, summary: "\(record.to) was active"))
             case .rolledBack?: return .end(.rolledBack(why: reason ?? ""))
             default: return overtaken()
             }
         }
-        if let to, to.activatedEpoch > record.toExpects, to.standing == .active {
-            // By another switch than this one, which stands in no log.
+        if let to, to.activatedEpoch > record.toExpects, to.activity == .active {
+            // This switch was never seen in a log, so a different one activated the region.
             if wasOpen.isEmpty, !isOpen(to) {
                 return isBegun ? overtaken() : .end(.refused(why: "\(to.sentence): somebody else has switched"))
             }
-            if !isOver {
+            if !isIrreversible {
                 goal = .forward
-                isOver = true
+                isIrreversible = true
                 phaseSince = nil
             }
-            return settle(to)
+            return finish(to)
         }
-        if let from, place(of: from) == .restarted { return settleBack(from) }
-        if fromIsLost { return decideAlone() }
+        if let from, progress(of: from) == .restarted { return finishRollback(from) }
+        if fromIsLost { return decideForced() }
         if let to, to.activatedEpoch > record.toExpects { return overtaken() }
         guard let from else { return .wait(.look) }
-        if place(of: from) == .running, isTaken(from) {
+        if progress(of: from) == .running, hasOtherSwitch(from) {
             return .end(.refused(why: "another switch runs in \(from.name): \(from.openSwitch?.id ?? "")"))
         }
         return goal == .forward ? goForward(from) : goBack(from)
@@ -52,12 +54,12 @@ extension RegionSwitch {
         if to.epoch != record.toExpects {
             return .turnBack("\(to.sentence), not \(record.toExpects): somebody else changed it")
         }
-        if to.standing != .standby { return .turnBack("\(to.sentence), not standby") }
-        if isTaken(to) { return .turnBack("another switch runs in \(to.name): \(to.openSwitch?.id ?? "")") }
+        if to.activity != .standby { return .turnBack("\(to.sentence), not standby") }
+        if hasOtherSwitch(to) { return .turnBack("another switch runs in \(to.name): \(to.openSwitch?.id ?? "")") }
         if let theirs = to.head?.blockNum, let ours = from.head?.blockNum, theirs > ours {
             return .turnBack("\(to.name) has block \(theirs), and \(from.name) has \(ours) only")
         }
-        switch place(of: from) {
+        switch progress(of: from) {
         case .running:
             if from.epoch != record.fromExpects {
                 return .turnBack("\(from.sentence), not \(record.fromExpects): somebody else changed it")
@@ -81,71 +83,72 @@ extension RegionSwitch {
     }
 
     private func goBack(_ from: RegionFacts) -> Move {
-        switch place(of: from) {
-        // Not begun; and what is on its way to begin it is refused at another epoch.
+        switch progress(of: from) {
+        // The switch has not begun, or the epoch has changed so that a delayed `begin` will be refused.
         case .running where !isBegun || !isOpen(from) && from.epoch > record.fromExpects:
             return .end(.refused(why: reason ?? ""))
         case .running:
-            // Every change names the switch, so that a late one does nothing to the next; so it is begun to be closed.
+            // Every change must name an open switch, so that a delayed one cannot affect the next switch. A rollback
+            // therefore opens the switch first.
             return isOpen(from) ? restart(from) : send(.begin, .from, .begin(record))
         case .stopped, .handedOver:
             if !isOpen(from) { return overtaken() }
-            if place(of: from) == .stopped { return restart(from) }
+            if progress(of: from) == .stopped { return restart(from) }
             guard let to else { return .wait(.seal) }
             if to.epoch > record.toExpects { return restart(from) }
-            return to.standing == .active || isTaken(to) ? overtaken() : seal(to)
+            return to.activity == .active || hasOtherSwitch(to) ? overtaken() : seal(to)
         case .restarted, .foreign:
             return overtaken()
         }
     }
 
-    /// The old region is active again, or was since: no request of the way forward to it can be carried out.
-    private mutating func settleBack(_ from: RegionFacts) -> Move {
+    /// Finishes a rollback. The old region has been reactivated, so it refuses all remaining forward requests.
+    private mutating func finishRollback(_ from: RegionFacts) -> Move {
         goal = .back
         guard let to else { return .wait(.closeBack) }
-        // What is on its way to the new region is refused from now on, too.
-        if isBegun, to.epoch == record.toExpects, to.standing != .active, !isTaken(to) { return seal(to) }
+        // Make the new region refuse delayed requests, too.
+        if isBegun, to.epoch == record.toExpects, to.activity != .active, !hasOtherSwitch(to) { return seal(to) }
         let why = reason ?? "it was rolled back from elsewhere"
         for (side, region) in [(Side.from, from), (.to, to)] where isOpen(region) { return end(.closeBack, side, why) }
         return .end(isBegun ? .rolledBack(why: why) : .refused(why: "\(from.sentence), and was activated since"))
     }
 
-    /// The new region is active.
-    private func settle(_ to: RegionFacts) -> Move {
+    /// Finishes the switch once the new region is active.
+    private func finish(_ to: RegionFacts) -> Move {
         if !fromIsLost {
             guard let from else { return .wait(.standDown) }
-            switch from.standing {
-            // It stops by itself once it hears of the new region, or the new one does.
+            switch from.activity {
+            // One of the two regions stops by itself as soon as it hears from the other.
             case .active: return .wait(.standDown)
             case .activating where isOpen(from):
                 return deactivate(from, to: .standby, step: .standDown)
             case .activating, .unknown: return overtaken()
-            // As it stood before it handed over; or it never did, and must not now.
-            case .standby where place(of: from) == .stopped && isOpen(from):
+            // Either the reading predates the handover, or the handover never happened and must be fenced off.
+            case .standby where progress(of: from) == .stopped && isOpen(from):
                 return send(.standDown, .from, .seal(expects: from.epoch, switchID: record.id))
             case .standby: break
             }
         }
         let isWitnessed = to.witnessed.map { $0.blockNum > to.base?.blockNum ?? 0 } ?? false
-        if isOpen(to), !isWitnessed, !isUnproved, !to.isPaused { return .wait(.prove) }
-        let words = isWitnessed ? "\(to.name) produces" : "\(to.name) is active; that it produces was not seen"
-        if !fromIsLost, let from, isOpen(from) { return end(.close, .from, words, gapMS: to.gapMS) }
-        if isOpen(to) { return end(.close, .to, words, gapMS: to.gapMS) }
-        return .end(.done(witnessed: isWitnessed, gapMS: to.gapMS, words: words))
+        if isOpen(to), !isWitnessed, !isProofOverdue, !to.isPaused { return .wait(.prove) }
+        let summary = isWitnessed ? "\(to.name) produces" : "\(to.name) is active; that it produces was not seen"
+        if !fromIsLost, let from, isOpen(from) { return end(.close, .from, summary, gapMS: to.gapMS) }
+        if isOpen(to) { return end(.close, .to, summary, gapMS: to.gapMS) }
+        return .end(.done(witnessed: isWitnessed, gapMS: to.gapMS, summary: summary))
     }
 
-    /// The old region cannot be reached.
-    private func decideAlone() -> Move {
+    /// Chooses the next move when the old region is unreachable.
+    private func decideForced() -> Move {
         guard let to else { return .wait(.look) }
-        // It was active, and is no longer: only the logs are left to be told.
+        // The new region was activated, and has been stopped since.
         if to.activatedEpoch > record.toExpects, goal == .forward { return overtaken() }
-        // A region that is active must not be stopped by the seal; and what activates it again does no harm.
-        let isSealed = to.epoch > record.toExpects || to.standing == .active
+        // Sealing would stop an active region, and a delayed activation cannot harm one.
+        let isSealed = to.epoch > record.toExpects || to.activity == .active
         switch goal {
         case .forward:
-            if to.standing == .active { return .turnBack("\(to.sentence) already") }
+            if to.activity == .active { return .turnBack("\(to.sentence) already") }
             if isSealed { return .turnBack("\(to.sentence), not \(record.toExpects): somebody else changed it") }
-            if isTaken(to) { return .turnBack("another switch runs in \(to.name): \(to.openSwitch?.id ?? "")") }
+            if hasOtherSwitch(to) { return .turnBack("another switch runs in \(to.name): \(to.openSwitch?.id ?? "")") }
             if !isOpen(to) { return send(.begin, .to, .begin(record)) }
             return send(
                 .activate, .to,
@@ -153,15 +156,15 @@ extension RegionSwitch {
                     expects: record.toExpects, epoch: Limits.forcedEpoch(above: highest),
                     base: forcedBase ?? lastBlock, force: true, switchID: record.id))
         case .back:
-            if !isBegun || isTaken(to) { return .end(.refused(why: reason ?? "")) }
+            if !isBegun || hasOtherSwitch(to) { return .end(.refused(why: reason ?? "")) }
             if !isSealed { return seal(to) }
             let why = reason ?? ""
             if isOpen(to) { return end(.closeBack, .to, why) }
             if record.kind == .forced { return .end(.rolledBack(why: why)) }
             return .end(
                 .halfway(
-                    why: why, stands: "\(to.sentence) and sealed; \(record.from) was not asked",
-                    todo: "once it can be asked: failover --rollback"))
+                    why: why, states: "\(to.sentence) and sealed; \(record.from) was not asked",
+                    remedy: "once it can be asked: failover --rollback"))
         }
     }
 
@@ -182,8 +185,8 @@ extension RegionSwitch {
             ? send(.seal, .to, .seal(expects: to.epoch, switchID: record.id)) : send(.begin, .to, .begin(record))
     }
 
-    private func end(_ step: Step, _ side: Side, _ words: String, gapMS: Int64? = nil) -> Move {
-        send(step, side, .end(id: record.id, step == .close ? .done : .rolledBack, words: words, gapMS: gapMS))
+    private func end(_ step: Step, _ side: Side, _ summary: String, gapMS: Int64? = nil) -> Move {
+        send(step, side, .end(id: record.id, step == .close ? .done : .rolledBack, summary: summary, gapMS: gapMS))
     }
 
     private func send(_ step: Step, _ side: Side, _ change: SwitchRequest.Change) -> Move {
@@ -196,23 +199,23 @@ extension RegionSwitch {
     private func overtaken() -> Move {
         .end(
             .overtaken(
-                stands: stands,
-                todo:
+                states: states,
+                remedy:
                     "see the history of both; if none is active: failover --region R --accept-loss activates the right "
                     + "one, R; then failover --rollback closes what is still open"))
     }
 
     func stuck(_ why: String) -> Ending {
         if !isBegun { return .refused(why: why) }
-        let todo =
+        let remedy =
             if fromIsLost { "once \(record.to) can be asked: failover --resume or --rollback" } else {
                 "once both can be asked: failover --resume or --rollback, from anywhere"
             }
-        return .halfway(why: why, stands: stands, todo: todo)
+        return .halfway(why: why, states: states, remedy: remedy)
     }
 
-    /// What is known of both regions.
-    var stands: String {
+    /// Describes the last known state of both regions.
+    var states: String {
         [(Side.from, from), (.to, to)].map { side, region in
             guard let region else { return "\(name(of: side)) is not known" }
             return region.sentence + (silence[side] == nil ? "" : " as far as is known")
@@ -222,20 +225,20 @@ extension RegionSwitch {
 
     func name(of side: Side) -> String { side == .from ? record.from : record.to }
 
-    /// Something of this switch may be in a log, or on its way there.
+    /// True if a request of this switch may be in a log or in flight.
     private var isBegun: Bool { !wasOpen.isEmpty || hasSent }
 
-    /// It is ended, and both regions were activated since it began: how it ended is not to be seen in them.
-    private var isHistory: Bool {
+    /// True if the switch is closed and both regions were activated since it began, so their states hide its result.
+    private var isResultHidden: Bool {
         guard !fromIsLost, let from, let to, !isOpen(from), !isOpen(to) else { return false }
-        return place(of: from) == .restarted && to.activatedEpoch > record.toExpects
+        return progress(of: from) == .restarted && to.activatedEpoch > record.toExpects
     }
 
     private func isOpen(_ region: RegionFacts) -> Bool { region.openSwitch?.id == record.id }
 
-    /// Another switch runs there.
-    private func isTaken(_ region: RegionFacts) -> Bool { region.openSwitch != nil && !isOpen(region) }
+    /// True if a different switch is open in the region.
+    private func hasOtherSwitch(_ region: RegionFacts) -> Bool { region.openSwitch != nil && !isOpen(region) }
 
-    /// Stays the same at the top, where the region refuses it.
+    /// The next epoch. It saturates at the maximum, which every region refuses.
     static func after(_ epoch: UInt64) -> UInt64 { epoch == .max ? epoch : epoch + 1 }
 }

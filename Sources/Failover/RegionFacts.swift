@@ -2,20 +2,20 @@
 
 import Vocabulary
 
-// The layer Failover: how the active role goes from one region to another. Values without I/O, clock or chance: what
-// the regions say and the time go in, the next request comes out. `RegionSwitch` is the engine. Imports Vocabulary alone.
+// Failover moves the active role from one region to another, without I/O, clocks or randomness. The regions' states and
+// the time go into `RegionSwitch`, and the next request comes out. This file has the inputs.
 
-/// Of the two regions of a switch: the one that was active, and the one that is to be.
+/// The old or the new region of a switch.
 public enum Side: Hashable, Sendable { case from, to }
 
-/// How the nodeos of a region's peers stand; asked for in the new region only.
+/// The state of the new region's nodeos instances.
 public enum Chain: Hashable, Sendable {
     /// No peer of the region has a nodeos: there is nothing to wait for.
     case none
-    /// Too few of them could be asked.
+    /// Too few nodeos answered.
     case unknown
-    /// `behind`: how many blocks the head of the old region is above what a quorum of them has. `holders`: how many of
-    /// them hold the block `of`, by number and id. `needed`: how many must.
+    /// A quorum of the nodeos is `behind` blocks below the old region's head. `holders` of them have the block `of`,
+    /// and `needed` must have it.
     case nodeos(behind: UInt32, holders: Int, of: BlockReference?, needed: Int)
 
     /// Whether the nodeos are close enough to the old region's head for that region to stop.
@@ -37,33 +37,33 @@ public enum Chain: Hashable, Sendable {
     }
 }
 
-/// How a region stands, from the leader of its group, while it holds the lease: what was committed before it was asked
-/// is in it. Older ones do no harm, but may lead to an ending that does not know how the logs stand.
+/// A region's state as its leader reports it while holding the lease, so it includes every earlier commit. Stale facts
+/// are safe, but the reported ending may then not match the logs.
 public struct RegionFacts: Hashable, Sendable {
     public var name: String
     /// Grows with every change of the region's state.
     public var epoch: UInt64
-    public var standing: RegionActivity
+    public var activity: RegionActivity
     public var isPaused: Bool
-    /// The epoch at which it became active last; 0: it never was.
+    /// The epoch of the last activation, or 0 if there was none.
     public var activatedEpoch: UInt64
     public var head: BlockReference?
-    /// The block that it went on from when it became active last, where one was named.
+    /// The block from which the last activation continued, if known.
     public var base: BlockReference?
     public var openSwitch: OpenSwitch?
     public var chain = Chain.unknown
-    /// The lowest block above `base` that a peer which does not lead has been seen to have.
+    /// The lowest block above `base` that was seen on a follower.
     public var witnessed: BlockReference?
     /// The time between the slots of `base` and the next block, once a follower has that block.
     public var gapMS: Int64?
 
     public init(
-        name: String, epoch: UInt64, standing: RegionActivity, isPaused: Bool, activatedEpoch: UInt64,
+        name: String, epoch: UInt64, activity: RegionActivity, isPaused: Bool, activatedEpoch: UInt64,
         head: BlockReference?, openSwitch: OpenSwitch?
     ) {
         self.name = name
         self.epoch = epoch
-        self.standing = standing
+        self.activity = activity
         self.isPaused = isPaused
         self.activatedEpoch = activatedEpoch
         self.head = head
@@ -71,12 +71,12 @@ public struct RegionFacts: Hashable, Sendable {
     }
 
     /// "east is standby at epoch 7"
-    var sentence: String { "\(name) is \(standing) at epoch \(epoch)" }
+    var sentence: String { "\(name) is \(activity) at epoch \(epoch)" }
 }
 
-/// What came of asking a region how it stands. It may be old by the time that it is used.
+/// The result of reading a region's state. It may be stale by the time it is used.
 public enum Reading: Hashable, Sendable {
     case facts(RegionFacts)
-    /// Nobody answered who could know; why.
+    /// No leader answered, for the given reason.
     case silent(String)
 }

@@ -2,52 +2,51 @@
 
 import Vocabulary
 
-/// A switch of the active role between two regions, seen through by whoever has its record.
+/// The engine that moves the active role from one region to another. Anyone with the switch record can run it.
 ///
-/// It looks at how both regions stand, not at what it was answered: so it makes no difference whether an answer was
-/// lost, whether another engine works at the same switch, or whether this one was just made from the record in a log.
-/// Why it is safe:
-/// - An epoch names one state of its region. Every request expects the epoch of the state that it was decided on, so it
-///   does nothing once anything else has happened.
-/// - The new region is activated only when the old one was seen activating, and expects `toExpects`. Who raises the new
-///   region's epoch (the seal) has refused every activation of this switch, also those still on their way.
-/// - The way back ends with the old region active at a new epoch, even if it was never stopped: then every request of
-///   the way forward is refused.
+/// It decides from the regions' states and not from the replies to its requests. A lost reply, a second engine on the
+/// same switch, or a restart from the logged record therefore makes no difference. It is safe because:
+/// - An epoch identifies one state of a region. Every request expects the epoch on which it was decided, so it has no
+///   effect after any other change.
+/// - The new region is activated only after the old one was seen `activating`, and only at `toExpects`. Raising the new
+///   region's epoch (sealing) fences off every activation of this switch, including those in flight.
+/// - A rollback leaves the old region active at a new epoch, even if it never stopped. All forward requests are refused
+///   from then on.
 public struct RegionSwitch: Sendable {
     public let record: SwitchRecord
-    /// The old region cannot be reached: only the new one is asked and told.
+    /// The old region is unreachable, so only the new one is read and changed.
     public let fromIsLost: Bool
     public internal(set) var goal: Goal
-    /// What is being done, and since when; nil before the first `next`.
+    /// The current step, and when it started. Nil before the first call of `next`.
     public private(set) var step: Step?
     private var since: Int64 = 0
-    /// Why it goes back.
+    /// Why the switch is being rolled back.
     public private(set) var reason: String?
-    /// As they were seen last, each at its highest epoch.
+    /// The most recent state of each region.
     public private(set) var from: RegionFacts?
     public private(set) var to: RegionFacts?
 
-    /// The block that a lost region is taken over from; nil: its last one if it is known to have stopped, else the new
-    /// region's head.
+    /// The block from which a forced switch continues. If nil, it is the old region's last block if that region is
+    /// known to have stopped, and otherwise the new region's head.
     let forcedBase: BlockReference?
     /// The highest epoch known of any region.
     var highest: UInt64
-    /// Of a side that is silent, or says what was overtaken already: why it cannot be asked now.
+    /// Why a region's current state is unknown: it did not answer, or its answer was stale.
     var silence: [Side: String] = [:]
-    /// Where the switch was seen open.
+    /// The regions in which the switch was seen open.
     var wasOpen: Set<Side> = []
-    /// What this engine has told the logs of the end.
-    var said: SwitchResult?
+    /// The result that this engine has sent to the logs.
+    var loggedResult: SwitchResult?
     var hasSent = false
-    /// The new region has been active: there is no way back.
-    var isOver = false
+    /// The new region has been active, so a rollback is no longer possible.
+    var isIrreversible = false
     /// No block of the new region was seen in time.
-    var isUnproved = false
+    var isProofOverdue = false
     private var sent: (request: SwitchRequest, at: Int64)?
     private var refusal: String?
     /// Why the present step's request was not carried out yet.
     private var delay: String?
-    /// When it began to go forward, to go back, or to finish.
+    /// When the current phase started: going forward, rolling back, or finishing.
     var phaseSince: Int64?
     private var stoppedAt: Int64?
     private var ending: Ending?
@@ -59,8 +58,9 @@ public struct RegionSwitch: Sendable {
         case end(Ending)
     }
 
-    /// To begin a switch, with a new record, or to go on with one that is open in a log. `fromIsLost`: a planned one is
-    /// gone on with as a forced one. `known`: the highest epoch heard of, of any region.
+    /// Begins a switch, or resumes one that is open in a log.
+    /// - Parameter fromIsLost: continues a planned switch as a forced one.
+    /// - Parameter known: the highest known epoch of any region.
     public init(
         _ record: SwitchRecord, goal: Goal = .forward, fromIsLost: Bool = false, known: UInt64 = 0,
         forcedBase: BlockReference? = nil
@@ -75,35 +75,35 @@ public struct RegionSwitch: Sendable {
 
     /// The last block of the old region, once it has stopped: the new region's nodeos must hold it.
     public var lastBlock: BlockReference? {
-        guard let from, place(of: from) == .stopped || place(of: from) == .handedOver else { return nil }
+        guard let from, progress(of: from) == .stopped || progress(of: from) == .handedOver else { return nil }
         return from.head
     }
 
-    /// The operator wants the old region back. Once the new one is active this has no effect.
+    /// Starts a rollback. Has no effect once the new region is active.
     public mutating func rollBack(because why: String = "the operator asked for it") {
-        if goal == .forward, !isOver { turnBack(why) }
+        if goal == .forward, !isIrreversible { turnBack(why) }
     }
 
-    /// The request was refused, and would be again. Not for what the next reading tells more truly: `epoch_changed`,
-    /// `not_leader`, `busy`, no answer.
+    /// Reports a permanent refusal. Do not call it for `epoch_changed`, `not_leader`, `busy` or a missing reply, which
+    /// the next reading resolves.
     public mutating func refused(_ request: SwitchRequest, because why: String) {
         refusal = "\(request.region) refused to \(request.step.rawValue): \(why)"
         if let refusal { rollBack(because: refusal) }
     }
 
-    /// The request was refused, and is tried again.
-    public mutating func putOff(_ request: SwitchRequest, because why: String) {
+    /// Reports a temporary refusal. The request will be retried.
+    public mutating func postponed(_ request: SwitchRequest, because why: String) {
         delay = "\(request.region) does not \(request.step.rawValue) yet: \(why)"
     }
 
-    /// What to do, with both regions read after the latest request was answered or given up. `now`: in milliseconds,
-    /// never less than before.
+    /// Returns what to do next. Both regions must have been read after the last request was answered or timed out.
+    /// - Parameter now: monotonic time in milliseconds.
     public mutating func next(from readingOfFrom: Reading, to readingOfTo: Reading, at now: Int64) -> Directive {
         if let ending { return .ended(ending) }
-        take(readingOfFrom, of: .from)
-        take(readingOfTo, of: .to)
+        observe(readingOfFrom, of: .from)
+        observe(readingOfTo, of: .to)
         if stoppedAt == nil, lastBlock != nil { stoppedAt = now }
-        // Ends, since it turns back once at most.
+        // The loop ends because the switch turns back at most once.
         while true {
             let move = decide()
             let (step, request): (Step, SwitchRequest?)
@@ -118,10 +118,10 @@ public struct RegionSwitch: Sendable {
             case .send(let what): (step, request) = (what.step, what)
             }
             if step != self.step { (self.step, since, delay) = (step, now, nil) }
-            if let why = lateness(at: now) {
-                if isOver, step == .prove {
-                    isUnproved = true
-                } else if goal == .forward, !isOver {
+            if let why = timeout(at: now) {
+                if isIrreversible, step == .prove {
+                    isProofOverdue = true
+                } else if goal == .forward, !isIrreversible {
                     turnBack(why)
                 } else {
                     let ending = stuck(why)
@@ -130,19 +130,19 @@ public struct RegionSwitch: Sendable {
                 }
                 continue
             }
-            let isUnderWay = sent.map { $0.request == request && now - $0.at < Limits.againMS } ?? false
+            let isUnderWay = sent.map { $0.request == request && now - $0.at < Limits.retryMS } ?? false
             guard let request, silence[request.to] == nil, !isUnderWay else {
                 return .wait(until: min(now + Limits.pauseMS, since + step.limitMS), for: step)
             }
             (sent, hasSent) = ((request, now), true)
-            if case .end(_, let outcome, _, _) = request.change { said = outcome }
+            if case .end(_, let outcome, _, _) = request.change { loggedResult = outcome }
             return .send(request)
         }
     }
 
-    /// Only what is newer than what is known: an epoch names one state, and while the one stands at which the switch
-    /// began, the switch is not ended.
-    private mutating func take(_ reading: Reading, of side: Side) {
+    /// Stores a reading unless it is stale. It is stale if its epoch is below a known one, or if it lacks the switch
+    /// that was already seen open at the initial epoch, at which a switch cannot have ended.
+    private mutating func observe(_ reading: Reading, of side: Side) {
         guard case .facts(let facts) = reading else {
             if case .silent(let why) = reading { silence[side] = why }
             return
@@ -150,9 +150,9 @@ public struct RegionSwitch: Sendable {
         let known = side == .from ? from : to
         let began = side == .from ? record.fromExpects : record.toExpects
         let isOurs = facts.openSwitch?.id == record.id
-        let mayBeEnded = side == .to && facts.standing == .active
-        let isOld = facts.epoch == began && wasOpen.contains(side) && !isOurs && !mayBeEnded
-        guard facts.epoch >= max(known?.epoch ?? 0, began), !isOld else {
+        let mayBeEnded = side == .to && facts.activity == .active
+        let isStale = facts.epoch == began && wasOpen.contains(side) && !isOurs && !mayBeEnded
+        guard facts.epoch >= max(known?.epoch ?? 0, began), !isStale else {
             silence[side] = "it says how it stood before, at epoch \(facts.epoch)"
             return
         }
@@ -167,22 +167,22 @@ public struct RegionSwitch: Sendable {
         (step, phaseSince) = (nil, nil)
     }
 
-    /// Why the present step is not tried any longer.
-    private mutating func lateness(at now: Int64) -> String? {
+    /// Returns a description if the step, the production gap or the phase has exceeded its time limit.
+    private mutating func timeout(at now: Int64) -> String? {
         guard let step else { return nil }
         let phase = phaseSince ?? now
         phaseSince = phase
         if now - since >= step.limitMS {
             return "\(step.rawValue) was not done within \(step.limitMS / 1_000) s" + trouble
         }
-        if goal == .forward, !isOver, let stoppedAt, now - stoppedAt >= Limits.gapMS {
+        if goal == .forward, !isIrreversible, let stoppedAt, now - stoppedAt >= Limits.gapMS {
             return "\(record.to) was not active within \(Limits.gapMS / 1_000) s after \(record.from) had stopped"
                 + trouble
         }
         return now - phase >= Limits.phaseMS ? "it took longer than \(Limits.phaseMS / 1_000) s" + trouble : nil
     }
 
-    /// Who is silent, and what was refused.
+    /// Lists unreachable regions and refused requests, as the suffix of a message.
     private var trouble: String {
         let silent = silence.map { side, why in "\(name(of: side)) cannot be asked (\(why))" }.sorted()
         return (silent + [refusal, delay].compactMap { $0 }).map { "; " + $0 }.joined()

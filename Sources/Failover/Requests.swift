@@ -2,32 +2,33 @@
 
 import API
 
+// The outputs of `RegionSwitch`: the requests that it sends, and how it ends.
+
 public enum Goal: Hashable, Sendable {
     /// The new region becomes active.
     case forward
-    /// The old region goes on.
+    /// The old region stays or becomes active.
     case back
 }
 
-/// A request to the leader of a region. All that change a region's state do so only at the epoch that they expect.
+/// A request to a region's leader. A change of the region's state applies only at the expected epoch.
 public struct SwitchRequest: Hashable, Sendable {
     public var step: Step
     public var to: Side
     public var region: String
-    /// Names it; one that comes again under the same name is not carried out again.
+    /// The idempotency key: a region carries out each operation at most once.
     public var operation: String
     public var change: Change
 
-    /// `switchID`: the switch that the change is a step of; nothing is done unless it is open in that region.
+    /// A change with a `switchID` is refused unless that switch is open in the region.
     public enum Change: Hashable, Sendable {
         case begin(SwitchRecord)
         case deactivate(RegionActivity, expects: UInt64, epoch: UInt64, switchID: String)
-        /// `region/deactivate` to standby with `renew`: only the epoch grows, so that what expects the one before is
-        /// refused.
+        /// Raises the epoch of a standby region, which fences off all requests that expect the previous one.
         case seal(expects: UInt64, switchID: String)
-        /// `region/activate` with `renew`. `base`: the block to go on from; nil: the region's own head.
+        /// The region continues from `base`, or from its own head if that is nil.
         case activate(expects: UInt64, epoch: UInt64, base: BlockReference?, force: Bool, switchID: String)
-        case end(id: String, SwitchResult, words: String, gapMS: Int64?)
+        case end(id: String, SwitchResult, summary: String, gapMS: Int64?)
     }
 
     /// The block from which an activation continues. The caller fetches its bytes for `call`.
@@ -46,34 +47,33 @@ public struct SwitchRequest: Hashable, Sendable {
                 expects: expects, epoch: epoch, base: packedBase.map { Hex.encode($0) }, switch: id, renew: true,
                 force: isForced ? true : nil, givenUp: isForced ? givenUp : nil)
             return ("activate", body)
-        case .end(let id, let result, let words, let gapMS):
-            let line = printable(words, limit: 500).cut(toBytes: OperatorAct.longestReason)
+        case .end(let id, let result, let summary, let gapMS):
+            let line = printable(summary, limit: 500).cut(toBytes: OperatorAct.longestReason)
             return ("switch/end", SwitchEndRequest(id: id, result: result, words: line, gapMS: gapMS))
         }
     }
 }
 
-/// What to do now.
+/// What the driver of a `RegionSwitch` must do next.
 public enum Directive: Hashable, Sendable {
-    /// Send it, wait for its answer for a second or so, whatever it is read both regions, and call `next` again.
+    /// Send the request and wait briefly for the reply. Whatever it is, read both regions and call `next` again.
     case send(SwitchRequest)
     /// Read both regions and call `next` again, by then at the latest.
     case wait(until: Int64, for: Step)
     case ended(Ending)
 }
 
-/// How it ended, in words for the operator.
+/// How a switch ended, with texts for the operator.
 public enum Ending: Hashable, Sendable {
-    /// The new region is active, the old one is not. `witnessed`: a block of the new region was seen on a peer that
-    /// does not lead. `gapMS`: from the old region's last block to the new one's first, by the blocks' times.
-    case done(witnessed: Bool, gapMS: Int64?, words: String)
-    /// The old region was made active again, or, forced, the new one stays as it was. Nothing of this switch can come
-    /// later.
+    /// Only the new region is active. `witnessed` tells whether one of its blocks was seen on a follower. `gapMS` is
+    /// the time between the slots of the old region's last block and the new region's first.
+    case done(witnessed: Bool, gapMS: Int64?, summary: String)
+    /// The old region is active again, or a forced switch left the new one unchanged. No delayed request can apply.
     case rolledBack(why: String)
     /// Nothing was begun.
     case refused(why: String)
-    /// It is not over and goes no further by itself. It can be resumed and rolled back, from anywhere.
-    case halfway(why: String, stands: String, todo: String)
-    /// Somebody else changed the regions in a way that is not of this switch; it is left as it is.
-    case overtaken(stands: String, todo: String)
+    /// The switch is open and stuck. It can be resumed or rolled back from any machine.
+    case halfway(why: String, states: String, remedy: String)
+    /// Someone else changed the regions, so the switch is left as it is.
+    case overtaken(states: String, remedy: String)
 }

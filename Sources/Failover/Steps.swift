@@ -14,19 +14,19 @@ public enum Step: String, CaseIterable, Hashable, Sendable {
     case standDown = "stand down"
     case prove
     case close
-    /// Of the way back.
+    /// This step and the following ones belong to a rollback.
     case seal
     case restart
     case closeBack = "close again"
 
-    /// Those of the way forward. `fromIsLost`: the old region cannot be reached.
+    /// The steps of a switch that succeeds.
     public static func plan(fromIsLost: Bool) -> [Step] {
         fromIsLost
             ? [.look, .begin, .activate, .prove, .close]
             : [.look, .begin, .catchUp, .stop, .hold, .handOver, .activate, .standDown, .prove, .close]
     }
 
-    /// For how long it is tried.
+    /// The step's time limit.
     public var limitMS: Int64 {
         switch self {
         case .look, .begin, .stop, .hold, .handOver, .activate, .close: 5_000
@@ -36,8 +36,8 @@ public enum Step: String, CaseIterable, Hashable, Sendable {
         }
     }
 
-    /// `fromIsLost`: only the new region is asked and told.
-    public func does(_ record: SwitchRecord, fromIsLost: Bool) -> String {
+    /// Describes the step for the plan and the progress output.
+    public func action(_ record: SwitchRecord, fromIsLost: Bool) -> String {
         let (old, new) = (record.from, record.to)
         let leaders = fromIsLost ? "the leader of \(new) how it stands" : "the leaders of both regions how they stand"
         let logs = fromIsLost ? "the log of \(new)" : "the logs of both regions"
@@ -58,7 +58,7 @@ public enum Step: String, CaseIterable, Hashable, Sendable {
         }
     }
 
-    /// What happens when it fails or is late.
+    /// Describes what happens if the step fails or times out.
     public func wayBack(_ record: SwitchRecord) -> String {
         switch self {
         case .look: "nothing has been begun"
@@ -71,21 +71,22 @@ public enum Step: String, CaseIterable, Hashable, Sendable {
     }
 }
 
+/// The bounds of a switch, apart from the time limits of single steps.
 public enum Limits {
-    /// From the moment that the old region has stopped until the new one is active; then the old one is started again.
+    /// The longest time between stopping the old region and activating the new one. After it, the switch rolls back.
     public static let gapMS: Int64 = 10_000
-    /// For the way forward, the way back, and what follows the activation, each.
+    /// The time limit of each phase: going forward, rolling back, and finishing after the activation.
     public static let phaseMS: Int64 = 120_000
-    /// A request that changed nothing that can be seen is sent again after this.
-    public static let againMS: Int64 = 500
-    /// Between two readings while there is nothing to send.
+    /// A request without a visible effect is sent again after this time.
+    public static let retryMS: Int64 = 500
+    /// The pause between two readings while there is nothing to send.
     public static let pauseMS: Int64 = 50
-    /// The old region is stopped when the new one's nodeos are not further behind than this many blocks.
+    /// The old region is stopped once the new region's nodeos are at most this many blocks behind.
     public static let nearBlocks: UInt32 = 4
-    /// A forced switch takes the next multiple of it, so that no planned step of the lost region is above it.
+    /// A forced switch jumps to the next multiple of this, which no planned step of the lost region can exceed.
     public static let forcedEpochs: UInt64 = 1_000_000
 
-    /// The epoch of a forced switch. - Parameter known: the highest that is known of any region.
+    /// The epoch of a forced switch, given the highest known epoch of any region.
     public static func forcedEpoch(above known: UInt64) -> UInt64 {
         let next = (known / forcedEpochs + 1).multipliedReportingOverflow(by: forcedEpochs)
         return next.overflow ? .max : next.partialValue

@@ -1,7 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-// The replicated state of a group of block producers, and the decisions based on it: does a block fit, may this peer produce. The same
-// log gives the same state on each peer and in each version. `Replica` joins the state to the consensus core.
+// ProducerHA holds the replicated state of a group of block producers, and the decisions based on it: whether a block
+// fits, and whether a peer may produce. The same log gives the same state on every peer and in every version. `Replica`
+// connects the state to the consensus core. This file has the kinds of log entry.
 
 import Antelope
 import Raft
@@ -14,9 +15,9 @@ extension EntryKind {
     public static let region = EntryKind(rawValue: 2)
     /// What operators did, and who led: `Record`.
     public static let operation = EntryKind(rawValue: 3)
-    /// What the group is: `GroupSettings`.
+    /// The group's identity: `GroupSettings`.
     public static let settings = EntryKind(rawValue: 4)
-    /// Who belongs to the group from here on: `MemberChange`.
+    /// A membership change: `MemberChange`.
     public static let members = EntryKind(rawValue: 5)
 
     public var name: String {
@@ -39,7 +40,7 @@ public enum ChainProducers: UInt8, Sendable {
     /// Only the blocks of the group's own producer accounts: heights and time slots rise.
     case several = 1
 
-    /// As a configuration says it.
+    /// The setting in terms of the configuration file.
     public var words: String {
         switch self {
         case .sole: "all blocks of the chain (no nodeos.producers)"
@@ -52,7 +53,7 @@ public enum ChainProducers: UInt8, Sendable {
 public struct GroupSettings: BinaryCodable, Hashable, Sendable {
     public var groupID: GroupID
     public var producers: ChainProducers
-    /// The chain that the group's nodeos are on; nil when the group was founded without any.
+    /// The chain of the group's nodeos. Nil if the group was bootstrapped without one.
     public var chainID: Checksum256?
 
     public init(groupID: GroupID, producers: ChainProducers, chainID: Checksum256? = nil) {
@@ -77,27 +78,27 @@ public struct GroupSettings: BinaryCodable, Hashable, Sendable {
     }
 }
 
-/// A compare-and-set of the region's state: refused unless `expects` is the epoch that stands.
+/// A compare-and-set of the region's state. It is refused unless `expects` is the current epoch.
 public struct RegionChange: BinaryCodable, Hashable, Sendable {
     public var expects: UInt64
-    /// The epoch that it sets; greater than `expects`.
+    /// The new epoch, which must be greater than `expects`.
     public var epoch: UInt64
     public var activity: RegionActivity
     public var isPaused: Bool
     /// A packed signed_block that becomes the head, or nil to leave the head alone.
     public var base: [UInt8]?
-    /// Who asked for it; nil for what a group does by itself.
+    /// Nil for a change that the group makes by itself.
     public var act: OperatorAct?
-    /// The switch that it is a step of: refused unless that one is open.
+    /// If set, the change is refused unless this switch is open.
     public var switchID: String?
-    /// It counts although it asks for what stands: then only the epoch grows. What was asked for with the epoch before is
-    /// refused from then on; an active region is active anew.
+    /// Accepts the change even if only the epoch changes, which fences off requests that expect the previous epoch. For
+    /// an active region, it counts as a new activation.
     public var renews = false
-    /// The region that has gone on without this one.
+    /// The region that has taken over from this one.
     public var superseder: RegionReport?
-    /// With a superseder: the lowest height of which this region's block may not be the chain's.
+    /// Only with a superseder: the height from which this region's blocks may be orphaned.
     public var lostFrom: UInt32 = 0
-    /// An operator's word that no other region is active, or that it does not matter.
+    /// The operator confirms that no other region is active, or accepts the risk.
     public var isForced = false
     /// The region that a forced activation gives up.
     public var givenUp: GivenUpRegion?
@@ -121,7 +122,7 @@ public struct RegionChange: BinaryCodable, Hashable, Sendable {
         self.lostFrom = superseder == nil ? 0 : lostFrom
     }
 
-    /// From here on the region's log goes on where the chain is, and what another region went on without is none of it.
+    /// True if the log rejoins the chain with this change, so that its orphaned blocks no longer count.
     public var settlesWhatWasLost: Bool { superseder == nil && (activity == .active || base != nil) }
 
     public var turn: ChainTurn {
@@ -173,23 +174,23 @@ public struct RegionChange: BinaryCodable, Hashable, Sendable {
     }
 }
 
-/// What an entry that is no block says of the blocks that the log has. Whoever keeps some of them follows it.
+/// How an entry changes which of the log's blocks belong to the chain. Every cache of blocks must apply it.
 public struct ChainTurn: Hashable, Sendable {
-    /// Another region has gone on without the blocks from this height on, as far as is certain.
+    /// Another region may have continued without the blocks from this height on.
     public var lostFrom: UInt32?
-    /// What another region went on without is no part of the log's chain any more.
+    /// The orphaned blocks no longer count as part of the log's chain.
     public var settlesWhatWasLost: Bool
-    /// A packed signed_block from which the log goes on, which may be any.
+    /// A packed signed_block from which the log continues. It need not follow the head.
     public var base: [UInt8]?
 }
 
 extension EntryKind {
-    /// Of entries that may have a `turn`; they are few.
+    /// Whether entries of this kind can have a `turn`. Such entries are rare.
     public var mayTurn: Bool { self == .region || self == .operation }
 }
 
 extension Entry {
-    /// nil when it says nothing of other blocks.
+    /// Nil if the entry does not affect earlier blocks.
     public var turn: ChainTurn? {
         switch kind {
         case .region: return RegionChange(encoded: payload)?.turn
@@ -200,7 +201,7 @@ extension Entry {
         }
     }
 
-    /// The packed block that it holds, if it holds one: a block entry, or a region's change with a base.
+    /// The packed block of a block entry, or the base of a region change.
     public var block: [UInt8]? {
         switch kind {
         case .block: payload
@@ -209,7 +210,7 @@ extension Entry {
         }
     }
 
-    /// The id of that block; nil without one, and where its header is not whole.
+    /// The id of `block`. Nil if there is none, or if its header is truncated.
     public var blockID: BlockID? { block.flatMap { try? BlockHeader(parsingPrefixOf: $0).id } }
 
     /// The height of the block in a block entry, read from the packed header without checking the rest; nil for entries

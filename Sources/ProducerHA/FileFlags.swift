@@ -73,7 +73,7 @@ extension GroupState {
 
     /// Since that epoch, neither an operator nor another region has changed the region's state.
     func isChangedByFilesAlone(since epoch: UInt64) -> Bool {
-        let items = history.items.filter { !$0.isOfLeaders }
+        let items = history.items.filter { !$0.isLeaderChange }
         // Older changes may have been dropped.
         guard items.count < History.kept || items.first.map({ $0.epoch <= epoch }) ?? true else { return false }
         return items.allSatisfy { item in

@@ -4,6 +4,9 @@ import Antelope
 import Raft
 import Vocabulary
 
+// The replicated state of a group, and how log entries change it. Records.swift applies `operation` entries.
+
+/// The fields of a block's header that decide whether it fits on the head.
 public struct BlockRef: Hashable, Sendable {
     public var number: UInt32
     public var id: BlockID
@@ -29,6 +32,7 @@ public struct Head: Hashable, Sendable {
     public var term: Term
 }
 
+/// Why an entry was not applied.
 public enum Refusal: Hashable, Sendable {
     /// A committed block of this height has another id.
     case conflictsWithHead
@@ -36,19 +40,19 @@ public enum Refusal: Hashable, Sendable {
     case unlinkable
     /// At or below the head.
     case stale
-    /// The region's state was changed before, to this epoch.
+    /// The region's epoch is this one, and not the expected one.
     case epochChanged(UInt64)
-    /// It asked for the state that stands.
+    /// The requested state is already in effect.
     case changesNothing
     case alreadySet
     /// More than `GroupState.mostInMaintenance`.
     case tooMany
     /// Another switch is open.
     case switchRunning
-    /// The switch that it is a step of is not open.
+    /// The change names a switch that is not open.
     case noSuchSwitch
     case malformed
-    /// Of a kind that this version does not know, or does not use.
+    /// This version does not know or use the entry's kind.
     case unknownKind
 }
 
@@ -72,9 +76,9 @@ public struct GroupState: Hashable, Sendable {
     /// Peers in maintenance, and who requested it.
     public internal(set) var maintenance: [PeerID: OperatorAct] = [:]
     public internal(set) var history = History()
-    /// Nil until they change for the first time.
+    /// Nil until the first membership change.
     public internal(set) var members: GroupMembers?
-    /// The entry that changed them last; 0: none did.
+    /// The entry of the last membership change, or 0.
     public internal(set) var membersAt: LogIndex = 0
 
     public static let refusedKept = 64
@@ -104,7 +108,7 @@ public struct GroupState: Hashable, Sendable {
                 return .refused(.malformed)
             }
             if let refusal = refusal(of: block) { return .refused(refusal) }
-            // The first one of all.
+            // This is the group's first block.
             if head == nil { region.inherit(block.previous, over: nil) }
             head = Head(block: block, bytes: entry.payload, index: entry.index, term: entry.term)
         case .region:
@@ -125,7 +129,7 @@ public struct GroupState: Hashable, Sendable {
             (members, membersAt) = (change.members, entry.index)
             if change.step == .leave { maintenance[change.peer] = nil }
             if change.step != .release {
-                note(.member(change.peer, change.step), entry, act: change.act, at: change.at)
+                addToHistory(.member(change.peer, change.step), entry, act: change.act, at: change.at)
             }
         default: return .refused(.unknownKind)
         }
@@ -168,7 +172,7 @@ public struct GroupState: Hashable, Sendable {
             if change.base == nil { region.base = head?.block.id }
             region.activatedEpoch = change.epoch
             region.activatedAt = entry.index
-            // Files and calls that name no switch are nobody's word on other regions.
+            // An edited file or a plain activation does not confirm that the other regions have stopped.
             if change.switchID != nil || change.isForced { region.confirmedAt = entry.index }
         }
         if let superseder = change.superseder {
@@ -179,28 +183,28 @@ public struct GroupState: Hashable, Sendable {
         region.epoch = change.epoch
         region.activity = change.activity
         region.isPaused = change.isPaused
-        // One that is active anew lost nothing by where it stands, nor does that say what the other one lost.
+        // When an active region is reactivated, its head does not show what either region lost.
         let isBase = change.base != nil || change.givenUp != nil && !wasActive
         let base = isBase ? region.base?.blockNumber : nil
         let event = History.Event.region(change.activity, isPaused: change.isPaused, base: base)
-        note(event, entry, act: change.act, givenUp: change.givenUp)
+        addToHistory(event, entry, act: change.act, givenUp: change.givenUp)
         return .accepted
     }
 
-    /// This region stopped, and that one became active later and has others' blocks only up to one below this region's last
-    /// block, or another one of its height: it went on without blocks that this region made. False where it was noted already.
+    /// Whether the reporting region continued without blocks that this stopped region produced: it was activated later,
+    /// and forked below this region's head or at a different block of that height. False once that is recorded.
     public func isLeftBehind(by report: RegionReport) -> Bool {
         guard region.activity != .active, region.activatedEpoch > 0, report.activatedEpoch > region.activatedEpoch,
             report.activatedEpoch > region.superseded?.by.activatedEpoch ?? 0,
             let head, let fork = report.inherited,
-            // It made none, or was given one after those that it made.
+            // Nothing is orphaned if this region produced no block, or was rebased after its last one.
             head.block.number > region.inherited?.blockNumber ?? 0, head.block.id != report.head,
             head.index <= region.activatedAt || head.block.id != region.base
         else { return false }
         return fork.blockNumber < head.block.number || fork.blockNumber == head.block.number && fork != head.block.id
     }
 
-    mutating func note(
+    mutating func addToHistory(
         _ event: History.Event, _ entry: Entry, act: OperatorAct? = nil, at: Int64? = nil, givenUp: GivenUpRegion? = nil
     ) {
         history.add(

@@ -3,29 +3,28 @@
 import Raft
 import Vocabulary
 
-/// What operators did to a group and who led it, as its log tells: the latest of each, for the log itself is dropped after
-/// a while.
+/// The most recent operator actions and leaders of a group. It is part of the state, so it survives log compaction.
 public struct History: Hashable, Sendable {
     public enum Event: Hashable, Sendable {
         case leads(PeerID)
         case transfer(to: PeerID)
         case maintenance(PeerID, isOn: Bool)
-        /// `base`: the block that the region goes on from, when the change named one or gave another region up.
+        /// `base` is the block from which the region continues, if the change named one or gave up another region.
         case region(RegionActivity, isPaused: Bool, base: UInt32?)
         case confirm
         /// A switch between regions, from its beginning to its end.
         case switches(OpenSwitch)
-        /// Another region, active with that epoch, went on from block `fork` without this one, which had stopped.
+        /// Another region, activated at `epoch`, continued from block `fork` after this one had stopped.
         case leftBehind(by: String, epoch: UInt64, fork: UInt32)
         case member(PeerID, GroupMembers.Step)
     }
 
-    /// How something ended that takes its time.
+    /// Fills in the result of a transfer or a switch.
     public struct Ending: Hashable, Sendable {
         public var isDone: Bool
-        /// In a few words.
+        /// A short description of the result.
         public var words: String
-        /// By the clock of the peer that wrote it, in milliseconds since 1970.
+        /// Unix milliseconds, by the clock of the peer that wrote the entry.
         public var at: Int64
         public var term: Term
     }
@@ -33,19 +32,19 @@ public struct History: Hashable, Sendable {
     public struct Item: Hashable, Sendable {
         public var index: LogIndex
         public var term: Term
-        /// The region's epoch after it.
+        /// The region's epoch after the event.
         public var epoch: UInt64
         public var event: Event
-        /// nil where no operator asked for it.
+        /// Nil if no operator requested it.
         public var act: OperatorAct?
-        /// In milliseconds since 1970, by the clock of the peer that wrote it; nil when the entry does not say.
+        /// Unix milliseconds, by the clock of the peer that wrote the entry. Nil if the entry has no time.
         public var at: Int64?
         public var ending: Ending?
-        /// Of an activation by force.
+        /// Set for a forced activation.
         public var givenUp: GivenUpRegion?
     }
 
-    /// So many leaders, and so many of all else.
+    /// The history keeps this many leader changes, and as many other events.
     public static let kept = 100
 
     /// Oldest first.
@@ -53,7 +52,7 @@ public struct History: Hashable, Sendable {
 
     public init() {}
 
-    /// The change that was asked for under this name.
+    /// The change that was requested with this operation id.
     public func item(of operation: String) -> Item? { items.last { $0.act?.operation == operation } }
 
     mutating func add(_ item: Item) {
@@ -63,8 +62,8 @@ public struct History: Hashable, Sendable {
                 with: { .init(isDone: $0 == peer, words: "peer \(peer) leads", at: at, term: item.term) })
         }
         items.append(item)
-        let same = items.count { $0.isOfLeaders == item.isOfLeaders }
-        if same > Self.kept, let oldest = items.firstIndex(where: { $0.isOfLeaders == item.isOfLeaders }) {
+        let same = items.count { $0.isLeaderChange == item.isLeaderChange }
+        if same > Self.kept, let oldest = items.firstIndex(where: { $0.isLeaderChange == item.isLeaderChange }) {
             items.remove(at: oldest)
         }
     }
@@ -76,7 +75,7 @@ public struct History: Hashable, Sendable {
         }
     }
 
-    /// False when there is nothing of that name that takes its time, or it has ended.
+    /// Records the result of a transfer or a switch. Returns false if none is open with this operation id.
     mutating func end(_ operation: String, with ending: Ending) -> Bool {
         guard
             let at = items.lastIndex(where: { item in
@@ -92,7 +91,7 @@ public struct History: Hashable, Sendable {
 }
 
 extension History.Item {
-    var isOfLeaders: Bool { if case .leads = event { true } else { false } }
+    var isLeaderChange: Bool { if case .leads = event { true } else { false } }
 }
 
 // MARK: - In snapshots

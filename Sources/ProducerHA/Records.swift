@@ -3,23 +3,23 @@
 import Raft
 import Vocabulary
 
-/// What an entry of the kind `operation` says. A leader writes them.
+/// The payload of an `operation` entry. This file has each record's fields, its effect and its binary form. Times
+/// (`at`) are Unix milliseconds by the clock of the leader that wrote the entry.
 public enum Record: Hashable, Sendable {
-    /// This peer leads the term of the entry. `at`: by its own clock, in milliseconds since 1970.
+    /// This peer leads the entry's term.
     case leads(PeerID, at: Int64)
-    /// Leadership is to be handed over; what became of it says the next `leads`, or `transferFailed`.
+    /// A leadership transfer begins. The next `leads` or `transferFailed` gives its result.
     case transfer(to: PeerID, OperatorAct)
-    /// The leader of before still leads. `why`: in a few words.
+    /// The previous leader still leads.
     case transferFailed(operation: String, why: String, at: Int64)
-    /// A peer is to take no leadership while another one can, or to take part as before.
+    /// A peer enters or leaves maintenance, during which it leads only if no other peer can.
     case maintenance(PeerID, isOn: Bool, OperatorAct)
-    /// An operator's word that no other region is active; refused unless `expects` is the region's epoch.
+    /// An operator confirms that no other region is active. Refused unless `expects` is the region's epoch.
     case confirm(expects: UInt64, OperatorAct)
     /// A switch between regions begins, and no other may until it has ended.
     case switchBegins(OpenSwitch)
     case switchEnds(SwitchEnd)
-    /// Another region has gone on without the last blocks of this one, which is not active. `lostFrom`: the lowest height of
-    /// which this region's block may not be the chain's. `at`: by the clock of the peer that wrote it, in milliseconds since 1970.
+    /// Another region continued without the last blocks of this inactive one. See `Superseded.lostFrom`.
     case leftBehind(by: RegionReport, lostFrom: UInt32, at: Int64)
 
     /// Whether uncommitted entries have changed the part of the state that decides if this record is accepted.
@@ -34,13 +34,13 @@ public enum Record: Hashable, Sendable {
 
 public struct SwitchEnd: Hashable, Sendable {
     public var id: String
-    /// The new region produces; else the old one goes on.
+    /// True if the new region took over, and false after a rollback.
     public var isDone: Bool
-    /// In a few words.
+    /// A short description of the result.
     public var words: String
     /// From the old region's last block to the first of the new one, by their times, in milliseconds.
     public var gapMS: Int64?
-    /// By the clock of the peer that wrote it, in milliseconds since 1970.
+    /// Unix milliseconds, by the clock of the peer that wrote the entry.
     public var at: Int64
 
     public init(id: String, isDone: Bool, words: String, gapMS: Int64? = nil, at: Int64) {
@@ -57,8 +57,8 @@ public struct SwitchEnd: Hashable, Sendable {
 extension GroupState {
     mutating func apply(_ record: Record, _ entry: Entry) -> Applied {
         switch record {
-        case .leads(let peer, let at): note(.leads(peer), entry, at: at)
-        case .transfer(let peer, let act): note(.transfer(to: peer), entry, act: act)
+        case .leads(let peer, let at): addToHistory(.leads(peer), entry, at: at)
+        case .transfer(let peer, let act): addToHistory(.transfer(to: peer), entry, act: act)
         case .transferFailed(let operation, let why, let at):
             let ending = History.Ending(isDone: false, words: why, at: at, term: entry.term)
             guard history.end(operation, with: ending) else { return .refused(.changesNothing) }
@@ -66,30 +66,30 @@ extension GroupState {
             guard (maintenance[peer] != nil) != isOn else { return .refused(.changesNothing) }
             guard !isOn || maintenance.count < Self.mostInMaintenance else { return .refused(.tooMany) }
             maintenance[peer] = isOn ? act : nil
-            note(.maintenance(peer, isOn: isOn), entry, act: act)
+            addToHistory(.maintenance(peer, isOn: isOn), entry, act: act)
         case .confirm(let expects, let act):
             guard expects == region.epoch else { return .refused(.epochChanged(region.epoch)) }
             region.confirmedAt = entry.index
-            note(.confirm, entry, act: act)
-        case .switchBegins(let note):
+            addToHistory(.confirm, entry, act: act)
+        case .switchBegins(let begun):
             if let open = region.openSwitch {
-                return .refused(open.id == note.id ? .changesNothing : .switchRunning)
+                return .refused(open.id == begun.id ? .changesNothing : .switchRunning)
             }
-            region.openSwitch = note
-            self.note(.switches(note), entry, act: note.act)
+            region.openSwitch = begun
+            addToHistory(.switches(begun), entry, act: begun.act)
         case .switchEnds(let end):
             guard let open = region.openSwitch, open.id == end.id else { return .refused(.noSuchSwitch) }
             region.openSwitch = nil
             if open.kind == .drill, end.isDone { region.lastDrill = .init(at: end.at, gapMS: end.gapMS) }
             let ending = History.Ending(isDone: end.isDone, words: end.words, at: end.at, term: entry.term)
-            // Nothing to be ended when it has left the history since.
+            // The history may have dropped the switch's item by now.
             _ = history.end(open.act.operation, with: ending)
         case .leftBehind(let report, let first, let at):
             guard isLeftBehind(by: report), let fork = report.inherited else { return .refused(.changesNothing) }
             region.superseded = .init(by: report, lostFrom: first, head: head?.block.id, at: at)
             let event = History.Event.leftBehind(
                 by: report.name, epoch: report.activatedEpoch, fork: fork.blockNumber)
-            note(event, entry, at: at)
+            addToHistory(event, entry, at: at)
         }
         return .accepted
     }
@@ -130,9 +130,9 @@ extension Record: BinaryCodable {
             out.byte(Tag.confirm.rawValue)
             out.number(expects)
             out.value(act)
-        case .switchBegins(let note):
+        case .switchBegins(let begun):
             out.byte(Tag.switchBegins.rawValue)
-            out.value(note)
+            out.value(begun)
         case .switchEnds(let end):
             out.byte(Tag.switchEnds.rawValue)
             out.text(end.id)

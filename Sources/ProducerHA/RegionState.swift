@@ -5,64 +5,63 @@ import Raft
 
 /// The part of the replicated state that decides whether this region may produce, and how it relates to other regions.
 public struct RegionState: Hashable, Sendable {
-    /// Counts the changes of this state. 0: nothing was decided yet.
+    /// Increases with every change of this state. It is 0 before the bootstrap.
     public var epoch: UInt64 = 0
     public var activity = RegionActivity.standby
     public var isPaused = false
-    /// The epoch at which it became active last; 0: it never was. Of two regions that with the higher one is right.
+    /// The epoch of the last activation, or 0. Of two active regions, the one with the higher value wins.
     public var activatedEpoch: UInt64 = 0
-    /// The entry by which it became active last; 0: none did.
+    /// The entry of the last activation, or 0.
     public var activatedAt: LogIndex = 0
-    /// The block that the region went on from when it became active last, or that it was given since.
+    /// The block from which the last activation or rebase continued.
     public var base: BlockID?
-    /// The last block that this region has of others: it made all those above itself, as far as its log counts them. nil: not
-    /// known, and it may have made all.
+    /// The last block that came from another region. This region produced all later blocks of its log. If nil, it may
+    /// have produced all of them.
     public var inherited: BlockID?
-    /// Who paused it; nil while it is not paused, and where nobody knows.
+    /// Who paused the region. Nil if it is not paused, or if that is unknown.
     public var pause: OperatorAct?
-    /// The entry by which an operator said that no other region is active, or that it does not matter; 0: none did.
+    /// The entry in which an operator last confirmed, forced or switched to this region, or 0.
     public var confirmedAt: LogIndex = 0
     /// A switch that has begun and not ended.
     public var openSwitch: OpenSwitch?
-    /// Another region has gone on without this one, which has neither been active since nor been given a block.
+    /// Set when another region continues without this one. An activation or a rebase clears it.
     public var superseded: Superseded?
     public var lastDrill: Drill?
 
-    /// No epoch is above it, so that the next one always is a number.
+    /// The upper bound of epochs, which keeps increments from overflowing.
     public static let largestEpoch: UInt64 = 1 << 62
 
-    /// How another region overtook this one.
+    /// Records that another region took over.
     public struct Superseded: Hashable, Sendable {
         public var by: RegionReport
-        /// The lowest height of which this region's block may not be the chain's.
+        /// The height from which this region's blocks may be orphaned.
         public var lostFrom: UInt32
-        /// The last block of this region then.
+        /// This region's last block at that time.
         public var head: BlockID?
-        /// By the clock of the peer that wrote it, in milliseconds since 1970.
+        /// Unix milliseconds, by the clock of the peer that wrote the entry.
         public var at: Int64
     }
 
-    /// The lowest height of which this region's block may not be the chain's once that one has gone on without it. Where it
-    /// went on from is sure only for a block that this region has as well, and that is not known here: it may have been given
-    /// another block since, or be the second one to go on.
+    /// The height from which this region's blocks may be orphaned after `superseder` took over. The fork point that it
+    /// reports is only an upper bound: it may have been rebased since, or be the second region to take over, and
+    /// whether this region has the same block is not known here.
     public func lostFrom(after superseder: RegionReport) -> UInt32 {
         let own = inherited.map { min($0.blockNumber, .max - 1) + 1 } ?? 0
         return min(superseder.inherited?.blockNumber ?? own, own, superseded?.lostFrom ?? .max)
     }
 
-    /// Notes a block that this region is given as its head. One above its own head is the last one of the region that was active
-    /// since; so is one above where another region left this one. Any other says nothing of the blocks that this region made
-    /// below it.
+    /// Updates `inherited` when `block` replaces the head. A block above the region's own head, or above the point
+    /// where it was superseded, comes from another region. Any other block does not show who produced those below it.
     mutating func inherit(_ block: BlockID, over head: BlockID?) {
         let lowest = superseded?.lostFrom ?? .max
         let isBeyond = head.map { block.blockNumber > $0.blockNumber || block.blockNumber >= lowest && block != $0 }
-        let isOfOthers = isBeyond.map { activity != .active && $0 } ?? true
-        if isOfOthers || block.blockNumber <= inherited?.blockNumber ?? 0 { inherited = block }
+        let isFromOtherRegion = isBeyond.map { activity != .active && $0 } ?? true
+        if isFromOtherRegion || block.blockNumber <= inherited?.blockNumber ?? 0 { inherited = block }
     }
 
-    /// A rehearsal that was done.
+    /// A completed drill.
     public struct Drill: Hashable, Sendable {
-        /// When it ended, by the clock of the peer that wrote it, in milliseconds since 1970.
+        /// When the drill ended, in Unix milliseconds.
         public var at: Int64
         /// Between the last block of one region and the first of the other, in milliseconds.
         public var gapMS: Int64?

@@ -1,9 +1,9 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-/// Why a block that was to be committed was not.
+/// Why `commit_block` did not commit a block.
 public struct CommitBlockReason: Word {
     public let rawValue: String
-    /// False: the next leader may still commit it. True: it was never appended to the log.
+    /// True if the block was never appended to the log. Otherwise the next leader may still commit it.
     public let isFinal: Bool
     /// One sentence for the operator.
     public let message: String
@@ -14,7 +14,7 @@ public struct CommitBlockReason: Word {
         self.message = message
     }
 
-    /// The peer may not produce. A caller without a leader in sight is told to look for one: `leader_id` is -1.
+    /// The peer may not produce. `no_leader` is reported as `not_leader`, with a `leader_id` of -1.
     public init(_ why: CanProduceReason) {
         if why == .noLeader || why == .notLeader {
             self.init("not_leader", "This peer does not lead; the block was not appended; send it to the leader.")
@@ -23,7 +23,7 @@ public struct CommitBlockReason: Word {
         }
     }
 
-    /// A word that is not in `known` comes from a peer of a later version.
+    /// A name that is not in `known` comes from a later version.
     public init(rawValue: String) {
         self =
             Self.known.first { $0.rawValue == rawValue }
@@ -33,7 +33,7 @@ public struct CommitBlockReason: Word {
                     + "for that height.")
     }
 
-    /// `case .notLeader` for what stands in the way of production.
+    /// Allows a `CanProduceReason` as a pattern, as in `case .notLeader`.
     public static func ~= (why: CanProduceReason, reason: Self) -> Bool { why.rawValue == reason.rawValue }
 
     public static let overloaded = Self(
@@ -62,7 +62,7 @@ public struct CommitBlockReason: Word {
         + [.overloaded, .conflictsWithHead, .unlinkable, .stale, .notSignedHere, .leadershipLost]
 }
 
-/// Why a block that arrived from outside is not let in.
+/// Why `check_block` rejects a block that arrived from another node.
 public struct CheckBlockReason: Word {
     public let rawValue: String
     public init(rawValue: String) { self.rawValue = rawValue }

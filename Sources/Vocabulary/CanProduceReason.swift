@@ -1,20 +1,20 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-/// Why a peer may not produce. What the API, the tools and the log say of a reason stands here: a new one needs its declaration,
-/// a place in `known`, and the line of the core where it arises.
+/// Why a peer may not produce, with all the texts that the API, the commands and the log show for it. To add a reason,
+/// declare it here, list it in `known`, and return it where it arises.
 public struct CanProduceReason: Word {
-    /// Whether somebody has to act.
+    /// Whether an operator has to act.
     public enum Outlook: Sendable {
-        /// Somebody decided it, or another peer produces: nothing is wrong.
+        /// An operator chose this state, or another peer produces.
         case intended
-        /// It should pass by itself within moments.
+        /// The condition should clear by itself within moments.
         case passing
         case trouble
     }
 
     public let rawValue: String
     public let outlook: Outlook
-    /// What follows on "east cannot produce: peer 2 leads".
+    /// Continues the sentence "east cannot produce: peer 2 leads".
     public let clause: String
     /// What is wrong and what to do, for the operator.
     public let message: String
@@ -26,7 +26,7 @@ public struct CanProduceReason: Word {
         self.message = message
     }
 
-    /// A word that is not in `known` comes from a peer of a later version.
+    /// A name that is not in `known` comes from a later version.
     public init(rawValue: String) {
         self =
             Self.known.first { $0.rawValue == rawValue }
@@ -35,7 +35,7 @@ public struct CanProduceReason: Word {
                 "The peer gives a reason that this version does not know, \(rawValue); ask a tool of its version.")
     }
 
-    /// The group would let it produce, and its nodeos cannot.
+    /// True if the group allows the peer to produce, but its nodeos cannot.
     public var isOfNodeos: Bool { rawValue.hasPrefix("nodeos_") }
 
     public static let notLeader = Self(

@@ -1,26 +1,26 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-/// Who asked for a change, and why. Stands in the log with the change itself.
+/// Who requested a change, and why. The log stores it with the change.
 public struct OperatorAct: Codable, Hashable, Sendable {
-    /// Of `operation`, `who` and `from`, in bytes.
+    /// The maximum length of `operation`, `who` and `from`, in bytes.
     public static let longestName = 128
-    /// Of `reason`, in bytes.
+    /// The maximum length of `reason`, in bytes.
     public static let longestReason = 512
 
-    /// Who asked, where nobody did.
+    /// The `who` of a change that the daemon makes by itself.
     public static let prodha = "prodha"
 
-    /// Names the request: one that comes again under the same name is not carried out again.
+    /// The idempotency key: a group carries out each operation at most once.
     public var operation: String
     public var who: String
     /// Where the request came from.
     public var from: String
     /// Empty when none was given.
     public var reason: String
-    /// By the clock of the peer that took it in, in milliseconds since 1970.
+    /// When the request arrived, by the receiving peer's clock.
     public var at: UTCInstant
 
-    /// Texts that are too long are cut.
+    /// Truncates texts that are too long. `at` is in Unix milliseconds.
     public init(operation: String, who: String, from: String, reason: String, at: Int64) {
         self.operation = operation.cut(toBytes: Self.longestName)
         self.who = who.cut(toBytes: Self.longestName)
@@ -31,7 +31,7 @@ public struct OperatorAct: Codable, Hashable, Sendable {
 }
 
 extension String {
-    /// The longest beginning of whole characters that fits.
+    /// The longest prefix of whole characters that fits into `limit` bytes.
     public func cut(toBytes limit: Int) -> String {
         guard utf8.count > limit else { return self }
         var end = startIndex

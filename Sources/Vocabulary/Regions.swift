@@ -24,7 +24,7 @@ public enum RegionActivity: Word {
     }
 }
 
-/// A block by height and id.
+/// Identifies a block by its height and id.
 public struct BlockReference: Codable, Hashable, Sendable {
     public var blockNum: UInt32
     /// 64 hex digits.
@@ -36,25 +36,26 @@ public struct BlockReference: Codable, Hashable, Sendable {
     }
 }
 
-/// The region without which another one was made active by force, and what was known of it at that moment.
+/// The region that a forced activation gave up, and what was known about it then. The log stores it with the
+/// activation.
 public struct GivenUpRegion: Codable, Hashable, Sendable {
     /// Empty when nobody knew which region was active.
     public var region: String
-    /// The highest epoch of it that was known; 0: none was.
+    /// The region's highest known epoch, or 0.
     public var epoch: UInt64
-    /// Null: no block of it was known.
+    /// Null if none of the region's blocks was known.
     @Nullable public var known: Known?
 
-    /// The greatest `ageMS` that the log takes, some 279 years.
+    /// The largest `ageMS` that the log accepts: about 279 years, which JSON can still represent exactly.
     public static let longestAgeMS: UInt64 = 1 << 43
 
     public struct Known: Codable, Hashable, Sendable {
-        /// Its last block.
+        /// The region's last known block.
         public var block: BlockReference
-        /// The peer of that region that told it; null when that is not known.
+        /// The peer of that region that reported the block, if known.
         @Nullable public var toldBy: Int?
         public var source: KnowledgeSource
-        /// How long before that region had been heard last.
+        /// The time since the last contact with that region.
         public var ageMS: Milliseconds
 
         public init(block: BlockReference, toldBy: Int?, source: KnowledgeSource, ageMS: Milliseconds) {
@@ -82,14 +83,14 @@ public struct GivenUpRegion: Codable, Hashable, Sendable {
     }
 }
 
-/// Who heard what is known of another region.
+/// Who obtained a report about another region.
 public struct KnowledgeSource: Word {
     public let rawValue: String
     public init(rawValue: String) { self.rawValue = rawValue }
 
-    /// Peers, which ask those of other regions all the time.
+    /// A peer, which polls the other regions continuously.
     public static let beacon: Self = "beacon"
-    /// A command, which asked them itself.
+    /// The `failover` command, which queried the region itself.
     public static let command: Self = "command"
     /// The log stores a source as its position in this list, counted from 1.
     public static let known: [Self] = [.beacon, .command]

@@ -7,23 +7,23 @@ public struct SwitchKind: Word {
 
     /// Nothing is lost: the old region stops first.
     public static let planned: Self = "planned"
-    /// The old region cannot be reached.
+    /// Chooses the next move when the old region is unreachable.
     public static let forced: Self = "forced"
-    /// A planned one for practice, there and back.
+    /// A planned switch and a switch back, as a rehearsal.
     public static let drill: Self = "drill"
-    /// In the order of their numbers in the log, from 1.
+    /// The log stores a kind as its position in this list, counted from 1.
     public static let known: [Self] = [.planned, .forced, .drill]
 }
 
-/// A switch of the active role between two regions, as the logs of both have it from its beginning to its end. With the two
-/// epochs anybody can tell from the regions' states how far it has got.
+/// Identifies a switch of the active role between two regions. Both logs hold the record while the switch is open.
+/// Comparing the two epochs with the regions' current states shows how far the switch has progressed.
 public struct SwitchRecord: Codable, Hashable, Sendable {
     public var id: String
     public var kind: SwitchKind
-    /// The region that was active; empty when none was known to be.
+    /// The previously active region. Empty if none was known.
     public var from: String
     public var to: String
-    /// The epochs that stood when it began.
+    /// The regions' epochs when the switch began.
     public var fromExpects: UInt64
     public var toExpects: UInt64
 
@@ -37,7 +37,8 @@ public struct SwitchRecord: Codable, Hashable, Sendable {
     }
 }
 
-/// A switch that has begun and not ended. The members of the record stand beside those of the document.
+/// A switch that has begun and not ended. This value passes unchanged from the replicated state through the status to
+/// the engine, so a step keeps its own state here. In JSON, the members of `record` are at the top level.
 @dynamicMemberLookup
 public struct OpenSwitch: Codable, Hashable, Sendable {
     public var record: SwitchRecord
@@ -72,6 +73,6 @@ public struct SwitchResult: Word {
 
     /// The new region produces.
     public static let done: Self = "done"
-    /// The old region goes on.
+    /// The old region is active again.
     public static let rolledBack: Self = "rolled_back"
 }

@@ -4,7 +4,7 @@
 public struct Milliseconds: Codable, Hashable, Comparable, Sendable, CustomStringConvertible {
     public let value: Double
 
-    /// What is not finite becomes 0: JSON has no word for it.
+    /// Infinity and NaN become 0, because JSON cannot represent them.
     public init(_ value: Double) {
         let rounded = (value * 1000).rounded() / 1000
         self.value = rounded.isFinite ? rounded : 0
@@ -43,12 +43,12 @@ public struct UTCInstant: Codable, Hashable, Comparable, Sendable, CustomStringC
     /// Since 1970-01-01T00:00:00Z, leap seconds not counted.
     public let unixMilliseconds: Int64
 
-    /// What lies outside `range` becomes its nearest end.
+    /// Clamps the value to `range`.
     public init(unixMilliseconds: Int64) {
         self.unixMilliseconds = min(max(unixMilliseconds, Self.range.lowerBound), Self.range.upperBound)
     }
 
-    /// Reads RFC 3339 with any offset and any number of decimals; what is finer than a millisecond is cut off.
+    /// Parses RFC 3339 with any offset and any number of decimals. Truncates to milliseconds.
     public init?(_ text: String) {
         var rest = text.utf8[...]
         func number(_ digits: Int) -> Int64? {

@@ -75,8 +75,8 @@ struct InterruptedTests {
         var engine = Self.engine(world.newRecord("s", from: "east", to: "west", kind: kind), .forward)
         let ending = Self.run(&engine, "first", in: &world, late: &late)
         guard case .done(witnessed: true, _, _)? = ending else { return check(world, "\(String(describing: ending))") }
-        #expect(world.west.standing == .active && world.openPapers == nil)
-        #expect(kind == .forced || world.east.standing == .standby)
+        #expect(world.west.activity == .active && world.openPapers == nil)
+        #expect(kind == .forced || world.east.activity == .standby)
         #expect(kind == .planned || world.west.epoch == 1_000_000)
         check(world, "quiet")
     }
@@ -144,7 +144,7 @@ struct InterruptedTests {
             check(world, "\(kind) \(one), \(goal), \(two?.description ?? "")")
             return nil
         }
-        let (wasActive, couldCome) = (world[record.to].standing == .active, !late.isEmpty)
+        let (wasActive, couldCome) = (world[record.to].activity == .active, !late.isEmpty)
         var last = Self.engine(open, goal)
         let ending = Self.run(&last, "last", in: &world, late: &late)
         let word: String

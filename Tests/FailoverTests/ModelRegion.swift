@@ -29,7 +29,7 @@ struct ModelRegion: Hashable {
 
     let name: String
     var epoch: UInt64
-    var standing: RegionActivity
+    var activity: RegionActivity
     var activatedEpoch: UInt64
     var isPaused = false
     var head: BlockReference
@@ -48,18 +48,18 @@ struct ModelRegion: Hashable {
         case .end(let id, _, _, _):
             if openSwitch?.id != id { return .unchanged }
             openSwitch = nil
-        case .deactivate(let standing, let expects, let epoch, let record):
+        case .deactivate(let activity, let expects, let epoch, let record):
             if let refusal = refusal(record, expects, epoch, rules, .changesCompareEpochs) { return refusal }
-            if self.standing == standing { return .unchanged }
-            (self.standing, self.epoch) = (standing, max(epoch, self.epoch + 1))
+            if self.activity == activity { return .unchanged }
+            (self.activity, self.epoch) = (activity, max(epoch, self.epoch + 1))
         case .seal(let expects, let record):
             if let refusal = refusal(record, expects, expects + 1, rules, .sealComparesEpochs) { return refusal }
-            (standing, epoch) = (.standby, epoch + 1)
+            (activity, epoch) = (.standby, epoch + 1)
         case .activate(let expects, let epoch, let base, let force, let record):
             if let refusal = refusal(record, expects, epoch, rules, .changesCompareEpochs) { return refusal }
             if let base, base.blockNum < head.blockNum, !force { return .refused("base_refused") }
             self.epoch = max(epoch, self.epoch + 1)
-            (standing, activatedEpoch, isForced) = (.active, self.epoch, force)
+            (activity, activatedEpoch, isForced) = (.active, self.epoch, force)
             self.base = base
             if let base { head = base }
         }

@@ -60,7 +60,7 @@ struct SwitchTests {
             let chain = stage.to
             stage.to = { facts in
                 guard case .facts(var facts) = chain(facts) else { return .silent("a moment") }
-                if facts.openSwitch != nil, facts.standing == .standby, behind > 0 {
+                if facts.openSwitch != nil, facts.activity == .standby, behind > 0 {
                     behind -= 1
                     facts.chain = .unknown
                 }
@@ -169,17 +169,17 @@ struct SwitchTests {
         stage.from = { _ in .silent("no route to host") }
         let ending = stage.run()
         #expect(stage.world.active == ["west"])
-        guard case .halfway(_, let stands, _)? = ending else { return fail("\(String(describing: ending))") }
-        #expect(stands.contains("west is active"))
+        guard case .halfway(_, let states, _)? = ending else { return fail("\(String(describing: ending))") }
+        #expect(states.contains("west is active"))
     }
 
     @Test func behindAnUnsealedDoorItStaysHalfway() {
         var stage = Stage()
-        _ = stage.run { $0.world.east.standing == .activating }
+        _ = stage.run { $0.world.east.activity == .activating }
         stage.engine.rollBack()
         stage.to = { _ in .silent("no route to host") }
         guard case .halfway? = stage.run() else { return fail("not halfway") }
-        #expect(stage.world.active.isEmpty && stage.world.east.standing == .activating)
+        #expect(stage.world.active.isEmpty && stage.world.east.activity == .activating)
         var later = Stage(goal: .back)
         later.world = stage.world
         later.engine = RegionSwitch(stage.engine.record, goal: .back)
@@ -209,14 +209,14 @@ struct SwitchTests {
     @Test func whatWasPutOffUntilItWasTooLateIsNamed() throws {
         let (begun, request) = try activating()
         var stage = begun
-        stage.engine.putOff(request, because: "another region is active")
+        stage.engine.postponed(request, because: "another region is active")
         guard case .rolledBack(let why)? = stage.run() else { return fail("not rolled back") }
         #expect(why.contains("west does not activate yet: another region is active"), "\(why)")
     }
 
     @Test func onceTheNewRegionIsActiveThereIsNoWayBack() {
         var stage = Stage()
-        _ = stage.run { $0.world.west.standing == .active }
+        _ = stage.run { $0.world.west.activity == .active }
         stage.engine.rollBack()
         guard case .done? = stage.run() else { return fail("not done") }
         #expect(stage.world.active == ["west"])
@@ -228,13 +228,13 @@ struct SwitchTests {
         var ahead = Stage()
         ahead.world.west.head = BlockReference(blockNum: 101, blockID: "101")
         var active = Stage()
-        active.world.west.standing = .active
+        active.world.west.activity = .active
         var changed = Stage()
         changed.world.east.epoch += 1
         var silent = Stage()
         silent.to = { _ in .silent("no route to host") }
         var forced = Stage(.forced)
-        forced.world.west.standing = .active
+        forced.world.west.activity = .active
         for stage in [other, ahead, active, changed, silent, forced] {
             var stage = stage
             let before = (stage.world.east, stage.world.west)
@@ -284,9 +284,9 @@ struct SwitchTests {
     /// The old region handed over since it was read: its log must not be closed before it is standby.
     @Test func anOldReadingDoesNotCloseTheSwitchEarly() {
         var stage = Stage()
-        _ = stage.run { $0.world.east.standing == .standby }
+        _ = stage.run { $0.world.east.activity == .standby }
         let old = stage.world.facts("east")
-        _ = stage.run { $0.world.west.standing == .active }
+        _ = stage.run { $0.world.west.activity == .active }
         stage.engine = RegionSwitch(stage.engine.record)
         var isOld = true
         stage.from = { .facts(isOld ? old : $0) }
@@ -295,12 +295,12 @@ struct SwitchTests {
             return true
         }
         guard case .done? = stage.run() else { return fail("not done\n\(stage.world.story)") }
-        #expect(stage.world.east.standing == .standby)
+        #expect(stage.world.east.activity == .standby)
     }
 
     @Test func whatIsKnownIsNotForgottenForAnOldReading() {
         var stage = Stage()
-        _ = stage.run { $0.world.east.standing == .standby }
+        _ = stage.run { $0.world.east.activity == .standby }
         let old = stage.world.facts("east")
         stage.arrives = { $0.step != .activate }
         _ = stage.run { $0.engine.step == .activate }
@@ -314,8 +314,8 @@ struct SwitchTests {
         var stage = Stage(.forced)
         stage.world.allowsTwoActive = true
         _ = stage.run { $0.world.west.openSwitch != nil }
-        stage.world.west.standing = .active
+        stage.world.west.activity = .active
         guard case .rolledBack? = stage.run() else { return fail("not rolled back") }
-        #expect(stage.world.west.standing == .active && stage.world.west.openSwitch == nil)
+        #expect(stage.world.west.activity == .active && stage.world.west.openSwitch == nil)
     }
 }

@@ -6,10 +6,10 @@ import Vocabulary
 /// Two regions, what is on its way to them, and what must hold after everything that reaches them.
 struct World {
     var east = ModelRegion(
-        name: "east", epoch: 5, standing: .active, activatedEpoch: 4,
+        name: "east", epoch: 5, activity: .active, activatedEpoch: 4,
         head: BlockReference(blockNum: 100, blockID: "100"))
     var west = ModelRegion(
-        name: "west", epoch: 3, standing: .standby, activatedEpoch: 1, head: BlockReference(blockNum: 40, blockID: "40")
+        name: "west", epoch: 3, activity: .standby, activatedEpoch: 1, head: BlockReference(blockNum: 40, blockID: "40")
     )
     var rules = Rules.all
     var now: Int64 = 0
@@ -46,7 +46,7 @@ struct World {
             case .ended(let engine, let ending): "\(at) ms: \(engine) ends: \(ending)"
             case .came(let request, let engine, let answer, let region):
                 "\(at) ms: \(engine)'s \(request.operation) to \(region.name): \(answer); "
-                    + "\(region.standing) at \(region.epoch)"
+                    + "\(region.activity) at \(region.epoch)"
             }
         }
         .joined(separator: "\n")
@@ -61,7 +61,7 @@ struct World {
     mutating func pass(_ ms: Int64) {
         now += ms
         guard now - headSince >= 100 else { return }
-        for name in ["east", "west"] where self[name].standing == .active && !self[name].isPaused {
+        for name in ["east", "west"] where self[name].activity == .active && !self[name].isPaused {
             headSince = now
             let number = self[name].head.blockNum + 1
             self[name].head = BlockReference(blockNum: number, blockID: "\(number)")
@@ -86,17 +86,17 @@ struct World {
         if settled.contains(String(id)), !hasOldReadings {
             breaks("\(request.operation) came late and changed \(request.region)")
         }
-        if new.epoch < old.epoch || new.epoch == old.epoch && new.standing != old.standing {
+        if new.epoch < old.epoch || new.epoch == old.epoch && new.activity != old.activity {
             breaks("\(new.name): an epoch does not name one state")
         }
         if case .end(_, let outcome, _, _) = request.change, let record = old.openSwitch { judge(outcome, of: record) }
-        if new.standing == .active, old.standing != .active { activated(new, other) }
+        if new.activity == .active, old.activity != .active { activated(new, other) }
         return answer
     }
 
     private mutating func activated(_ new: ModelRegion, _ other: ModelRegion) {
         if allowsTwoActive { return }
-        if other.standing == .active { breaks("both regions are active") }
+        if other.activity == .active { breaks("both regions are active") }
         if other.head.blockNum > new.head.blockNum {
             breaks("\(new.name) goes on from \(new.head.blockNum), and \(other.name) has \(other.head.blockNum)")
         }
@@ -117,8 +117,8 @@ struct World {
     /// An active region that hears of a higher one stops.
     mutating func fence() {
         for (name, other) in [("east", "west"), ("west", "east")]
-        where self[name].standing == .active && self[other].activatedEpoch > self[name].activatedEpoch {
-            self[name].standing = .standby
+        where self[name].activity == .active && self[other].activatedEpoch > self[name].activatedEpoch {
+            self[name].activity = .standby
             self[name].epoch += 1
             note(.did("\(name) fences itself"))
         }
@@ -134,7 +134,7 @@ struct World {
         let witnessed = region.head.blockNum > (region.base?.blockNum ?? .max) ? (region.base?.blockNum ?? 0) + 1 : nil
         let act = OperatorAct(operation: "", who: "", from: "", reason: "", at: 0)
         var facts = RegionFacts(
-            name: name, epoch: region.epoch, standing: region.standing, isPaused: region.isPaused,
+            name: name, epoch: region.epoch, activity: region.activity, isPaused: region.isPaused,
             activatedEpoch: region.activatedEpoch, head: region.head,
             openSwitch: region.openSwitch.map { OpenSwitch($0, act: act) })
         facts.base = region.base
@@ -148,7 +148,7 @@ struct World {
     private mutating func judge(_ outcome: SwitchResult, of record: SwitchRecord) {
         // Where somebody forces, what was true when it was read need not be any more.
         if allowsTwoActive { return }
-        let (from, to) = (self[record.from].standing, self[record.to].standing)
+        let (from, to) = (self[record.from].activity, self[record.to].activity)
         let isTrue =
             switch outcome {
             case .done: to == .active && from != .active
@@ -177,7 +177,7 @@ struct World {
     }
 
     var openPapers: SwitchRecord? { east.openSwitch ?? west.openSwitch }
-    var active: [String] { [east, west].filter { $0.standing == .active }.map(\.name) }
+    var active: [String] { [east, west].filter { $0.activity == .active }.map(\.name) }
 
     /// New record from how the regions stand.
     func newRecord(_ id: String, from: String, to: String, kind: SwitchKind = .planned) -> SwitchRecord {

@@ -41,14 +41,14 @@ extension TwoRegions {
     /// Gives a region a block of the chain, above or below its own: where nobody forces anything only one that is standby,
     /// since one that is active has the last block.
     private func rebase(_ region: Int) {
-        guard let facts = facts(region), plan.kind != .planned || facts.standing == .standby else { return }
+        guard let facts = facts(region), plan.kind != .planned || facts.activity == .standby else { return }
         let chain = checkers.chain.suffix(40)
         guard let last = chain.last, let block = random.chance(2, in: 3) ? last : chain.randomElement(using: &random)
         else { return }
         send(
             .region(
                 RegionChange(
-                    expects: facts.epoch, epoch: facts.epoch + 1, activity: facts.standing, isPaused: facts.isPaused,
+                    expects: facts.epoch, epoch: facts.epoch + 1, activity: facts.activity, isPaused: facts.isPaused,
                     base: checkers.bytes[block.hex], act: act("rebase-\(time)", worlds[region]))),
             to: region)
     }

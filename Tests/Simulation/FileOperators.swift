@@ -40,7 +40,7 @@ extension TwoRegions {
         // A group that begins active asks nodeos for the chain's head, which is not simulated.
         if case .write(true, let region, _) = chore, worlds[region].checkers.region.epoch == 0 { return }
         if case .await(let activity, let region) = chore {
-            guard facts(region)?.standing == activity else { return remind(activity, region) }
+            guard facts(region)?.activity == activity else { return remind(activity, region) }
         } else {
             carryOut(chore)
         }
@@ -123,7 +123,7 @@ extension TwoRegions {
 
     /// With all well, what was begun is done, and the chosen region produces.
     func finishFiles() {
-        guard files.chores.isEmpty, let facts = facts(checkers.chosen), facts.standing == .active,
+        guard files.chores.isEmpty, let facts = facts(checkers.chosen), facts.activity == .active,
             let (_, at) = checkers.latest[checkers.chosen], at > calmSince
         else { return }
         report.count("settled")

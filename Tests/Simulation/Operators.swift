@@ -138,7 +138,7 @@ extension TwoRegions {
         guard let leader, let state = world.hosts[leader].replica?.state, state.region.epoch > 0 else { return nil }
         let base = state.region.base.map { BlockReference($0) }
         var facts = RegionFacts(
-            name: RegionsPlan.names[region], epoch: state.region.epoch, standing: state.region.activity,
+            name: RegionsPlan.names[region], epoch: state.region.epoch, activity: state.region.activity,
             isPaused: state.region.isPaused, activatedEpoch: state.region.activatedEpoch,
             head: state.head.map { BlockReference($0.block.id) }, openSwitch: state.region.openSwitch)
         facts.base = base
@@ -180,7 +180,7 @@ extension TwoRegions {
                 random.pick(open), random.chance(1, in: 2) ? .forward : .back, fromIsLost: isLost, lives: lives)
         }
         let isForced = mayForce && random.chance(1, in: 2)
-        let active = known.firstIndex { $0?.standing == .active }
+        let active = known.firstIndex { $0?.activity == .active }
         guard let from = active ?? (isForced ? Int.random(in: 0...1, using: &random) : nil), let to = known[1 - from]
         else { return }
         let fromExpects = known[from]?.epoch ?? heard(from, by: 1 - from)?.epoch ?? 0
@@ -225,8 +225,8 @@ extension TwoRegions {
             }
             return start(random.pick(open), random.chance(1, in: 2) ? .forward : .back)
         }
-        guard both.filter({ $0.standing == .active }).count == 1,
-            let active = both.firstIndex(where: { $0.standing == .active }), !both[active].isPaused
+        guard both.filter({ $0.activity == .active }).count == 1,
+            let active = both.firstIndex(where: { $0.activity == .active }), !both[active].isPaused
         else { return rescue(both) }
         // It has to have committed something since.
         guard let (_, at) = checkers.latest[active], at > calmSince else { return }
@@ -252,7 +252,7 @@ extension TwoRegions {
 
     /// What an operator does who sees both regions: the one that is right goes on.
     private func rescue(_ both: [RegionFacts]) {
-        let active = both.indices.filter { both[$0].standing == .active }
+        let active = both.indices.filter { both[$0].activity == .active }
         checkers.check(
             plan.kind != .planned || active.count == 1, "one region",
             "nobody forced anything, and no switch is open: \(checkers.standings(worlds))")

@@ -8,11 +8,10 @@ import ProducerHA
 import Raft
 import Storage
 
-// Entries as the log command and the API show them.
+// How log entries appear in the API's log, in the history and in the event stream.
 
 extension LogEntryDocument {
-    /// How much of a payload is needed: a block's header, or a whole record. A change of the region that carries a block is
-    /// longer.
+    /// The part of a payload that is read at first. It holds a block's header, and most other entries completely.
     static let prefixBytes = 1024
 
     init(_ outline: EntryOutline) { self.init(outline.entry, size: outline.size) }
@@ -35,7 +34,7 @@ extension LogEntryDocument {
         }
     }
 
-    /// A change of the region or a record whose payload was cut says too little.
+    /// Whether the entry was truncated, and cannot be decoded without the rest.
     static func needsWhole(_ outline: EntryOutline) -> Bool {
         [.region, .operation, .members].contains(outline.entry.kind) && outline.size > outline.entry.payload.count
     }
@@ -82,8 +81,8 @@ extension LogEntryDocument.Operation {
                 event: isOn ? .maintenanceOn : .maintenanceOff, peer: peer.value, at: act.at,
                 act: act)
         case .confirm(_, let act): self.init(event: .confirm, at: act.at, act: act)
-        case .switchBegins(let note):
-            self.init(event: .failover, about: note.summary, at: note.act.at, act: note.act)
+        case .switchBegins(let begun):
+            self.init(event: .failover, about: begun.summary, at: begun.act.at, act: begun.act)
         case .switchEnds(let end):
             self.init(
                 event: .failover, at: time(end.at), ends: end.id,
@@ -107,7 +106,7 @@ extension HistoryEvent {
 }
 
 extension HistoryEntry {
-    /// How something ended that takes its time.
+    /// Fills in the result of a transfer or a switch.
     private mutating func end(_ item: History.Item) {
         result = item.ending.map { $0.isDone ? .done : .failed } ?? .open
         outcome = item.ending?.words
@@ -140,9 +139,9 @@ extension HistoryEntry {
                 }
                 region = (activity, isPaused)
             case .confirm: entry.event = .confirm
-            case .switches(let note):
+            case .switches(let begun):
                 entry.event = .failover
-                entry.about = note.summary
+                entry.about = begun.summary
                 entry.end(item)
             case .member(let peer, let step):
                 entry.event = HistoryEvent(step)
@@ -171,10 +170,10 @@ extension Node {
                 act.details.merging(["peer": JSONValue(peer)]) { $1 })
         case .confirm(_, let act):
             announce(.region, "an operator confirms that no other region is active", act.details)
-        case .switchBegins(let note):
+        case .switchBegins(let begun):
             announce(
-                .region, "a switch begins: \(note.summary)",
-                note.act.details.merging(["switch": .string(note.id)]) { $1 })
+                .region, "a switch begins: \(begun.summary)",
+                begun.act.details.merging(["switch": .string(begun.id)]) { $1 })
         case .switchEnds(let end):
             announce(
                 .region, "the switch is \(end.isDone ? "done" : "rolled back"): \(end.words)",
@@ -187,7 +186,7 @@ extension Node {
         }
     }
 
-    /// The page with the entries that need their whole payloads. They are few.
+    /// Completes the few entries of a page that need their whole payload.
     func fill(_ page: LogDocument, with outlines: [EntryOutline]) -> EventLoopFuture<Response> {
         guard let outline = outlines.first, let at = page.entries.firstIndex(where: { $0.index == outline.entry.index })
         else { return eventLoop.makeSucceededFuture(.document(page)) }

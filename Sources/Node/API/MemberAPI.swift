@@ -8,7 +8,7 @@ import ProducerHA
 import Raft
 import Transport
 
-// The members of the group, and their changes.
+// The routes that list, add and remove the members of the group.
 
 extension NodeAPI {
     func routeMembers(_ router: inout Router) {
@@ -71,7 +71,7 @@ extension MemberRefusal {
 }
 
 extension Peer {
-    /// - Parameter hasTLS: whether the APIs of this group do, so that a new one without a scheme is taken to have it too.
+    /// - Parameter hasTLS: whether this group's APIs use TLS, which sets the default scheme of the new one.
     fileprivate init(_ request: MemberAddRequest, hasTLS: Bool) throws {
         self.init()
         guard (0...Int(Int32.max)).contains(request.id) else {
@@ -90,7 +90,7 @@ extension Peer {
 }
 
 extension Node {
-    /// One that is linked, and would not understand a change of the members.
+    /// The connected peers that would not understand a membership change, in ascending order.
     var peersWithOldVersion: [PeerID] {
         links?.links.filter { $0.value.connectedSince != nil && $0.value.wireVersion < LinkSettings.firstWithMembers }
             .keys.sorted() ?? []

@@ -4,14 +4,11 @@ import API
 import Raft
 import Storage
 
-/// The log of a peer that does not run, from its data. The data is copied first, and the copy is read: nothing is changed,
-/// not even what a start would mend.
+/// Reads the log of a stopped peer. It works on a copy of the data, so not even crash recovery changes the original.
 public struct OfflineLog {
-    /// Why it cannot be read, or not further.
     public struct Failure: Error, Sendable {
-        /// What happened, in a sentence or two.
         public var words: String
-        /// 75 while its process runs, else 1.
+        /// 75 if the peer is running, otherwise 1.
         public var exitCode: Int32
 
         init(_ error: StoreError) {
@@ -31,15 +28,15 @@ public struct OfflineLog {
 
     private let store: Store
 
-    /// In use: its process runs, and its API should be asked.
+    /// Fails if the peer is running.
     public init(dataDirectory: String) throws(Failure) {
         do { store = try Store(copyOf: dataDirectory) } catch { throw Failure(error) }
     }
 
-    /// What the peer knew to be committed when it last wrote that down; it may have been more.
+    /// The last commit index that the peer stored. More entries may have been committed.
     public var commitIndex: UInt64 { store.ownState.commit }
 
-    /// The kept entries in order. Ends with an error where the data is damaged: what came before is sound.
+    /// Visits the entries in order. Throws when it reaches damaged data; the entries before that are intact.
     public func entries(
         from first: UInt64, through last: UInt64, _ body: (LogEntryDocument) throws -> Void
     ) throws {

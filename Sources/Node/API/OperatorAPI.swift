@@ -101,7 +101,7 @@ extension Node {
             .map { .init(peer: $0.key.value, act: $0.value) }
     }
 
-    /// Completes once no hand-over is under way any more. A hand-over has its own deadlines.
+    /// Completes when no handover is in progress. A handover has its own deadlines.
     func handedOver() -> EventLoopFuture<Void> {
         guard isHandingOver else { return eventLoop.makeSucceededVoidFuture() }
         return transferWaiters.wait(on: eventLoop).map { _ in }

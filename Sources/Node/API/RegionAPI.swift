@@ -36,7 +36,7 @@ extension NodeAPI {
         guard var report = node.regionReportDocument() else {
             return .error(.busy, message: "the group has not begun yet")
         }
-        // Who did it, from where and why is for those who may read.
+        // This route needs no token, so it must not reveal who began the switch, or why.
         report.switch?.act.who = ""
         report.switch?.act.from = ""
         report.switch?.act.reason = ""
@@ -267,7 +267,7 @@ extension GroupState {
     /// How far below the head a block may be for other regions to fetch it.
     static let lateBlocks: UInt32 = 100
 
-    /// The last blocks of a region that was overtaken are not the chain's.
+    /// Whether other regions may fetch the block. A superseded region's last blocks are orphaned, so it serves none.
     func mayTellOthers(_ id: BlockID) -> Bool {
         guard region.superseded == nil, let head = head?.block.number, id.blockNumber <= head else { return false }
         return head - id.blockNumber <= Self.lateBlocks

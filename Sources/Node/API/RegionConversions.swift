@@ -14,7 +14,7 @@ extension OpenSwitch {
 }
 
 extension RegionReport {
-    /// Where it went on.
+    /// Describes where the region continued.
     var forkWords: String {
         History.Event.forkWords(name, from: inherited?.blockNumber, epoch: activatedEpoch)
     }
@@ -54,7 +54,7 @@ extension StatusDocument.Drill {
 }
 
 extension RegionReportDocument {
-    /// Without what the replicated state of the peer's own region knows beyond a report.
+    /// Fills in only the members that a `RegionReport` has.
     init(_ report: RegionReport, peer: PeerID?) {
         self.init(
             region: report.name, peer: peer?.value ?? -1, epoch: report.epoch, state: report.activity,
@@ -64,8 +64,8 @@ extension RegionReportDocument {
 }
 
 extension RegionReport {
-    /// nil for words of a later version, or ids that are none.
-    /// - Parameter own: the region that hears it.
+    /// Returns nil for a document from a later version, or with a malformed block id.
+    /// - Parameter own: the state of the region that receives the report.
     init?(_ document: RegionReportDocument, heardBy own: RegionState, on head: BlockID?) {
         guard RegionActivity.known.contains(document.state), document.schemaVersion == .current,
             document.region.utf8.count <= OperatorAct.longestName
@@ -74,8 +74,8 @@ extension RegionReport {
         guard blocks.allSatisfy({ BlockID(hex: $0.blockID) != nil }) else { return nil }
         func id(_ block: BlockReference?) -> BlockID? { block.flatMap { BlockID(hex: $0.blockID) } }
         let base = id(document.base)
-        // One that goes on from its own last block made what is below itself, and this region may have that all the same: it has
-        // what they both were given, and its own last block, if that was given to the other one. A version that does not tell what it has of others says nothing better than its base.
+        // If this region also has the other region's base (both inherited it, or it is this region's head), they share
+        // the chain up to it, even where the other region produced those blocks. Older versions report only the base.
         let isShared = base != nil && (base == own.inherited || base == head)
         self.init(
             name: document.region, epoch: document.epoch, activity: document.state,

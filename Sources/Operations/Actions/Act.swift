@@ -2,20 +2,20 @@
 
 import API
 
-/// Something that an operator wants of a region's group.
+/// A change that an operator requests from one group. `ActRunner` carries it out.
 public enum Act: Hashable, Sendable {
     case pause, resume
-    /// To that peer, or to the best one, of that site or of any.
+    /// Without a peer, the leader chooses the best one, within `site` if that is given.
     case transfer(to: PeerName?, site: String? = nil)
     case maintenance(PeerName, isOn: Bool)
-    /// The operator's word that no other region produces.
+    /// Confirms that no other region is producing.
     case confirm
     /// - Parameter replacing: the member that is to be removed afterwards.
     case addMember(MemberAddRequest, replacing: PeerName? = nil)
-    /// - Parameter isForced: although the others that answer are no quorum then.
+    /// - Parameter isForced: proceeds even if the remaining reachable peers are not a quorum.
     case removeMember(PeerName, isForced: Bool = false)
 
-    /// As the command is called.
+    /// The name of the command.
     public var name: String {
         switch self {
         case .pause: "pause"
@@ -29,13 +29,13 @@ public enum Act: Hashable, Sendable {
     }
 }
 
-/// A peer as an operator calls it: its id, `region/id`, or where it is reached.
+/// A peer as the operator names it: by id, by `region/id`, or by address.
 public struct PeerName: Hashable, Sendable {
     public var text: String
     public init(_ text: String) { self.text = text }
 }
 
-/// What became of an act.
+/// The result of an act.
 public struct ActOutcome: Hashable, Sendable {
     public var kind: OutcomeKind
     /// The error's name; nil when all is well.
@@ -45,7 +45,7 @@ public struct ActOutcome: Hashable, Sendable {
     public var operation: String
     /// The region that was to be changed.
     public var region: String?
-    /// The region that was active before; nil: none is known to have been.
+    /// The region that was active before the act, if one is known.
     public var activeRegion: String?
     /// Facts for scripts.
     public var facts: Tree

@@ -1,14 +1,12 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
 
-/// What a person is asked before an act is carried out.
+/// The confirmation question that the operator answers before an act.
 public struct ActQuestion: Hashable, Sendable {
-    /// Without what answers are possible.
     public var text: String
-    /// What has to be typed; nil: a yes is enough, since the act can be undone.
+    /// The text that the operator must type. If nil, a yes is enough, because the act can be undone.
     public var expected: String?
 
-    /// As it stands on the terminal.
     var prompt: String { expected == nil ? "\(text) [y/N] " : text }
 
     func isConfirmed(by answer: String?) -> Bool {
@@ -60,8 +58,7 @@ extension Act {
 }
 
 extension ClusterView {
-    /// The region that is active: by its own word, else as this region's peers heard it within the last seconds. Nil when
-    /// none is known to be.
+    /// The active region, according to its own peers or to a recent report that `region` has received.
     public func activeRegion(seenFrom region: RegionView) -> String? {
         if region.isActive == true { return region.name }
         if let active = regions.first(where: { $0.isActive == true }) { return active.name }
@@ -71,7 +68,7 @@ extension ClusterView {
         return heard?.name
     }
 
-    /// For an operator who acts on another region than the active one, which may be a mistake. Nil: there is nothing to say.
+    /// A warning if `region` is not the active one, because the operator may have meant the other.
     public func remark(onActingOn region: RegionView) -> String? {
         guard let active = activeRegion(seenFrom: region), active != region.name else { return nil }
         let name = printable(active, limit: 64)

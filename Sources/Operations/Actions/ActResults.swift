@@ -119,7 +119,7 @@ extension ActRunner {
         try? inspector.document(HistoryDocument.self, "/v1/prodha/history", of: peer.report.target)
     }
 
-    /// The request's own record. Any peer that has it proves it.
+    /// Looks for the request in the peers' histories. One peer's record proves that it was committed.
     func findInHistory(_ region: RegionView, _ run: Run) -> Step? {
         for peer in region.peers where peer.status != nil {
             guard let history = history(of: peer),

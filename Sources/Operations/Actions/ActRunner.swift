@@ -5,16 +5,15 @@ import NIOCore
 import NIOHTTP1
 import Vocabulary
 
-// Changing something: the leader of a region's group is found and asked, and what it says is never taken for more than it
-// is. Each request has a name, under which a peer carries it out once at most and the history tells what became of it;
-// so a request whose answer was lost is neither sent blindly again nor given up.
-
-/// Carries out acts. For commands: everything is waited for on the calling thread.
+/// Finds the leader of a group and sends it an act. It blocks the calling thread.
+///
+/// Each request has an operation id. The group carries it out at most once, and records it in the history. If a reply
+/// is lost, the runner looks there before it retries.
 public final class ActRunner: Sendable {
-    /// How long an act may take before it is said to be unknown, in milliseconds.
+    /// How long an act may take before its outcome is reported as unknown.
     public static let patienceMS: Int64 = 12_000
-    private static let leastMS: Int64 = 100
-    /// How long the leader may take for its answer: it gives up waiting for a quorum after five seconds itself.
+    private static let shortestTimeoutMS: Int64 = 100
+    /// The timeout of one request. The leader itself stops waiting for a quorum after five seconds.
     private static let answerMS: Int64 = 6_000
     static let pauseMS = 150
 
@@ -24,9 +23,8 @@ public final class ActRunner: Sendable {
     let progress: @Sendable (String) -> Void
     private let ask: (@Sendable (String) -> String?)?
 
-    /// - Parameters:
-    ///   - progress: is told what is waited for, in a few words.
-    ///   - ask: puts a question to a person before anything is changed; nil: nobody is asked.
+    /// - Parameter progress: receives a short description of each wait.
+    /// - Parameter ask: asks the operator for confirmation. If nil, acts need none.
     public init(
         _ inspector: Inspector, patienceMS: Int64 = ActRunner.patienceMS,
         progress: @escaping @Sendable (String) -> Void = { _ in }, ask: (@Sendable (String) -> String?)? = nil
@@ -37,10 +35,9 @@ public final class ActRunner: Sendable {
         self.progress = progress
     }
 
-    /// - Parameters:
-    ///   - regionName: nil for the region of the file, or of the peer that was given.
-    ///   - isNow: within a turn of the region's producer too.
-    ///   - isConfirmed: nobody has to be asked.
+    /// - Parameter regionName: nil for the region of the configuration file, or of the given peer.
+    /// - Parameter isNow: does not wait for the end of the producer's turn.
+    /// - Parameter isConfirmed: skips the confirmation question.
     public func carryOut(
         _ act: Act, region regionName: String?, _ metadata: RequestMetadata, isNow: Bool = false,
         isConfirmed: Bool = false
@@ -52,11 +49,13 @@ public final class ActRunner: Sendable {
         while true {
             let view = ClusterView(inspector.inspectAndWait())
             if Invocation.current.isStopped { return run.stopped() }
-            // Waiting gives nobody a token.
+            // A rejected token would be rejected again.
             if view.isDenied { return run.giveUp(view) }
-            if case .end(let outcome) = look(at: view, regionName, &run) { return outcome }
+            if case .end(let outcome) = attempt(at: view, regionName, &run) { return outcome }
             guard clock.now < run.deadline else { return run.giveUp(view) }
-            progress(run.isOut ? "finding out whether it was done" : "waiting: \(run.obstacle?.words ?? view.headline)")
+            progress(
+                run.mayBeApplied ? "finding out whether it was done" : "waiting: \(run.obstacle?.text ?? view.headline)"
+            )
             Pause.until(clock.now + .milliseconds(Self.pauseMS), clock)
         }
     }
@@ -66,28 +65,27 @@ public final class ActRunner: Sendable {
         case again
     }
 
-    /// What is known while an act is under way.
+    /// The state of an act across its attempts.
     struct Run {
         let act: Act
         let metadata: RequestMetadata
         var deadline: ContinuousClock.Instant
-        /// Nobody has to be asked any more.
         var isConfirmed: Bool
         let isNow: Bool
         /// How often the end of the producer's turn was waited for.
         var waits: Int
         /// How often a peer that is to be removed has handed over.
         var handOvers = 0
-        /// It may have been carried out: an answer was lost, or said so.
-        var isOut = false
-        /// Why it was not done so far, last: a name and words.
-        var obstacle: (name: String, words: String)?
+        /// A reply was lost, or reported an unknown outcome.
+        var mayBeApplied = false
+        /// Why the last attempt failed.
+        var obstacle: (name: String, text: String)?
         var region: RegionView?
-        /// As it was when the act was sent, or is when it was not.
+        /// The active region when the act was first sent, or the current one before that.
         var activeRegion: String?
-        /// That another region than this one is active.
+        /// The warning that a different region is the active one.
         var remark: String?
-        /// Who led when it was sent.
+        /// The region when the act was first sent.
         var before: RegionView?
 
         func end(_ kind: OutcomeKind, reason: String? = nil, _ message: String, _ facts: Tree = [:]) -> Step {
@@ -103,19 +101,19 @@ public final class ActRunner: Sendable {
                 region: region?.name, activeRegion: activeRegion, facts: facts)
         }
 
-        /// Nobody waits any more. What was sent may be done all the same.
+        /// The outcome after ^C. A request that was sent may still take effect.
         func stopped() -> ActOutcome {
-            isOut
-                ? outcome(.unknown, reason: "interrupted", "stopped waiting; \(doubt)")
+            mayBeApplied
+                ? outcome(.unknown, reason: "interrupted", "stopped waiting; \(unknownOutcomeText)")
                 : outcome(.interrupted, reason: "interrupted", "stopped waiting; nothing was done")
         }
 
-        private var doubt: String {
+        private var unknownOutcomeText: String {
             "whether it was done is unknown; prodha history shows operation \(metadata.operation ?? "") if it was"
         }
 
         func giveUp(_ view: ClusterView) -> ActOutcome {
-            if isOut { return outcome(.unknown, reason: "outcome_unknown", doubt) }
+            if mayBeApplied { return outcome(.unknown, reason: "outcome_unknown", unknownOutcomeText) }
             if view.isDenied {
                 return outcome(
                     .denied, reason: "unauthorized",
@@ -125,14 +123,14 @@ public final class ActRunner: Sendable {
                 return outcome(.unreachable, reason: "unreachable", "nothing was done: \(view.headline)")
             }
             return outcome(
-                .refused, reason: obstacle?.name ?? "no_leader", "nothing was done: \(obstacle?.words ?? view.headline)"
+                .refused, reason: obstacle?.name ?? "no_leader", "nothing was done: \(obstacle?.text ?? view.headline)"
             )
         }
     }
 
-    // MARK: - One look
+    // MARK: - One attempt
 
-    private func look(at view: ClusterView, _ regionName: String?, _ run: inout Run) -> Step {
+    private func attempt(at view: ClusterView, _ regionName: String?, _ run: inout Run) -> Step {
         guard let region = view.region(named: regionName) else {
             let error = view.unknown(regionName ?? "")
             return run.end(.usage, reason: error.name, "\(error)")
@@ -150,15 +148,15 @@ public final class ActRunner: Sendable {
                 "nothing was done: \(other.label) says that it is active; stop it first, or switch with prodha failover"
             )
         }
-        if run.isOut, let found = findInHistory(region, run) { return found }
+        if run.mayBeApplied, let found = findInHistory(region, run) { return found }
         if let settled = settled(region, run) { return settled }
         let request: Call
         do { request = try call(for: run.act, in: region) } catch {
             // This very request may have removed the peer.
-            return run.isOut ? .again : run.end(.usage, reason: "unknown_peer", error.message)
+            return run.mayBeApplied ? .again : run.end(.usage, reason: "unknown_peer", error.message)
         }
         if !run.isConfirmed, region.up > 0 { return confirm(region, &run) }
-        // One that does not answer now would only be waited for.
+        // A request to a leader that did not answer just now would only time out.
         guard let leader = region.leader, leader.isSelfDeclared, let target = region.target(of: leader.id) else {
             run.obstacle = ("no_leader", region.headline)
             return .again
@@ -171,7 +169,7 @@ public final class ActRunner: Sendable {
         return send(request, to: target, region, &run)
     }
 
-    /// Afterwards the region is looked at again: a question may stand open for long.
+    /// Asks the operator. The answer may take long, so the region is inspected again afterwards.
     private func confirm(_ region: RegionView, _ run: inout Run) -> Step {
         let question = run.act.question(region: region.label)
         guard question.isConfirmed(by: ask?((run.remark.map { "\($0)\n" } ?? "") + question.prompt)) else {
@@ -183,16 +181,16 @@ public final class ActRunner: Sendable {
         return .again
     }
 
-    /// True: that took some time, and the region must be looked at again.
+    /// Delays a change of leader until the producer's turn has ended. Returns whether it waited.
     private func waitForTurn(_ region: RegionView, _ leader: Int, _ run: inout Run) -> Bool {
         switch run.act {
         case .transfer: break
         case .maintenance(let peer, isOn: true) where region.peer(named: peer) == leader: break
         case .maintenance, .pause, .resume, .confirm, .addMember, .removeMember: return false
         }
-        guard !run.isOut, run.waits < TurnWait.most, let wait = TurnWait(region) else { return false }
+        guard !run.mayBeApplied, run.waits < TurnWait.most, let wait = TurnWait(region) else { return false }
         run.waits += 1
-        progress(wait.words)
+        progress(wait.text)
         Pause.until(clock.now + .milliseconds(wait.milliseconds), clock)
         run.deadline = clock.now + .milliseconds(patienceMS)
         return true
@@ -241,21 +239,21 @@ public final class ActRunner: Sendable {
         let body = run.metadata.body(requesting: call.change)
         progress("\(target.name) leads: waiting for its answer to \(run.act.name)")
         let rest = min(Self.answerMS, Int64(Milliseconds(run.deadline - clock.now).value))
-        // What is sent in the last moment has no time for an answer, and would leave the outcome unknown.
-        guard rest >= Self.leastMS else { return .again }
+        // A request just before the deadline could not be answered in time, and would leave the outcome unknown.
+        guard rest >= Self.shortestTimeoutMS else { return .again }
         do {
             let answer = try inspector.wait(
                 for: inspector.send(.POST, "/v1/prodha/" + call.route, to: target, body: body, timeoutMS: rest))
-            return take(answer, from: target, region, &run)
+            return interpret(answer, from: target, region, &run)
         } catch is Inspector.Stopped {
-            run.isOut = true
+            run.mayBeApplied = true
             return .end(run.stopped())
         } catch let error as HTTPClientError {
             switch error.conclusion {
             case .nothingWasSent:
                 run.obstacle = ("unreachable", "\(target.name) leads, and \(error)")
             case .outcomeUnknown:
-                run.isOut = true
+                run.mayBeApplied = true
             }
             return .again
         } catch {
@@ -264,7 +262,9 @@ public final class ActRunner: Sendable {
         }
     }
 
-    private func take(_ answer: HTTPAnswer, from target: PeerTarget, _ region: RegionView, _ run: inout Run) -> Step {
+    private func interpret(_ answer: HTTPAnswer, from target: PeerTarget, _ region: RegionView, _ run: inout Run)
+        -> Step
+    {
         let bytes = answer.body.readableBytesView
         guard answer.status == .ok else {
             guard let error = try? ErrorDocument(json: bytes) else {
@@ -273,11 +273,11 @@ public final class ActRunner: Sendable {
             }
             switch error.error.name {
             case ErrorKind.outcomeUnknown.name:
-                run.isOut = true
+                run.mayBeApplied = true
                 return .again
             case ErrorKind.notLeader.name, CanProduceReason.termNotApplied.rawValue, ErrorKind.overloaded.name,
                 ErrorKind.busy.name:
-                // Busy: this request itself may be what is under way.
+                // The leader may be busy with an earlier attempt of this same request.
                 run.obstacle = (error.error.name, "\(target.name): \(printable(error.message))")
                 return .again
             case ErrorKind.unauthorized.name, ErrorKind.forbidden.name:

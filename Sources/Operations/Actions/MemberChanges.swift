@@ -2,19 +2,19 @@
 import API
 import Configuration
 
-// Adding, removing and replacing members. A new one gets its vote from the leader once it has caught up, so these commands wait for
-// longer than others, and can be given again: what is done already is not done twice.
+// Adds, removes and replaces members. A new member gets its vote only after it has caught up, so these commands wait
+// longer than others. They can be repeated, and then skip what is already done.
 
 extension ActRunner {
-    /// How long a new member is waited for, in milliseconds.
+    /// How long to wait for a new member to get its vote.
     public static let joiningMS: Int64 = 300_000
-    /// Between two looks.
+    /// The polling interval.
     private static let lookMS = 500
-    /// A new leader may not have applied the latest change yet.
+    /// How many polls in a row may miss the member. A new leader may not have applied the latest change yet.
     private static let mostUnknown = 6
 
-    /// Adds a peer and waits until it has its vote. Nothing is undone when it does not come in time.
-    /// - Parameter tell: is called once the group knows the new peer, with the lines for its file.
+    /// Adds a peer and waits until it has its vote. After a timeout, the peer remains a member.
+    /// - Parameter tell: is called once the group knows the new peer, with the lines for its configuration file.
     public func add(
         _ member: MemberAddRequest, replacing old: PeerName? = nil, region: String?, _ metadata: RequestMetadata,
         waitMS: Int64 = joiningMS, tell: (MemberLines) -> Void = { _ in }
@@ -97,7 +97,7 @@ extension ActRunner {
 
     // MARK: - Parts of an act
 
-    /// What is so already needs neither a question nor a request.
+    /// Ends the act without a question or a request if the peer has already been added or removed.
     func settled(_ region: RegionView, _ run: Run) -> Step? {
         guard let members = region.leaderStatus.map({ MembersDocument($0) }) else { return nil }
         if case .removeMember(let peer, _) = run.act, let id = region.peer(named: peer),
@@ -142,7 +142,7 @@ extension ActRunner {
         return .again
     }
 
-    /// As the group itself has it.
+    /// The group enforces the same limit.
     private static let fewestVoters = 3
 }
 
@@ -173,7 +173,7 @@ extension ActOutcome {
 }
 
 extension RequestMetadata {
-    /// For a further request of the same command, under a name of its own.
+    /// Derives the operation id for a further request of the same command.
     fileprivate func with(suffix: String) -> RequestMetadata {
         var result = self
         result.operation = operation.map { "\($0)-\(suffix)" }

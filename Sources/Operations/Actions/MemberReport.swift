@@ -1,9 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
 
+/// The members of one region, as `prodha member list` prints them.
 public struct RegionMembers: Sendable {
     let region: RegionView
-    /// As its leader has them, else as that peer has them which has applied most. Nil: no peer answers.
+    /// According to the leader, or else to the most up-to-date peer. Nil if no peer answers.
     public let members: MembersDocument?
 
     public init(_ region: RegionView) {

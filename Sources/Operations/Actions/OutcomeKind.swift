@@ -3,18 +3,18 @@
 /// How a command that changes something has ended.
 public enum OutcomeKind: String, Hashable, Sendable {
     case done
-    /// It was so already, or there is nothing to go on with.
+    /// The requested state was already in effect, or there is no switch to resume.
     case unchanged
-    /// A dry run that would begin.
+    /// A dry run found no obstacle.
     case wouldBegin = "would_begin"
     case failed
     /// Nothing was done.
     case refused
-    /// The old region was made active again; of a forced switch: nothing was activated.
+    /// The old region is active again, or a forced switch activated nothing.
     case rolledBack = "rolled_back"
-    /// Whether anything was done cannot be told.
+    /// The change may or may not have been made.
     case unknown
-    /// It has begun and not ended.
+    /// A switch has begun and not ended.
     case halfway
     /// The arguments make no sense for this cluster.
     case usage

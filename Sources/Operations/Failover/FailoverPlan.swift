@@ -3,15 +3,13 @@ import API
 import Failover
 import Vocabulary
 
-/// What a switch would do: shown before it begins.
+/// The description of a switch that the operator sees before it begins.
 public struct FailoverPlan: Hashable, Sendable {
     public struct Line: Hashable, Sendable {
-        /// As the progress names it.
         public var step: String
         public var what: String
-        /// In milliseconds.
         public var deadlineMS: Int64
-        /// How it is undone from here; empty where there is nothing to undo.
+        /// What happens if the step fails.
         public var wayBack: String
     }
 
@@ -19,14 +17,14 @@ public struct FailoverPlan: Hashable, Sendable {
     public var from: String
     public var to: String
     public var lines: [Line]
-    /// Time slots that go without a block, as far as can be told.
+    /// An estimate of the time slots without a block.
     public var missedSlots: Int?
     /// What could be lost.
     public var loss: String
-    /// Of a forced switch: each peer of the old region, and when it was heard last.
+    /// For a forced switch: one line for each peer of the old region, with the time of its last contact.
     public var tried: [String] = []
 
-    /// A planned switch takes no longer than this where no drill has measured it, in milliseconds.
+    /// The production gap that is assumed until a drill has measured it.
     static let usualGapMS = 1500.0
 }
 
@@ -63,7 +61,7 @@ extension FailoverPlan {
         let start =
             new.hasNodeos
             ? "from the highest block that a quorum of its nodeos holds" : "from the highest block that is known"
-        // One that is active already, as another one is, is only activated anew.
+        // If two regions are active, the target only needs a new activation.
         let isActive = new.isActive == true
         lines = Step.plan(fromIsLost: true).filter { !isActive || $0 == .activate }.map { step in
             var line = Line(step, record)
@@ -96,7 +94,7 @@ extension FailoverPlan {
             + ". Unreachable is not stopped: \(old) may be producing now, until it hears of the switch"
     }
 
-    /// The highest block that the region can go on from, and where it is.
+    /// The highest block from which the region can continue, and where that block is stored.
     private static func highest(_ region: RegionView, of old: String) -> (number: UInt32, place: String)? {
         if region.hasNodeos {
             let heads = region.peers.compactMap { $0.status?.nodeos?.head?.blockNum }.sorted(by: >)
@@ -105,7 +103,7 @@ extension FailoverPlan {
             return (heads[quorum - 1], "which a quorum of its nodeos has")
         }
         let own = region.head.map { ($0.blockNum, "the end of its log") }
-        // What its peers fetch from other regions while it is standby is in no log.
+        // Blocks that standby peers have fetched from other regions are not in the log.
         guard let (held, peer) = region.held(of: old).first, held.blockNum > own?.0 ?? 0 else {
             return own
         }
@@ -113,7 +111,7 @@ extension FailoverPlan {
         return (held.blockNum, "which peer \(peer) fetched from \(old) (\(log))")
     }
 
-    /// Each peer of the old region: what became of asking it now, and when anybody heard it last.
+    /// Describes for each peer of the old region whether it answers now, and when it was last heard.
     private static func tried(_ old: RegionView, _ regions: [RegionView]) -> [String] {
         let contacts = regions.filter { $0.name != old.name }.flatMap { region in
             region.heardEverywhere.filter { $0.name == old.name }.flatMap { heard in
@@ -125,17 +123,17 @@ extension FailoverPlan {
             let beacons = contacts.filter { $0.contact.id == peer.id }
             let heard = beacons.compactMap { beacon in beacon.contact.ageMS.map { (age: $0.value, by: beacon.by) } }
             let own = peer.lastHeard.map { (age: $0.value, by: "its own group") }
-            let words: String
+            let text: String
             if let last = (heard + [own].compactMap { $0 }).min(by: { $0.age < $1.age }) {
-                words = "\(last.by) heard it \(span(last.age)) ago"
+                text = "\(last.by) heard it \(span(last.age)) ago"
             } else if beacons.isEmpty {
-                words = "when it was heard last is not known"
+                text = "when it was heard last is not known"
             } else {
-                words = "no peer that answers has heard it since it started"
+                text = "no peer that answers has heard it since it started"
             }
             let troubles = Set(beacons.compactMap(\.contact.trouble))
             let why = troubles.count == 1 ? troubles.first.map { " (\(printable($0, limit: 80)))" } ?? "" : ""
-            return "\(peer.name) of \(old.label): \(answer); \(words)\(why)"
+            return "\(peer.name) of \(old.label): \(answer); \(text)\(why)"
         }
     }
 }
@@ -143,7 +141,7 @@ extension FailoverPlan {
 extension FailoverPlan.Line {
     init(_ step: Step, _ record: SwitchRecord) {
         self.init(
-            step: step.rawValue, what: step.does(record, fromIsLost: record.kind == .forced),
+            step: step.rawValue, what: step.action(record, fromIsLost: record.kind == .forced),
             deadlineMS: step.limitMS, wayBack: step.wayBack(record))
     }
 }

@@ -1,32 +1,31 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
 
-/// What became of a switch, or of the wish for one.
+/// The result of `prodha failover`. This file also renders it, and the plan, as text, JSON and TSV.
 public struct FailoverOutcome: Hashable, Sendable {
     /// One step that was taken.
-    public struct Taken: Hashable, Sendable {
-        /// As the plan names it.
+    public struct FinishedStep: Hashable, Sendable {
         public var step: String
-        /// Empty where it concerns both.
+        /// Empty for a step that only waits.
         public var region: String
         public var tookMS: Int64
     }
 
-    /// The two blocks between which nothing was produced.
+    /// The old region's last block and the new region's first, which show that the chain continues.
     public struct Proof: Hashable, Sendable {
         public var last: BlockReference
         public var first: BlockReference
-        /// From the one to the other, by their time slots.
+        /// The time between the two blocks' slots.
         public var gapMS: Int64
-        /// The peer that told the first one; not the leader that produced it, if another one answered.
-        public var teller: String
+        /// The peer that supplied `first`. It is independent if it is not the leader that produced the block.
+        public var source: String
         public var isIndependent: Bool
 
         /// Time slots without a block.
         public var missedSlots: Int64 { max(0, gapMS / Incident.slot - 1) }
 
         public var words: String {
-            let by = isIndependent ? teller : "\(teller), which leads: no other peer was asked in time"
+            let by = isIndependent ? source : "\(source), which leads: no other peer was asked in time"
             return
                 "block \(last.blockNum) was the last, block \(first.blockNum) is the first and follows it; the gap is "
                 + "\(tenths(Double(gapMS))) (\(counted(Int(missedSlots), "time slot")) missed), as seen at \(by)"
@@ -39,13 +38,13 @@ public struct FailoverOutcome: Hashable, Sendable {
     /// One to three sentences.
     public var message: String
     public var region: String?
-    /// Names the switch in the logs. Nil when none has begun.
+    /// The id of the switch in the logs. Nil if none has begun.
     public var id: String?
     public var findings: [Preflight.Finding] = []
     public var plan: FailoverPlan?
-    public var steps: [Taken] = []
+    public var steps: [FinishedStep] = []
     public var proof: Proof?
-    /// Of a drill: the way back.
+    /// For a drill: the proof of the switch back.
     public var proofOfReturn: Proof?
 
     init(_ kind: OutcomeKind, reason: String? = nil, _ message: String, region: String? = nil) {
@@ -91,7 +90,7 @@ extension FailoverOutcome.Proof {
     var document: Tree {
         [
             "last_block_num": last.blockNum, "last_block_id": last.blockID, "first_block_num": first.blockNum,
-            "first_block_id": first.blockID, "gap_ms": gapMS, "missed_slots": missedSlots, "seen_at": teller,
+            "first_block_id": first.blockID, "gap_ms": gapMS, "missed_slots": missedSlots, "seen_at": source,
             "independent": isIndependent,
         ]
     }
@@ -108,7 +107,6 @@ extension FailoverPlan {
         ]
     }
 
-    /// For people.
     func text(width: Int) -> String {
         var lines: [String] = []
         for (place, line) in self.lines.enumerated() {
@@ -125,7 +123,7 @@ extension FailoverPlan {
 }
 
 extension Report<FailoverOutcome> {
-    /// What goes to standard output; what went wrong goes to standard error, where a table is asked for.
+    /// The text for standard output. In table format, the caller prints failures to standard error instead.
     public func text(_ outcome: FailoverOutcome) -> String {
         format.text(table: table(outcome), document: outcome.document, tsv: tsv(outcome))
     }
@@ -172,8 +170,7 @@ extension SwitchDocument {
 }
 
 extension GivenUpDocument {
-    /// "east was given up; its last known block was 123 (0000007bab12cd34), told by its peer 2; the region was heard last 1.2 s
-    /// before"
+    /// For example "east was given up; its last known block was 123 (0000007bab12cd34), told by its peer 2; ...".
     var words: String {
         guard !region.isEmpty else { return "which region was active was not known" }
         let name = printable(region, limit: 64)

@@ -2,28 +2,28 @@
 import API
 import Vocabulary
 
-/// What the operator wants of `prodha failover`.
+/// The arguments of `prodha failover`.
 public struct FailoverRequest: Hashable, Sendable {
     public enum Purpose: Hashable, Sendable {
         case planned
         case forced
-        /// There and back.
+        /// A switch, and a switch back.
         case drill
-        /// Goes on with the switch that is open.
+        /// Continues the open switch.
         case resume
-        /// Undoes the switch that is open, if it still can.
+        /// Rolls the open switch back, if that is still possible.
         case rollBack
     }
 
     public var purpose: Purpose
-    /// The region that takes over. Nil where the open switch says which.
+    /// The region that takes over. It may be nil for `resume` and `rollBack`.
     public var region: String?
     /// Shows the plan and ends.
     public var isDryRun: Bool
-    /// The region's name, given beforehand.
+    /// The value of `--confirm`, which replaces the interactive question.
     public var confirmation: String?
     public var acceptsLoss: Bool
-    /// Within a turn of the region's producer too.
+    /// Does not wait for the end of the producer's turn.
     public var isNow: Bool
 
     public init(
@@ -46,7 +46,7 @@ public struct FailoverRequest: Hashable, Sendable {
         }
     }
 
-    /// What about it makes no sense; nil when it does.
+    /// The usage error in these arguments, if there is one.
     public var mistake: String? {
         switch purpose {
         case .planned, .forced, .drill:
@@ -67,7 +67,7 @@ public struct FailoverRequest: Hashable, Sendable {
     }
 }
 
-/// What is asked of a person before a switch begins: the words to be typed, one after the other.
+/// A question that the operator must answer with a given text.
 public struct FailoverPrompt: Hashable, Sendable {
     public var question: String
     public var expected: String
@@ -79,7 +79,7 @@ public struct FailoverPrompt: Hashable, Sendable {
 }
 
 extension FailoverRequest {
-    /// In the order in which they are asked.
+    /// The questions to ask before the switch begins, in order.
     public func prompts(to region: String) -> [FailoverPrompt] {
         let name = FailoverPrompt(
             question: "Type the name of the region that is to take over (\(region)) to begin: ", expected: region)

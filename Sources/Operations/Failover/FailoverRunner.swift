@@ -3,12 +3,10 @@ import API
 import Failover
 import Vocabulary
 
-/// Carries out what `prodha failover` is asked for. For commands: everything is waited for on the calling thread.
-///
-/// It decides nothing about a switch under way: `RegionSwitch` does, from what the regions say. It asks them, sends what is
-/// to be sent, and tells how far it has got.
+/// Runs `prodha failover`: checks the regions, shows the plan, asks for confirmation, and starts a `SwitchRun`. It
+/// blocks the calling thread.
 public final class FailoverRunner {
-    /// How long the way back of a drill is waited for, once the way there is done.
+    /// How long a drill waits for the old region to become ready for the switch back.
     static let readyMS: Int64 = 60_000
 
     let inspector: Inspector
@@ -22,11 +20,10 @@ public final class FailoverRunner {
     var timing = Timing.real
     var limits = RegionGroup.Limits()
 
-    /// - Parameters:
-    ///   - interruptions: how often the operator has pressed ^C since `begins` was called.
-    ///   - tell: is given the plan and the progress, line by line.
-    ///   - ask: puts a question to a person; nil where there is nobody.
-    ///   - begins: is called before the first request.
+    /// - Parameter interruptions: how often the operator has pressed ^C since `begins` was called.
+    /// - Parameter tell: receives the plan and the progress, line by line.
+    /// - Parameter ask: asks the operator a question. Nil without a terminal.
+    /// - Parameter begins: is called before the first request.
     public init(
         _ inspector: Inspector, who: String, reason: String?, interruptions: @escaping () -> Int,
         tell: @escaping (String) -> Void, ask: ((String) -> String?)?, begins: @escaping () -> Void = {}
@@ -44,7 +41,7 @@ public final class FailoverRunner {
     func metadata(_ operation: String) -> RequestMetadata { .init(operation: operation, who: who, reason: reason) }
     func group(_ region: RegionView) -> RegionGroup { RegionGroup(region, inspector, limits) }
 
-    // MARK: - What is asked for
+    // MARK: - Starting a switch
 
     public func run(_ request: FailoverRequest) -> FailoverOutcome {
         if let mistake = request.mistake { return FailoverOutcome(.usage, reason: "usage", mistake) }
@@ -68,8 +65,8 @@ public final class FailoverRunner {
         request.confirmation = request.confirmation.map(fullName)
         switch request.purpose {
         case .planned, .forced, .drill: return begin(request, view)
-        case .resume: return goOn(request, view, .forward)
-        case .rollBack: return goOn(request, view, .back)
+        case .resume: return resume(request, view, .forward)
+        case .rollBack: return resume(request, view, .back)
         }
     }
 
@@ -78,7 +75,7 @@ public final class FailoverRunner {
         var request = request
         var preflight = Preflight(view.regions, to: region, kind: request.kind)
         if request.purpose == .planned, request.acceptsLoss, preflight.isUndecided {
-            // No region produces, and nothing but the operator's word says which one goes on.
+            // No region produces, so only the operator can decide which one continues.
             request.purpose = .forced
             preflight = Preflight(view.regions, to: region, kind: request.kind)
         }
@@ -116,23 +113,23 @@ public final class FailoverRunner {
         var ended = request.purpose == .forced ? force(job, to: to) : carryOut(job)
         ended.findings = outcome.findings
         if request.purpose != .forced { ended.plan = outcome.plan }
-        return request.purpose == .drill && ended.kind == .done ? goBack(ended) : ended
+        return request.purpose == .drill && ended.kind == .done ? switchBack(ended) : ended
     }
 
-    /// The old region's. ^C ends it, and then rolls back what follows.
+    /// Waits until the region's producer has finished its turn. ^C ends the wait, and the switch then rolls back.
     func waitForTurn(of region: String?) {
         for _ in 0..<TurnWait.most {
             let view = ClusterView(inspector.inspectAndWait())
             guard interruptions() == 0, let region = view.region(named: region), let wait = TurnWait(region) else {
                 return
             }
-            tell(wait.words)
+            tell(wait.text)
             let end = timing.now() + wait.milliseconds
             while timing.now() < end, interruptions() == 0 { timing.pause(min(50, end - timing.now())) }
         }
     }
 
-    /// Nil: it may begin.
+    /// Returns nil if the operator confirms, and otherwise the outcome to report.
     func confirm(_ request: FailoverRequest, _ region: String) -> FailoverOutcome? {
         if request.confirmation == region { return nil }
         guard let ask else {
@@ -154,9 +151,9 @@ public final class FailoverRunner {
         return nil
     }
 
-    // MARK: - A switch that has begun
+    // MARK: - Resuming or rolling back
 
-    private func goOn(_ request: FailoverRequest, _ view: ClusterView, _ goal: Goal)
+    private func resume(_ request: FailoverRequest, _ view: ClusterView, _ goal: Goal)
         -> FailoverOutcome
     {
         let open = view.regions.compactMap(\.openSwitch).filter {
@@ -210,41 +207,41 @@ public final class FailoverRunner {
 
     func carryOut(_ job: SwitchJob) -> FailoverOutcome { SwitchRun(job, by: self).run() }
 
-    // MARK: - The way back of a drill
+    // MARK: - The second half of a drill
 
-    private func goBack(_ there: FailoverOutcome) -> FailoverOutcome {
+    private func switchBack(_ there: FailoverOutcome) -> FailoverOutcome {
         guard let old = there.plan?.from else { return there }
         let deadline = timing.now() + Self.readyMS
         tell("the way back: waiting until \(old) is ready")
         while true {
             let view = ClusterView(inspector.inspectAndWait())
             if interruptions() > 0 {
-                return notBack(there, to: old, view, "not_back", "interrupted before the way back began")
+                return incompleteDrill(there, to: old, view, "not_back", "interrupted before the way back began")
             }
             let preflight = Preflight(view.regions, to: old, kind: .drill)
             if preflight.passes {
                 let back = carryOut(SwitchJob(record: preflight.record(id: newID()), regions: view.regions))
-                return cameBack(there, back, to: old)
+                return drillOutcome(there, back, to: old)
             }
             guard timing.now() < deadline else {
                 let why =
                     "\(old) was not ready within \(span(Double(Self.readyMS))): "
                     + preflight.refusals.map(\.what).joined(separator: "; ")
-                return notBack(there, to: old, view, "not_ready", why)
+                return incompleteDrill(there, to: old, view, "not_ready", why)
             }
             timing.pause(500)
         }
     }
 
-    /// Both ways as one. Nothing that is said of the way back alone holds for the drill: the way there was done.
-    private func cameBack(_ there: FailoverOutcome, _ back: FailoverOutcome, to old: String) -> FailoverOutcome {
+    /// Combines both outcomes. A refused switch back must not read as "nothing was done", since the first switch was.
+    private func drillOutcome(_ there: FailoverOutcome, _ back: FailoverOutcome, to old: String) -> FailoverOutcome {
         var result = there
         result.steps += back.steps
         result.proofOfReturn = back.proof
         result.id = back.id
         switch back.kind {
         case .refused, .denied, .rolledBack:
-            return notBack(result, to: old, ClusterView(inspector.inspectAndWait()), "not_back", back.message)
+            return incompleteDrill(result, to: old, ClusterView(inspector.inspectAndWait()), "not_back", back.message)
         default:
             result.kind = back.kind
             result.reason = back.reason
@@ -253,7 +250,7 @@ public final class FailoverRunner {
         }
     }
 
-    private func notBack(
+    private func incompleteDrill(
         _ there: FailoverOutcome, to old: String, _ view: ClusterView, _ reason: String, _ why: String
     ) -> FailoverOutcome {
         var result = there

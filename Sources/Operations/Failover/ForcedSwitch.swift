@@ -6,9 +6,9 @@ import Vocabulary
 // A switch without the old region, which cannot be reached.
 
 extension FailoverRunner {
-    /// An open switch to this region goes on as a forced one; an open one from it is closed first.
+    /// Runs a forced switch. An open switch to `new` continues as a forced one, and one from `new` is closed first.
     func force(_ job: SwitchJob, to new: RegionView) -> FailoverOutcome {
-        if new.isActive == true { return claim(job, new) }
+        if new.isActive == true { return breakTie(job, new) }
         var job = job
         job.fromIsLost = true
         job.base = forcedBase(new, of: job.regions.first { $0.name == job.record.from })
@@ -28,11 +28,11 @@ extension FailoverRunner {
         return carryOut(job)
     }
 
-    /// Of two regions that are active since the same epoch: this one is right from now on, and the other one stops when it
-    /// hears of it. The entry itself is the record.
-    private func claim(_ job: SwitchJob, _ region: RegionView) -> FailoverOutcome {
+    /// Resolves a tie between two active regions by reactivating this one at a higher epoch. The other region stops
+    /// when it hears of that. No switch is opened, because the one entry records everything.
+    private func breakTie(_ job: SwitchJob, _ region: RegionView) -> FailoverOutcome {
         let epoch = Limits.forcedEpoch(above: job.highestEpoch)
-        let ended = insist(
+        let ended = retry(
             on: "activate", as: "\(job.record.id)/activate", in: region, within: Step.activate.limitMS,
             isDone: { $0.state == .active && $0.activatedEpoch ?? 0 > job.highestEpoch },
             change: { RegionRequest(expects: $0.epoch, epoch: epoch, renew: true, force: true, givenUp: job.givenUp) })
@@ -43,7 +43,7 @@ extension FailoverRunner {
                 "\(region.label) is right from now on (active since epoch \(production.activatedEpoch ?? 0)); the other "
                     + "region stops when it hears of it: see prodha status", region: region.label)
         case .denied(let why): return .tokenRefused(why)
-        case .late(let last, let hasSent):
+        case .timedOut(let last, let hasSent):
             return FailoverOutcome(
                 hasSent ? .unknown : .failed, reason: "not_activated",
                 "\(region.label) does not say that it was activated anew (\(last)); prodha status tells, and prodha "
@@ -51,17 +51,17 @@ extension FailoverRunner {
         }
     }
 
-    /// Nil: it is closed.
+    /// Closes an open switch. Returns nil on success, and otherwise the outcome to report.
     private func close(_ record: SwitchRecord, in region: RegionView) -> FailoverOutcome? {
-        let words = "given up for a forced switch to \(region.label)"
-        let ended = insist(
+        let text = "given up for a forced switch to \(region.label)"
+        let ended = retry(
             on: "switch/end", as: "\(record.id)/given up", in: region, within: Step.closeBack.limitMS,
             isDone: { $0.switch?.id != record.id },
-            change: { _ in SwitchEndRequest(id: record.id, result: .rolledBack, words: words) })
+            change: { _ in SwitchEndRequest(id: record.id, result: .rolledBack, words: text) })
         switch ended {
         case .done: return nil
         case .denied(let why): return .tokenRefused(why)
-        case .late(let last, _):
+        case .timedOut(let last, _):
             return FailoverOutcome(
                 .failed, reason: "switch_running",
                 "\(region.label) is as it was: the switch that is open there could not be closed (\(last)); try again",
@@ -69,19 +69,19 @@ extension FailoverRunner {
         }
     }
 
-    private enum Insistence {
+    private enum RetryResult {
         case done(StatusDocument.Production)
-        /// A peer does not take the token, and nothing was done before.
+        /// A peer rejected the token before anything was changed.
         case denied(String)
-        /// What was heard last, and whether anything was sent.
-        case late(String, hasSent: Bool)
+        /// The time ran out. The values are the last reply, and whether any request was sent.
+        case timedOut(String, hasSent: Bool)
     }
 
-    /// Sends a request until its leader shows that it is carried out, whatever is answered.
-    private func insist(
+    /// Repeats a request, regardless of the replies, until the leader's status shows its effect.
+    private func retry(
         on route: String, as operation: String, in region: RegionView, within limitMS: Int64,
         isDone: (StatusDocument.Production) -> Bool, change: (StatusDocument.Production) -> some DocumentPart
-    ) -> Insistence {
+    ) -> RetryResult {
         let group = group(region)
         let deadline = timing.now() + limitMS
         var hasSent = false
@@ -97,21 +97,21 @@ extension FailoverRunner {
                 case .done, .refused, .unknown: hasSent = true
                 case .denied, .notSent: break
                 }
-                last = reply.words
+                last = reply.text
             } else {
                 last = look.trouble
             }
             timing.pause(Limits.pauseMS)
         } while timing.now() < deadline
-        return .late(last, hasSent: hasSent)
+        return .timedOut(last, hasSent: hasSent)
     }
 
-    /// The highest block of the lost region that a peer of the new one can give, when that is above the new region's own.
-    /// With nodeos there is none: the daemon finds where they stand.
+    /// The highest obtainable block of the lost region, if it is above the new region's head. With nodeos it is nil,
+    /// because the daemon then finds the base itself.
     private func forcedBase(_ new: RegionView, of old: RegionView?) -> CommittedBlock? {
         guard new.peers.allSatisfy({ $0.status?.nodeos == nil }), let old else { return nil }
         let own = new.head?.blockNum ?? 0
-        // A region that answers gives its last block itself, and nothing is lost.
+        // If the old region still supplies its last block, nothing is lost.
         if let head = old.head, head.blockNum > own, let found = group(old).block(head) { return found }
         for (head, peer) in new.held(of: old.label).prefix(ClusterView.maxHearsay) where head.blockNum > own {
             guard let target = new.target(of: peer) else { continue }

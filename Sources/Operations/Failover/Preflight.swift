@@ -2,45 +2,44 @@
 import API
 import Vocabulary
 
-/// Whether a region could take over now, judged from one round of answers. A pure value, of which `prodha status` says
-/// whether a standby region is ready and `prodha failover` whether it begins.
+/// Checks, from one round of statuses, whether a region could take over now. `prodha failover` uses it before it
+/// begins, and `prodha status` to show whether a standby region is ready.
 public struct Preflight: Sendable {
-    /// By how many blocks a nodeos of the new region may be behind the old region's head: ten seconds of blocks, which it
-    /// makes up for in less than one.
+    /// How far a nodeos of the new region may lag: ten seconds of blocks, which it catches up on in less than one.
     public static let reach: Int64 = 20
-    /// Clocks that differ by more put the new region's first block before the old one's last, or far behind it.
+    /// In milliseconds. A larger offset would date the new region's first block before the old one's last, or long
+    /// after.
     public static let maxClockOffset = 1000.0
-    /// A region that was heard within this time is heard. Peers ask each other once a second.
+    /// A region counts as alive if it was heard within this time. Peers poll other regions once a second.
     public static let recentlyHeard = Milliseconds(5_000)
 
     public enum Severity: String, Hashable, Sendable {
-        /// It would not go through, or not safely.
+        /// The switch would fail or be unsafe.
         case refusal
-        /// It would go through, and is to be looked at.
+        /// The switch can proceed, but the operator should look at this.
         case warning
-        /// Worth knowing.
         case note
     }
 
     public struct Finding: Hashable, Sendable {
         public var severity: Severity
-        /// As scripts read it.
+        /// A stable name for scripts.
         public var name: String
-        /// Nil: it is about no single region.
+        /// Nil if the finding concerns several regions.
         public var region: String?
         public var what: String
         /// What would make it pass; empty for a note.
         public var remedy: String
     }
 
-    /// The region that takes over, as it was asked for.
+    /// The name of the region that is to take over.
     public let target: String
     public let kind: SwitchKind
     public private(set) var findings: [Finding] = []
-    /// The region that is active; of a forced switch that which was active last. Nil when it is not known.
+    /// The active region, or for a forced switch the most recently activated one. Nil if it is unknown.
     public private(set) var from: RegionView?
     public private(set) var to: RegionView?
-    /// Of a forced switch: the region that is given up, and what is known of it.
+    /// For a forced switch: what is known about the region that is given up.
     public private(set) var givenUp: GivenUpDocument?
     /// The target is active, and no other region is.
     public private(set) var isActiveAlready = false
@@ -50,9 +49,6 @@ public struct Preflight: Sendable {
     /// No region is active, or several are: a planned switch has none to take over from.
     var isUndecided: Bool { refusals.contains { ["none_active", "several_active"].contains($0.name) } }
 
-    /// - Parameters:
-    ///   - regions: every region that was asked, and how it answered.
-    ///   - kind: a forced one does not ask the old region for anything.
     public init(_ regions: [RegionView], to target: String, kind: SwitchKind) {
         self.target = target
         self.kind = kind
@@ -161,7 +157,7 @@ public struct Preflight: Sendable {
         return old
     }
 
-    /// The old region is asked for nothing, so all that counts is that it cannot be.
+    /// A forced switch does not involve the old region, so this mainly checks that the region is really lost.
     private mutating func checkForced(_ new: RegionView, _ others: [RegionView], _ active: [RegionView]) -> RegionView?
     {
         for region in others where region.isDenied { refuseToken(region) }
@@ -188,8 +184,8 @@ public struct Preflight: Sendable {
         refuse("denied", region, "the peers of \(region.label) answer and refuse the token", "show one that they take")
     }
 
-    /// Whether it answers, and who leads it.
-    /// - Parameter witness: the region that is to take over from it; its peers may hear what cannot be reached from here.
+    /// Checks that the region answers and has a leader.
+    /// - Parameter witness: the target region, whose peers may hear a region that this machine cannot reach.
     private mutating func checkReach(_ region: RegionView, heardBy witness: RegionView? = nil) {
         if region.isDenied { return refuseToken(region) }
         guard region.up > 0 else {
@@ -257,7 +253,7 @@ public struct Preflight: Sendable {
     }
 
     private mutating func checkHearing(_ region: RegionView, of other: RegionView) {
-        // Nil: none of its peers says, for they are of an earlier version.
+        // Older versions do not report what they have heard.
         guard let heard = region.heard else { return }
         guard let entry = heard.first(where: { $0.name == other.name }) else {
             warn(
@@ -276,10 +272,10 @@ public struct Preflight: Sendable {
     // MARK: - nodeos
 
     private mutating func checkNodeos(_ new: RegionView, _ old: RegionView?) {
-        let beside = new.peers.compactMap { peer in peer.status?.nodeos.map { (peer, $0) } }
-        let olds = (old?.peers ?? []).compactMap { peer in peer.status?.nodeos }
-        guard !beside.isEmpty else {
-            if olds.isEmpty {
+        let attached = new.peers.compactMap { peer in peer.status?.nodeos.map { (peer, $0) } }
+        let oldNodeos = (old?.peers ?? []).compactMap { peer in peer.status?.nodeos }
+        guard !attached.isEmpty else {
+            if oldNodeos.isEmpty {
                 add(.note, "no_nodeos", new, "no nodeos is attached to \(new.label), so no chain is compared", "")
             } else {
                 refuse(
@@ -288,35 +284,35 @@ public struct Preflight: Sendable {
             }
             return
         }
-        checkChains(new, beside.map(\.1), olds)
+        checkChains(new, attached.map(\.1), oldNodeos)
         let head = old?.head.map { Int64($0.blockNum) }
-        let troubles = beside.compactMap { peer, nodeos in nodeos.trouble(head: head).map { "\(peer.name)'s \($0)" } }
-        let well = beside.count - troubles.count
+        let troubles = attached.compactMap { peer, nodeos in nodeos.trouble(head: head).map { "\(peer.name)'s \($0)" } }
+        let ready = attached.count - troubles.count
         let quorum = new.quorumOrMajority
-        if well < quorum {
-            // With no trouble to tell of, peers are missing or have none.
+        if ready < quorum {
+            // If no nodeos reports trouble, some peers are down or have no nodeos.
             let why = troubles.isEmpty ? "" : ": " + troubles.joined(separator: "; ")
             refuse(
                 "nodeos_not_ready", new,
-                troubles.count == 1 && beside.count >= quorum
+                troubles.count == 1 && attached.count >= quorum
                     ? "\(new.label): \(troubles[0])"
-                    : "\(counted(max(0, well), "nodeos", "nodeos")) of \(new.label) stand ready, and the quorum is "
+                    : "\(counted(max(0, ready), "nodeos", "nodeos")) of \(new.label) stand ready, and the quorum is "
                         + "\(quorum)\(why)",
                 "bring them up and let them catch up; one that does not, or is on another branch, is started anew from a "
                     + "snapshot")
         } else {
             for trouble in troubles { warn("nodeos_not_ready", new, "\(new.label): \(trouble)", "let it catch up") }
         }
-        checkKeys(new, beside, olds, quorum)
+        checkKeys(new, attached, oldNodeos, quorum)
     }
 
     private mutating func checkChains(
-        _ new: RegionView, _ news: [StatusDocument.Nodeos], _ olds: [StatusDocument.Nodeos]
+        _ new: RegionView, _ newNodeos: [StatusDocument.Nodeos], _ oldNodeos: [StatusDocument.Nodeos]
     ) {
-        let chains = Set((news + olds).compactMap(\.chainID))
+        let chains = Set((newNodeos + oldNodeos).compactMap(\.chainID))
         guard chains.count > 1 else { return }
-        let mine = Set(news.compactMap(\.chainID)).sorted().map { printable(String($0.prefix(16))) }
-        let theirs = Set(olds.compactMap(\.chainID)).sorted().map { printable(String($0.prefix(16))) }
+        let mine = Set(newNodeos.compactMap(\.chainID)).sorted().map { printable(String($0.prefix(16))) }
+        let theirs = Set(oldNodeos.compactMap(\.chainID)).sorted().map { printable(String($0.prefix(16))) }
         refuse(
             "chains_differ", new,
             "the nodeos are not all of one chain: \(new.label) has \(enumeration(mine))"
@@ -325,7 +321,7 @@ public struct Preflight: Sendable {
     }
 
     private mutating func checkKeys(
-        _ new: RegionView, _ beside: [(PeerView, StatusDocument.Nodeos)], _ olds: [StatusDocument.Nodeos],
+        _ new: RegionView, _ attached: [(PeerView, StatusDocument.Nodeos)], _ oldNodeos: [StatusDocument.Nodeos],
         _ quorum: Int
     ) {
         if new.peers.contains(where: { $0.status?.production.reason == .nodeosSignerFailed }) {
@@ -333,15 +329,15 @@ public struct Preflight: Sendable {
                 "signer_failed", new, "no signature can be made in \(new.label)",
                 "see what the status of its nodeos says: the key, or the keosd behind it")
         }
-        let keys = beside.compactMap(\.1.signer?.keys)
-        let oldKeys = Set(olds.compactMap(\.signer?.keys).joined())
-        let without = beside.filter { $0.1.signer == nil }.compactMap(\.0.id)
+        let keys = attached.compactMap(\.1.signer?.keys)
+        let oldKeys = Set(oldNodeos.compactMap(\.signer?.keys).joined())
+        let without = attached.filter { $0.1.signer == nil }.compactMap(\.0.id)
         guard !without.isEmpty else {
-            let strange = Set(keys.filter(oldKeys.isDisjoint).joined()).sorted().map { printable($0, limit: 64) }
-            if !oldKeys.isEmpty, !strange.isEmpty {
+            let newKeys = Set(keys.filter(oldKeys.isDisjoint).joined()).sorted().map { printable($0, limit: 64) }
+            if !oldKeys.isEmpty, !newKeys.isEmpty {
                 warn(
                     "keys_differ", new,
-                    "\(new.label) signs with \(enumeration(strange)), which the old region does not",
+                    "\(new.label) signs with \(enumeration(newKeys)), which the old region does not",
                     "see that the chain takes that key from the producer")
             }
             return
@@ -349,8 +345,8 @@ public struct Preflight: Sendable {
         let what =
             "\(peerNames(without)) of \(new.label) \(without.count == 1 ? "has" : "have") no producer key: no signature "
             + "gate is configured"
-        let isGateUnused = keys.isEmpty && oldKeys.isEmpty && !olds.isEmpty
-        let isFatal = beside.count - without.count < quorum && !isGateUnused
+        let isGateUnused = keys.isEmpty && oldKeys.isEmpty && !oldNodeos.isEmpty
+        let isFatal = attached.count - without.count < quorum && !isGateUnused
         add(isFatal ? .refusal : .warning, "no_key", new, what, "configure nodeos.signer in their files")
     }
 
@@ -382,7 +378,7 @@ public struct Preflight: Sendable {
 }
 
 extension StatusDocument.Nodeos {
-    /// Why it does not stand ready to go on from a block of that number; nil when it does.
+    /// Why this nodeos is not ready to continue from the given block, or nil if it is.
     fileprivate func trouble(head number: Int64?) -> String? {
         if !reachable { return "nodeos does not answer" }
         switch condition {

@@ -6,15 +6,15 @@ import API
 public struct Readiness: Hashable, Sendable {
     /// Planned; forced while the region that is active cannot be reached.
     public var kind: SwitchKind
-    /// What stands against it; empty when it is ready.
+    /// Empty if the region is ready.
     public var obstacles: [String]
     public var lastDrill: StatusDocument.Drill?
-    /// Since the last drill, by the clock of whoever asks.
+    /// The time since the last drill, by this machine's clock.
     public var sinceDrill: Milliseconds?
 
     public var isReady: Bool { obstacles.isEmpty }
 
-    /// Nil for a region that is not standby, of which nothing is known, or that has none to take over from.
+    /// Returns nil unless the region is reachable and standby, and another region may be active.
     init?(of region: RegionView, among regions: [RegionView]) {
         guard let name = region.name, region.standing == .standby, region.up > 0 else { return nil }
         let others = regions.filter { $0.name != name }

@@ -19,20 +19,20 @@ extension RegionView {
     var hasNodeos: Bool { peers.contains { $0.status?.nodeos != nil } }
     var quorumOrMajority: Int { quorum ?? total / 2 + 1 }
 
-    /// Its leader answers, and a quorum confirmed it a moment ago.
+    /// True if the leader answers and holds the lease.
     var hasLiveLeader: Bool {
         leaderStatus?.holdsLease ?? false
     }
 
-    /// Nothing came back from any of its peers, not even what cannot be read.
+    /// True if no peer sent any response, not even a malformed one.
     var isSilent: Bool { up == 0 && peers.allSatisfy { $0.report.failure?.isSilence == true } }
 
-    /// Peers of that region heard it a moment ago.
+    /// True if the peers of `other` have heard this region recently.
     func isHeard(by other: RegionView) -> Bool {
         other.heard?.contains { $0.name == name && $0.age.map { $0 <= Preflight.recentlyHeard } ?? false } ?? false
     }
 
-    /// Peers were reached, and all that answered want another token.
+    /// True if no peer gave a status, and at least one rejected the token.
     var isDenied: Bool { up == 0 && peers.contains { $0.report.failure?.isDenial == true } }
 
     /// The region's highest known block, according to its own peers or to what others have `heard` from it.
@@ -68,8 +68,8 @@ extension RegionView {
         }
     }
 
-    /// The last blocks of another region that its peers hold, the highest first, and who holds each. None that is above the last
-    /// one of which the newest word of that region says, or another one of its height: that was of before it gave way.
+    /// The blocks of another region that this region's peers have fetched, highest first. It omits blocks that conflict
+    /// with that region's latest reported head, because they date from before that region was superseded.
     func held(of region: String) -> [(block: BlockReference, peer: Int)] {
         let heard = heardEverywhere.filter { $0.name == region }
         let newest = heard.compactMap(\.report?.epoch).max()
@@ -83,7 +83,7 @@ extension RegionView {
 }
 
 extension StatusDocument {
-    /// Also where only what follows from a lease is told.
+    /// A peer that may produce holds the lease, too.
     var holdsLease: Bool { raft.lease.held || production.canProduce }
 }
 

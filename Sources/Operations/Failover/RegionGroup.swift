@@ -5,22 +5,22 @@ import HTTP
 import NIOCore
 import NIOHTTP1
 
-/// One region's group, as a switch talks to it: whoever leads is found anew for every question, and no peer that keeps
-/// silent is waited for. For commands: everything is waited for on the calling thread.
+/// The client with which a switch talks to one region's peers. It finds the leader again in every round, and does not
+/// wait for silent peers once a quorum has answered. It blocks the calling thread.
 struct RegionGroup: Sendable {
-    /// For how long something is waited for, in milliseconds. A switch is under way meanwhile.
+    /// The timeouts are short, because production may be stopped while they run.
     struct Limits: Sendable {
-        /// A peer's word of how it is.
+        /// The timeout of a status request.
         var lookMS: Int64 = 1_000
-        /// The answer to a change; then the region is looked at, which tells more.
+        /// The timeout of a change. The next round of statuses shows whether it took effect.
         var answerMS: Int64 = 2_000
     }
 
-    /// What the peers said in one round.
+    /// The peers' answers to one round of status requests.
     struct Look: Sendable {
         var reports: [PeerReport] = []
 
-        /// The leader that holds the lease; nil when none says so.
+        /// The peer that holds the lease, if one answered.
         var leader: (target: PeerTarget, status: StatusDocument)? {
             reports.compactMap { report in report.answer.map { (target: report.target, status: $0.status) } }
                 .filter { $0.status.raft.role == .leader && $0.status.holdsLease }
@@ -39,7 +39,7 @@ struct RegionGroup: Sendable {
         /// Nothing came back from any peer, not even what cannot be read.
         var isSilent: Bool { reports.allSatisfy { $0.failure?.isSilence == true } }
 
-        /// A peer heard that other region a moment ago.
+        /// True if a peer has heard the given region recently.
         func hears(_ region: String) -> Bool {
             statuses.contains { status in
                 (status.regions ?? []).contains {
@@ -48,7 +48,7 @@ struct RegionGroup: Sendable {
             }
         }
 
-        /// Why nobody leads, in a few words.
+        /// Explains why there is no `leader`.
         var trouble: String {
             if statuses.isEmpty, let why = reports.compactMap(\.failure).first?.message {
                 return "no peer gives a status: \(printable(why, limit: 80))"
@@ -59,7 +59,7 @@ struct RegionGroup: Sendable {
         }
     }
 
-    /// What became of a request. Even what was refused is looked at again: an answer may be late, or of another moment.
+    /// The result of a request. A reply may be stale, so callers read the region again even after a refusal.
     enum Reply: Sendable {
         case done
         case refused(name: String, message: String)
@@ -68,7 +68,7 @@ struct RegionGroup: Sendable {
         case notSent(String)
         case denied(String)
 
-        var words: String {
+        var text: String {
             switch self {
             case .done: "done"
             case .refused(_, let text), .unknown(let text), .notSent(let text), .denied(let text): text
@@ -106,7 +106,7 @@ struct RegionGroup: Sendable {
         return { (try? promise.futureResult.wait()) ?? Look() }
     }
 
-    /// The answers of one look, until they are enough.
+    /// Collects the answers of one round until there are enough.
     final class Round {
         private let expected: Int
         private let block: BlockReference?
@@ -134,7 +134,7 @@ struct RegionGroup: Sendable {
         }
     }
 
-    /// Sends a change to the leader of that look.
+    /// Posts a change to a route below `/v1/prodha/region/`.
     func send(_ route: String, _ body: [UInt8], to target: PeerTarget) -> Reply {
         let path = "/v1/prodha/region/" + route
         do {
@@ -166,9 +166,9 @@ struct RegionGroup: Sendable {
         return found?.reference == wanted ? found : nil
     }
 
-    /// A block, from whichever of these peers has it; the first that answers well counts.
+    /// Fetches a block from the first of the peers that has it.
     /// - Parameter query: `num=12`, or `id=...`.
-    func block(_ query: String, from peers: [PeerTarget]? = nil) -> (block: CommittedBlock, teller: PeerTarget)? {
+    func block(_ query: String, from peers: [PeerTarget]? = nil) -> (block: CommittedBlock, source: PeerTarget)? {
         for target in peers ?? targets {
             guard
                 let document = try? inspector.document(
@@ -181,19 +181,20 @@ struct RegionGroup: Sendable {
     }
 }
 
-/// A block as a peer has it committed, with what its header says.
+/// A block fetched from a peer, with two fields of its header.
 struct CommittedBlock: Hashable, Sendable {
     var reference: BlockReference
     /// A packed signed_block.
     var bytes: [UInt8]
     /// The id of the block before it.
     var previous: String
-    /// Of its time slot, in milliseconds since 1970.
+    /// The time of the block's slot, in Unix milliseconds.
     var time: Int64
 
     /// Nil when the bytes are too short for a header.
     init?(_ document: BlockDocument) {
-        // timestamp 4, producer 8, confirmed 2, previous 32; slots of half a second since 2000.
+        // The header begins with the slot (4 bytes; half seconds since 2000), producer (8), confirmed (2) and previous
+        // (32).
         let bytes = document.block.bytes
         guard bytes.count >= 46 else { return nil }
         let slot = bytes[0..<4].reversed().reduce(Int64(0)) { $0 << 8 | Int64($1) }

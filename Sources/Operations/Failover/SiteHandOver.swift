@@ -1,10 +1,11 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
 
-// `prodha failover --region` with the name of a site: the group itself moves its leadership there, and nothing can be lost.
+// `prodha failover --region` with the name of a site. This is a leadership transfer within one group, which loses
+// nothing.
 
 extension ClusterView {
-    /// The group with such a site. A region of that name comes first.
+    /// Finds the group that has this site. A region with the same name takes precedence.
     func group(withSite name: String) -> (RegionView, SiteView)? {
         guard region(named: name) == nil else { return nil }
         return regions.lazy.compactMap { region in region.site(named: name).map { (region, $0) } }.first
@@ -12,7 +13,7 @@ extension ClusterView {
 }
 
 extension RegionView {
-    /// Why that peer could not lead at once, as far as its status tells; the leader looks again.
+    /// Why the peer could not lead now, according to its status. The leader checks again before a transfer.
     func obstacleToLeading(_ peer: PeerView) -> String? {
         if peer.isWitness == true { return "it is a witness" }
         guard let status = peer.status else { return "it gives no status" }

@@ -8,18 +8,17 @@ import Vocabulary
     import Musl
 #endif
 
-/// What a `prodha failover` that runs by itself has said so far, in a file: one JSON document a line, each a line of
-/// progress, the last one how it ended. Whoever looks for it finds it, while it runs and afterwards.
+/// The file to which a detached `prodha failover` writes its progress, so that a console can follow it or read it
+/// later. Each line is a JSON object, and the last one has the outcome.
 public enum SwitchJournal {
-    /// So many are kept.
+    /// The number of journals that are kept.
     public static let most = 50
-    /// A record is shorter; what is longer is none.
+    /// A reader ignores everything beyond this size, which no journal reaches.
     static let maxBytes = 4 << 20
 
-    /// One line of it.
     public enum Line: Hashable, Sendable {
         case says(String)
-        /// The outcome's document in one line, the words for a table, and the exit code.
+        /// The outcome as one line of JSON and as text, and the exit code.
         case ended(document: String, words: String, exitCode: Int32)
     }
 
@@ -27,7 +26,7 @@ public enum SwitchJournal {
         public var description: String
     }
 
-    /// Writes one. Holds a lock on the file as long as it lives, so that it is seen to be alive.
+    /// Writes a journal. It holds a lock on the file, by which readers know that the switch is running.
     public final class Writer: Sendable {
         private let descriptor: Int32
 
@@ -38,7 +37,7 @@ public enum SwitchJournal {
             guard descriptor >= 0 else {
                 throw Failure(description: "cannot write \(path): \(String(cString: strerror(errno)))")
             }
-            // Somebody may just be looking whether it is alive.
+            // A reader holds the lock briefly in `isAlive`.
             for _ in 0..<100 {
                 if flock(descriptor, LOCK_EX | LOCK_NB) == 0 { return descriptor }
                 usleep(2000)
@@ -56,13 +55,13 @@ public enum SwitchJournal {
             write(["ended": document, "words": outcome.message, "exit_code": outcome.kind.exitCode])
         }
 
-        /// A disk that is full must not stop a switch: what is missing in the record is in the logs of the regions.
+        /// Ignores errors, because a full disk must not stop a switch. The regions' logs record the switch, too.
         private func write(_ line: Tree) {
             try? StandardOutput.write(line.json(.oneLine) + "\n", to: descriptor)
         }
     }
 
-    /// Reads one, from its beginning on, while it is written.
+    /// Reads a journal from its start, and follows it as it grows.
     public struct Reader {
         public let path: String
         private let descriptor: Int32
@@ -79,14 +78,14 @@ public enum SwitchJournal {
 
         public func end() { close(descriptor) }
 
-        /// Whether the process that writes it lives. Ask before `next`, so that nothing that it wrote last is missed.
+        /// Whether the writer is running. Check this before calling `next`, so that its last lines are not missed.
         public var isAlive: Bool {
             guard flock(descriptor, LOCK_SH | LOCK_NB) == 0 else { return true }
             flock(descriptor, LOCK_UN)
             return false
         }
 
-        /// What has been added.
+        /// Returns the lines that were added since the last call.
         public mutating func next() -> [Line] {
             var bytes = [UInt8](repeating: 0, count: 16_384)
             while taken < SwitchJournal.maxBytes {
@@ -119,7 +118,7 @@ public enum SwitchJournal {
         }
     }
 
-    /// The records of a folder, the newest first; older ones than are kept are removed.
+    /// Lists the journals in a folder, newest first, and deletes those beyond `most`.
     public static func all(in folder: String) -> [String] {
         let names = (try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []
         let records = names.filter { $0.hasSuffix(".jsonl") }.sorted(by: >)

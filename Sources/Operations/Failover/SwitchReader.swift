@@ -17,7 +17,7 @@ struct SwitchReader {
     /// The block from which the new region continued.
     private(set) var base: BlockReference?
     /// The block after `base`, and the peer that supplied it. A follower is independent of the block's producer.
-    private(set) var first: (block: CommittedBlock, teller: PeerTarget, isIndependent: Bool)?
+    private(set) var first: (block: CommittedBlock, source: PeerTarget, isIndependent: Bool)?
 
     mutating func read(for engine: RegionSwitch) -> (from: Reading, to: Reading) {
         let waitForOld = groups[.from]?.startLook(untilHeld: nil)
@@ -29,12 +29,12 @@ struct SwitchReader {
         if case .facts(let facts) = from, let head = facts.head {
             oldHead = head
             // The activation must carry the bytes of the old region's last block.
-            if facts.standing != .active { fetch(head, from: [.from]) }
+            if facts.activity != .active { fetch(head, from: [.from]) }
         }
         let to = reading(.to)
         guard case .facts(var facts) = to, let look = looks[.to], let leader = look.leader else { return (from, to) }
         facts.chain = Chain(look, needed: leader.status.raft.quorumSize, last: engine.lastBlock, head: oldHead)
-        if facts.standing == .active, facts.activatedEpoch > record.toExpects {
+        if facts.activity == .active, facts.activatedEpoch > record.toExpects {
             // The status does not include the base.
             let report = try? inspector.document(RegionReportDocument.self, "/v1/prodha/region", of: leader.target)
             if let report, report.activatedEpoch == facts.activatedEpoch { base = report.base }
@@ -55,7 +55,7 @@ struct SwitchReader {
         }
         return .facts(
             RegionFacts(
-                name: status.peer.region, epoch: production.epoch, standing: activity, isPaused: production.paused,
+                name: status.peer.region, epoch: production.epoch, activity: activity, isPaused: production.paused,
                 activatedEpoch: production.activatedEpoch ?? 0, head: production.head?.reference,
                 openSwitch: production.switch))
     }
@@ -74,15 +74,15 @@ struct SwitchReader {
             return nil
         }
         let number = base.blockNum + 1
-        func firstBlock(from peers: [PeerTarget]) -> (block: CommittedBlock, teller: PeerTarget)? {
+        func firstBlock(from peers: [PeerTarget]) -> (block: CommittedBlock, source: PeerTarget)? {
             let found = groups[.to]?.block("num=\(number)", from: peers)
             return found?.block.reference.blockNum == number && found?.block.previous == base.blockID ? found : nil
         }
-        if let (block, teller) = firstBlock(from: look.peers.filter { $0 != leader.target }) {
-            first = (block, teller, true)
+        if let (block, source) = firstBlock(from: look.peers.filter { $0 != leader.target }) {
+            first = (block, source, true)
             return block.reference
         }
-        if first == nil, let (block, teller) = firstBlock(from: [leader.target]) { first = (block, teller, false) }
+        if first == nil, let (block, source) = firstBlock(from: [leader.target]) { first = (block, source, false) }
         // With several producers, the next block may be another producer's. Then any later block at a follower counts.
         let heads = look.statuses.filter { $0.peer.id != leader.status.peer.id }.compactMap(\.production.head)
         return heads.filter { $0.blockNum > number }.min { $0.blockNum < $1.blockNum }?.reference
@@ -94,7 +94,7 @@ struct SwitchReader {
         }
         return FailoverOutcome.Proof(
             last: base, first: first.block.reference, gapMS: first.block.time - last.time,
-            teller: "\(first.teller.name) of \(record.to)", isIndependent: first.isIndependent)
+            source: "\(first.source.name) of \(record.to)", isIndependent: first.isIndependent)
     }
 }
 
@@ -117,8 +117,8 @@ extension Chain {
         let numbers = heads.map(\.blockNum).sorted(by: >)
         let goal = last?.blockNum ?? head?.blockNum ?? 0
         let behind = goal > numbers[needed - 1] ? goal - numbers[needed - 1] : 0
-        // One that is further has blocks of other producers on top; whether it has this one as well, the daemon asks it before
-        // the activation.
+        // A nodeos with a higher head has other producers' blocks on top. Before the activation, the daemon checks that
+        // its nodeos has this block, too.
         let holders = last.map { last in
             heads.count { $0.blockNum > last.blockNum || $0 == last }
         }

@@ -3,7 +3,7 @@ import API
 import Failover
 import Vocabulary
 
-/// The time, in milliseconds from anywhere, and waiting.
+/// A monotonic clock in milliseconds, which tests replace.
 struct Timing {
     var now: () -> Int64
     var pause: (_ milliseconds: Int64) -> Void
@@ -48,7 +48,7 @@ final class SwitchRun {
     private var engine: RegionSwitch
     private var reader: SwitchReader
 
-    private var finishedSteps: [FailoverOutcome.Taken] = []
+    private var finishedSteps: [FailoverOutcome.FinishedStep] = []
     private var current: (step: Step, region: String, since: Int64)?
     /// The last note about the current step, which is not repeated.
     private var lastNote = ""
@@ -125,24 +125,24 @@ final class SwitchRun {
             denial = why
             engine.refused(request, because: why)
         case .refused(let name, let why):
-            // A peer that failed may have done it before.
+            // The peer may have made the change before it failed.
             if name == ErrorKind.internalError.name { mayHaveChanged = true }
             note(why)
             if isFinal(name) {
                 engine.refused(request, because: why)
             } else {
-                engine.putOff(request, because: why)
+                engine.postponed(request, because: why)
             }
         }
     }
 
-    /// Whether the same would be refused again. What the next look at the region tells is not.
+    /// Whether a refusal is permanent. Those that the next reading of the region resolves are not.
     private func isFinal(_ name: String) -> Bool {
         switch name {
         case ErrorKind.notLeader.name, ErrorKind.noQuorum.name, ErrorKind.epochChanged.name, ErrorKind.busy.name,
             ErrorKind.switchRunning.name, ErrorKind.noSuchSwitch.name, ErrorKind.overloaded.name,
             CanProduceReason.termNotApplied.rawValue, CanProduceReason.leaseExpired.rawValue,
-            // What it heard of the other region may be a second old.
+            // The peer's report of the other region may be a second old.
             ErrorKind.otherRegionActive.name, ErrorKind.tooManyConnections.name:
             return false
         case ErrorKind.baseRefused.name:
@@ -159,7 +159,7 @@ final class SwitchRun {
         finishStep(verb: "left")
         current = (step, region, now)
         lastNote = ""
-        report(step, "\(step.does(record, fromIsLost: engine.fromIsLost)) (within \(span(Double(step.limitMS))))")
+        report(step, "\(step.action(record, fromIsLost: engine.fromIsLost)) (within \(span(Double(step.limitMS))))")
     }
 
     private func finishStep(verb: String) {
@@ -193,17 +193,17 @@ final class SwitchRun {
         case .refused(let why) where denial != nil:
             return FailoverOutcome(.denied, reason: "unauthorized", "nothing was done: \(why)")
         case .refused(let why): return FailoverOutcome(.refused, reason: "refused", "nothing was done: \(why)")
-        case .halfway(let why, let stands, let todo) where job.isSeen:
+        case .halfway(let why, let states, let remedy) where job.isSeen:
             return FailoverOutcome(
-                .halfway, reason: "halfway", "halfway: \(clause(why)). \(stands). \(todo)\(lostRegion)")
-        case .halfway(let why, _, let todo):
+                .halfway, reason: "halfway", "halfway: \(clause(why)). \(states). \(remedy)\(lostRegionAdvice)")
+        case .halfway(let why, _, let remedy):
             return FailoverOutcome(
                 .unknown, reason: "outcome_unknown",
-                "unknown whether it has begun: \(clause(why)). \(todo)\(lostRegion)")
-        case .overtaken(let stands, let todo):
+                "unknown whether it has begun: \(clause(why)). \(remedy)\(lostRegionAdvice)")
+        case .overtaken(let states, let remedy):
             return FailoverOutcome(
                 .failed, reason: "overtaken",
-                "somebody else changed the regions, and this switch is left as it is: \(stands); \(todo)")
+                "somebody else changed the regions, and this switch is left as it is: \(states); \(remedy)")
         }
     }
 
@@ -216,17 +216,17 @@ final class SwitchRun {
     }
 
     private var interrupted: FailoverOutcome {
-        let todo = "go on with prodha failover --resume, or undo it with --rollback, from anywhere"
+        let remedy = "go on with prodha failover --resume, or undo it with --rollback, from anywhere"
         if job.isSeen {
-            return FailoverOutcome(.halfway, reason: "interrupted", "left halfway, as you asked: \(stands); \(todo)")
+            return FailoverOutcome(.halfway, reason: "interrupted", "left halfway, as you asked: \(states); \(remedy)")
         }
         return mayHaveChanged
-            ? FailoverOutcome(.unknown, reason: "interrupted", "interrupted; unknown whether it has begun: \(todo)")
+            ? FailoverOutcome(.unknown, reason: "interrupted", "interrupted; unknown whether it has begun: \(remedy)")
             : FailoverOutcome(.refused, reason: "interrupted", "interrupted; nothing was done")
     }
 
-    /// What to do if a region is lost for good. Empty while any peer of it answers, or is heard by the other region.
-    private var lostRegion: String {
+    /// Advice for a region that seems lost. Empty while any of its peers answers, or the other region hears it.
+    private var lostRegionAdvice: String {
         for (side, other) in [(Side.from, Side.to), (.to, .from)] {
             let (lost, remaining) = side == .from ? (record.from, record.to) : (record.to, record.from)
             let isSilent = reader.looks[side]?.isSilent ?? job.regions.first { $0.name == lost }?.isSilent
@@ -236,24 +236,24 @@ final class SwitchRun {
         return ""
     }
 
-    /// As it was seen: somebody may have stopped or paused the old region since.
+    /// Describes the observed state, because someone may have stopped or paused the old region after the rollback.
     private var afterRollback: String {
         guard !engine.fromIsLost else {
             let old = record.from.isEmpty ? "" : "; whether \(record.from) is active is not known"
-            let new = engine.to.map { "; \($0.name) is \($0.standing)" } ?? ""
+            let new = engine.to.map { "; \($0.name) is \($0.activity)" } ?? ""
             return "Nothing was activated by it\(new)\(old)"
         }
         guard let from = engine.from else { return "How \(record.from) stands is not known" }
-        switch (from.standing, from.isPaused) {
+        switch (from.activity, from.isPaused) {
         case (.active, false): return "\(from.name) is active, as before"
         case (.active, true): return "\(from.name) is active, and paused: prodha resume --region \(from.name)"
         default:
-            return "\(from.name) was active again, and is \(from.standing) now: somebody stopped it since"
+            return "\(from.name) was active again, and is \(from.activity) now: somebody stopped it since"
         }
     }
 
-    private var stands: String {
-        let states = [engine.from, engine.to].compactMap { $0 }.map { "\($0.name) is \($0.standing)" }
+    private var states: String {
+        let states = [engine.from, engine.to].compactMap { $0 }.map { "\($0.name) is \($0.activity)" }
         return states.isEmpty ? "how the regions stand is not known" : enumeration(states)
     }
 }
