@@ -17,7 +17,8 @@ import Vocabulary
         ),
         (
             "commit_block reasons", "| name | what the caller may conclude |\n|---|---|",
-            CommitBlockReason.known.map { ["`\($0)`", $0.message] }
+            CommitBlockReason.known.filter { !CanProduceReason.known.map(\.rawValue).contains($0.rawValue) }
+                .map { ["`\($0)`", $0.message] }
         ),
         (
             "errors", "| name | status | meaning |\n|---|---|---|",
