@@ -19,7 +19,7 @@ static bool is_asking;
 static bool was_pasted;
 static bool is_installed;
 
-// What is offered for the present word: the lines of one text.
+// The completions of the current word, separated by newlines.
 static char *candidates;
 static char *next_candidate;
 
@@ -59,7 +59,7 @@ static int show_help(int count, int key) {
     if (is_asking) return rl_insert(count, key);
     char *text = handlers.help(rl_line_buffer, rl_point);
     if (!text) return rl_insert(count, key);
-    // The line stays where it was typed, all its rows, and goes on below.
+    // Leave the typed line on the screen, print the help, and redraw the line below it.
     int point = rl_point;
     rl_point = rl_end;
     rl_redisplay();
@@ -84,17 +84,17 @@ static int take_paste(int count, int key) {
 }
 
 static int signal_source = -1;
-// The rest of a paste comes at once, or not at all.
+// How long to wait for the rest of a paste.
 static const int paste_ms = 1000;
 
-// The terminal, opened a second time so that reads never block. -1: that was refused, and rl_getc reads.
+// The terminal, opened a second time so that reads never block. If that fails, it is -1 and rl_getc is used.
 static int keyboard = -1;
 enum { NO_KEY = -2 };
 // A byte that le_read has taken for readline, or NO_KEY.
 static int next_key = NO_KEY;
 
-// ^C makes the kernel discard what was typed, also between a poll and the read that it announced. A read that blocks would
-// then wait for the next key, and the signal with it.
+// ^C makes the kernel discard pending input, even between poll and read. A blocking read would then delay the handling
+// of the signal until the next key.
 static int take_key(FILE *stream) {
     if (keyboard < 0) return rl_getc(stream);
     unsigned char byte;
@@ -105,7 +105,7 @@ static int take_key(FILE *stream) {
     return count < 0 && errno == EAGAIN ? NO_KEY : EOF;
 }
 
-// What readline reads by. A paste is read until its end is seen, a signal is to be served, or nothing follows.
+// readline's input function. A paste is read until it ends, a signal arrives, or it times out.
 static int read_key(FILE *stream) {
     int key = next_key;
     next_key = NO_KEY;
@@ -119,11 +119,11 @@ static int read_key(FILE *stream) {
     return key;
 }
 
-// The one from whose keys it is entered as such: pasted text may hold newlines, which enter nothing.
+// Called when the operator presses Enter. Newlines in pasted text do not submit the line.
 static void take_line(char *line) {
     bool pasted = was_pasted;
     was_pasted = false;
-    // Gives the terminal back; without it a prompt would stand behind what the line prints.
+    // Restore the terminal. Otherwise readline would print the next prompt at once.
     rl_callback_handler_remove();
     is_installed = false;
     handlers.line(line, pasted);
@@ -133,7 +133,7 @@ static void take_line(char *line) {
 static void bind_where_free(Keymap map, const char *keys, rl_command_func_t *usual, rl_command_func_t *function) {
     int type = ISFUNC;
     rl_command_func_t *bound = rl_function_of_keyseq(keys, map, &type);
-    // What the operator's inputrc binds stays.
+    // Keep the bindings from the operator's inputrc.
     if (!bound || (type == ISFUNC && bound == usual)) rl_bind_keyseq_in_map(keys, function, map);
 }
 
@@ -162,7 +162,7 @@ void le_begin(const char *name, le_handlers given, int most_lines) {
     rl_completer_quote_characters = "\"'";
     rl_basic_word_break_characters = " \t\n";
     rl_sort_completion_matches = 0;
-    // Neither asks anything: a question would be waited for.
+    // Disable readline's "display all?" question and its pager, which would block the main loop.
     rl_completion_query_items = -1;
     rl_variable_bind("page-completions", "off");
     rl_getc_function = read_key;
@@ -189,7 +189,7 @@ void le_prompt(const char *prompt, bool is_question) {
     is_installed = true;
     rl_callback_handler_install(prompt, take_line);
     if (!is_question || rl_end == 0) return;
-    // ^O entered the command, and has laid the next line of the history ready. That is no answer.
+    // If ^O submitted the command, readline has prefilled the next history line. It must not become the answer.
     rl_replace_line("", 1);
     rl_redisplay();
 }
@@ -201,7 +201,7 @@ void le_rest(void) {
 
 void le_read(void) {
     if (!is_installed) return;
-    // What was there when the caller looked may be gone: ^C throws it away.
+    // ^C may have discarded the input since the caller polled.
     struct pollfd source = {fileno(rl_instream), POLLIN, 0};
     if (poll(&source, 1, 0) <= 0) return;
     next_key = take_key(rl_instream);
@@ -245,7 +245,7 @@ static void catch_signal(int number, int flags);
 
 void le_suspend(void) {
     if (is_installed) rl_deprep_terminal();
-    // Not SIGSTOP: without a shell that could continue it, the kernel leaves it running.
+    // Unlike SIGSTOP, SIGTSTP is ignored if there is no shell that could resume the process.
     signal(SIGTSTP, SIG_DFL);
     raise(SIGTSTP);
     catch_signal(SIGTSTP, 0);
@@ -288,7 +288,7 @@ void le_watch_signals(int source, int descriptor) {
     catch_signal(SIGINT, 0);
     catch_signal(SIGWINCH, 0);
     catch_signal(SIGTSTP, 0);
-    // The second one of these ends the process at once: a terminal that takes no output must not make it immortal.
+    // A second such signal kills the process, even if it is blocked on writing to the terminal.
     catch_signal(SIGTERM, SA_RESETHAND);
     catch_signal(SIGHUP, SA_RESETHAND);
     catch_signal(SIGQUIT, SA_RESETHAND);

@@ -2,12 +2,12 @@
 import API
 import Operations
 
-/// The commands that only a session has.
+/// The commands that exist only in the console.
 enum Builtin: String, CaseIterable {
     case connect, peers, watch, follow, attach, enable, disable, output, timing, lines, help, quit, exit
 
     static let enabledMinutes = 1...120
-    static let usualMinutes = 10
+    static let defaultMinutes = 10
 
     static let commands = allCases.map(\.command)
 
@@ -24,7 +24,7 @@ enum Builtin: String, CaseIterable {
         case .watch:
             command(
                 "Repeat a command: watch [SECONDS] COMMAND [until CONDITION].",
-                .init(name: "COMMAND", help: "One that changes nothing.", value: .command))
+                .init(name: "COMMAND", help: "A read-only command.", value: .command))
         case .follow: command("Show events as they happen, until ^C.")
         case .attach: command("Follow the running switch between regions, or show the last one.")
         case .enable:
@@ -45,7 +45,8 @@ enum Builtin: String, CaseIterable {
         case .lines: command("Show the lines that were typed.")
         case .help:
             command(
-                "List all commands, or explain one.", .init(name: "COMMAND", help: "Which one.", value: .command))
+                "List all commands, or explain one.",
+                .init(name: "COMMAND", help: "The command to explain.", value: .command))
         case .quit: command("End the session. A running switch continues.")
         case .exit: command("End the session.")
         }
@@ -53,7 +54,7 @@ enum Builtin: String, CaseIterable {
 }
 
 extension Session {
-    func carryOut(
+    func execute(
         _ builtin: Builtin, _ words: [String], _ output: CommandOutput, _ ask: Ask?
     ) throws(CommandError) -> Int32 {
         let most = builtin == .watch ? Int.max : builtin.command.arguments.count
@@ -83,7 +84,7 @@ extension Session {
     // MARK: - Settings
 
     private func enable(_ word: String?) throws(CommandError) {
-        guard let minutes = word.map({ Int($0) }) ?? Builtin.usualMinutes, Builtin.enabledMinutes.contains(minutes)
+        guard let minutes = word.map({ Int($0) }) ?? Builtin.defaultMinutes, Builtin.enabledMinutes.contains(minutes)
         else { throw .usage("enable takes minutes from 1 to 120") }
         state.withLockedValue { $0.enabled = (minutes, .now + .seconds(60 * minutes)) }
         if isInteractive {

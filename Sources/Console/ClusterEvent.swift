@@ -13,7 +13,7 @@ struct ClusterEvent: Equatable, Sendable {
     var kind: Kind
     var region: String?
     var peer: Int?
-    /// One clause, without the region's name.
+    /// The description, without the region's name.
     var text: String
 
     static func between(_ old: ClusterView, _ new: ClusterView) -> [ClusterEvent] {

@@ -3,7 +3,7 @@ import Glibc
 import NIOConcurrencyHelpers
 import Operations
 
-/// Passes the output of one command to the terminal and the transcript, until the operator no longer waits for it.
+/// Sends one command's output to the terminal and the transcript, until the operator stops the command.
 final class CommandOutput: Outlet {
     private enum State { case open, stopped, abandoned }
 
@@ -16,13 +16,13 @@ final class CommandOutput: Outlet {
     init(transcript: Transcript?) { self.transcript = transcript }
 
     var isStopped: Bool { state.withLockedValue { $0 != .open } }
-    /// The command has said how it ended, although it was stopped.
+    /// Whether the command printed a final message after it was stopped.
     var hasConcluded: Bool { flags.withLockedValue { $0.hasConcluded } }
     var showsProgress: Bool { flags.withLockedValue { $0.showsProgress } }
 
-    /// From now on only a conclusion is printed.
+    /// Suppresses all further output except a final message.
     func stop() { state.withLockedValue { $0 = .stopped } }
-    /// From now on nothing is printed.
+    /// Suppresses all further output.
     func abandon() { state.withLockedValue { $0 = .abandoned } }
 
     func write(_ text: String) throws(StandardOutput.Closed) {

@@ -34,7 +34,7 @@ struct CommandTable: Sendable {
         throw .usage("\(words.first ?? "") cannot be used in a session")
     }
 
-    /// The parser's description of all commands.
+    /// The JSON of `--experimental-dump-help`, which describes all commands.
     private struct Dump: Decodable {
         struct Command: Decodable {
             var commandName: String
@@ -102,7 +102,7 @@ struct CommandTable: Sendable {
         guard let subcommands = dumped.subcommands?.filter({ $0.commandName != "help" }), !subcommands.isEmpty else {
             return Grammar.Command(dumped.commandName, dumped.abstract ?? "", options: options, arguments: arguments)
         }
-        // Its name is the first argument. The options of all are offered, and each refuses those of the others.
+        // The subcommand's name is the first argument. Completion offers the options of all subcommands together.
         let inner = subcommands.map(Self.command)
         var all: [Grammar.Option] = []
         for option in inner.flatMap(\.options) where !all.contains(where: { $0.names == option.names }) {

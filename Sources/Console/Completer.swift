@@ -1,17 +1,17 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import Operations
 
-/// Finds what can come next in a line. It uses known values only and never asks a peer.
+/// Computes TAB completions and the `?` help. It uses cached values only and never calls a peer.
 struct Completer {
     struct Candidate: Equatable {
         var word: String
         var help: String
     }
 
-    /// What can take the place of the word that is being typed.
+    /// The possible completions of the word that is being typed.
     struct Offer: Equatable {
         var candidates: [Candidate] = []
-        /// Names of files are possible, too.
+        /// File names are also accepted.
         var takesFile = false
         /// Describes a value that cannot be listed.
         var wanted: [Candidate] = []
@@ -33,80 +33,81 @@ struct Completer {
     /// - Parameter line: up to the cursor.
     func offer(_ line: some StringProtocol) -> Offer {
         let words = ShellWords(partOf: line)
-        return offer(words.complete, begun: words.last ?? "")
+        return offer(words.complete, partial: words.last ?? "")
     }
 
-    private func offer(_ complete: [String], begun: String) -> Offer {
+    private func offer(_ complete: [String], partial: String) -> Offer {
         guard let first = complete.first else {
-            return matching(grammar.commands.map { Candidate(word: $0.name, help: $0.help) }, begun)
+            return matching(grammar.commands.map { Candidate(word: $0.name, help: $0.help) }, partial)
         }
         guard let command = try? grammar.command(first) else { return Offer() }
-        return command.name == "watch" ? watched(complete, begun) : inside(command, Array(complete.dropFirst()), begun)
+        return command.name == "watch"
+            ? offerForWatch(complete, partial) : offerArguments(command, Array(complete.dropFirst()), partial)
     }
 
     /// `watch [SECONDS] COMMAND [until CONDITION]`
-    private func watched(_ complete: [String], _ begun: String) -> Offer {
+    private func offerForWatch(_ complete: [String], _ partial: String) -> Offer {
         var rest = Array(complete.dropFirst())
         if let seconds = rest.first, Double(seconds) != nil { rest.removeFirst() }
         if let mark = rest.lastIndex(of: "until"), mark > 0 {
             guard mark == rest.count - 1 else { return Offer() }
-            var offer = matching(WatchRequest.Condition.words.map { Candidate(word: $0.word, help: $0.help) }, begun)
+            var offer = matching(WatchRequest.Condition.words.map { Candidate(word: $0.word, help: $0.help) }, partial)
             offer.wanted = [Candidate(word: "TEXT", help: "until the output holds this text")]
             return offer
         }
-        var offer = offer(rest, begun: begun)
-        if !rest.isEmpty, "until".hasPrefix(begun), !offer.isOptionsValue {
+        var offer = offer(rest, partial: partial)
+        if !rest.isEmpty, "until".hasPrefix(partial), !offer.isOptionsValue {
             offer.candidates.append(Candidate(word: "until", help: "end when a condition holds"))
         }
         return offer
     }
 
-    private func inside(_ command: Grammar.Command, _ words: [String], _ begun: String) -> Offer {
+    private func offerArguments(_ command: Grammar.Command, _ words: [String], _ partial: String) -> Offer {
         var arguments = command.arguments[...]
         var given: Set<String> = []
-        var awaited: Grammar.Option?
+        var pending: Grammar.Option?
         var optionsAreOver = false
         var region = region
         for word in words {
-            if let option = awaited {
+            if let option = pending {
                 if option.names.contains("--region") { region = word }
-                awaited = nil
+                pending = nil
             } else if word == "--" {
                 optionsAreOver = true
             } else if !optionsAreOver, word.hasPrefix("-"), word.count > 1 {
                 let name = String(word.prefix { $0 != "=" })
                 let option = (try? command.expanded([name])).flatMap { command.option($0[0]) }
                 given.formUnion(option?.names ?? [])
-                if option?.value != nil, !word.contains("=") { awaited = option }
+                if option?.value != nil, !word.contains("=") { pending = option }
             } else if let argument = arguments.first, !argument.isRepeating {
                 arguments = arguments.dropFirst()
             }
         }
-        if let awaited, let value = awaited.value {
-            var offer = values(value, begun, help: awaited.help, of: region)
+        if let pending, let value = pending.value {
+            var offer = values(value, partial, help: pending.help, of: region)
             offer.isOptionsValue = true
             return offer
         }
-        if let mark = begun.firstIndex(of: "="), let option = command.option(String(begun[..<mark])),
+        if let mark = partial.firstIndex(of: "="), let option = command.option(String(partial[..<mark])),
             let value = option.value
         {
-            var offer = values(value, String(begun[begun.index(after: mark)...]), help: option.help, of: region)
-            offer.candidates = offer.candidates.map { Candidate(word: begun[...mark] + $0.word, help: $0.help) }
+            var offer = values(value, String(partial[partial.index(after: mark)...]), help: option.help, of: region)
+            offer.candidates = offer.candidates.map { Candidate(word: partial[...mark] + $0.word, help: $0.help) }
             return offer
         }
         var offer = Offer()
-        if let argument = arguments.first, !begun.hasPrefix("-") {
-            offer = values(argument.value, begun, help: argument.help, of: region)
+        if let argument = arguments.first, !partial.hasPrefix("-") {
+            offer = values(argument.value, partial, help: argument.help, of: region)
             if offer.candidates.isEmpty, offer.wanted.isEmpty, !offer.takesFile {
                 offer.wanted = [Candidate(word: argument.name, help: argument.help)]
             }
         }
-        // Options are many, so they are offered only when one begins, or when nothing else can come.
-        if begun.hasPrefix("-") || begun.isEmpty && !offer.takesFile {
+        // There are many options, so they are offered only after a hyphen or at the start of a word.
+        if partial.hasPrefix("-") || partial.isEmpty && !offer.takesFile {
             let options = command.options.filter { given.isDisjoint(with: $0.names) }
             offer.candidates += options.compactMap { option in
-                let name = option.names.first { $0.hasPrefix("--") && $0.hasPrefix(begun) }
-                return (name ?? option.names.first { $0.hasPrefix(begun) }).map {
+                let name = option.names.first { $0.hasPrefix("--") && $0.hasPrefix(partial) }
+                return (name ?? option.names.first { $0.hasPrefix(partial) }).map {
                     Candidate(word: $0, help: option.help)
                 }
             }
@@ -114,7 +115,7 @@ struct Completer {
         return offer
     }
 
-    private func values(_ value: Grammar.Value, _ begun: String, help: String, of region: String?) -> Offer {
+    private func values(_ value: Grammar.Value, _ partial: String, help: String, of region: String?) -> Offer {
         let regions = view?.regions ?? []
         let candidates: [Candidate]
         switch value {
@@ -136,7 +137,7 @@ struct Completer {
         case .file: return Offer(takesFile: true, wanted: [Candidate(word: "FILE", help: help)])
         case .text: return Offer(wanted: [Candidate(word: "TEXT", help: help)])
         }
-        var offer = matching(candidates, begun)
+        var offer = matching(candidates, partial)
         if candidates.isEmpty { offer.wanted = [Candidate(word: "VALUE", help: help)] }
         return offer
     }
@@ -153,8 +154,8 @@ struct Completer {
         return Candidate(word: peer.report.target.api?.place ?? "?", help: state)
     }
 
-    private func matching(_ candidates: [Candidate], _ begun: String) -> Offer {
-        Offer(candidates: candidates.filter { $0.word.hasPrefix(begun) })
+    private func matching(_ candidates: [Candidate], _ partial: String) -> Offer {
+        Offer(candidates: candidates.filter { $0.word.hasPrefix(partial) })
     }
 
     /// The text for the key `?`: one line for each thing that can come next.

@@ -88,9 +88,9 @@ extension Session {
     /// The value of an option; the last one counts.
     static func value(of option: String, in words: [String]) -> String? {
         var value: String?
-        for (place, word) in words.enumerated() {
+        for (index, word) in words.enumerated() {
             if word.hasPrefix(option + "=") { value = String(word.dropFirst(option.count + 1)) }
-            if word == option, place + 1 < words.count { value = words[place + 1] }
+            if word == option, index + 1 < words.count { value = words[index + 1] }
         }
         return value
     }

@@ -2,7 +2,7 @@
 import API
 import Operations
 
-// Which peer the prompt shows, and which peers there are.
+// The console commands `connect` and `peers`.
 
 extension Session {
     func connect(_ name: String?) throws(CommandError) {
@@ -42,13 +42,13 @@ extension Session {
                 state.known.targets = state.known.targets.filter { $0.api != connected.api } + [connected]
             }
             state.connected = known ?? connected
-            (state.isChosen, state.isLearnt) = (true, true)
+            (state.isChosen, state.hasDiscoveredPeers) = (true, true)
             state.statuses[state.connected.label] = LastStatus(status: status, at: .now)
         }
     }
 
-    /// A session is about one group and its other regions. What is typed next must not act on another group whose peers have
-    /// the same names.
+    /// Rejects a peer outside the session's regions. Otherwise later commands could act on an unrelated group whose
+    /// peers have the same names.
     private func checkGroup(of status: StatusDocument, at target: PeerTarget) throws(CommandError) {
         let (known, view) = state.withLockedValue { ($0.known.targets, $0.view) }
         let (region, id) = (status.peer.region, status.peer.id)
@@ -76,12 +76,12 @@ extension Session {
         }
     }
 
-    /// A known peer, or an API.
+    /// Resolves an id, `region/id` or an API address.
     private func peer(named name: String) throws(CommandError) -> PeerTarget {
-        if state.withLockedValue({ !$0.isLearnt }),
+        if state.withLockedValue({ !$0.hasDiscoveredPeers }),
             let found = try? inspector(timeout: Watcher.timeout).inspectAndWait()
         {
-            take(Watcher.Observation(view: ClusterView(found), events: [], at: .now))
+            update(with: Watcher.Observation(view: ClusterView(found), events: [], at: .now))
         }
         let known = state.withLockedValue { state in
             let all = state.known.targets
@@ -98,7 +98,7 @@ extension Session {
             exitCode: 64)
     }
 
-    /// Connects to the peer that the command line names, whether it answers or not, since its return may be awaited.
+    /// Selects the peer from the command line even if it is down, since the operator may be waiting for its return.
     func selectFirstPeer(named name: String) throws(CommandError) {
         let target = try peer(named: name)
         state.withLockedValue { state in

@@ -6,16 +6,16 @@ import NIOConcurrencyHelpers
 import NIOCore
 import Operations
 
-/// The main loop of an interactive session. It handles keys, signals, observations of the group, and the thread that carries
-/// out a line. It never waits for a peer.
+/// The main loop of an interactive session. It handles keys, signals, observations of the group, and the thread that
+/// carries out a line. It never waits for a peer.
 public final class ConsoleLoop {
-    /// The first prompt waits so long for the first observation.
+    /// How long the first prompt waits for the first observation.
     private static let firstObservationMS: Int32 = 100
-    /// Events that are kept while a command runs. Older ones are in the history.
+    /// How many events are queued while a command runs. `history` still shows older ones.
     private static let maxWaitingEvents = 200
-    /// Lines that are still to be written to the file.
+    /// How many lines may wait to be written to the history file.
     private static let maxUnwrittenLines = 16
-    /// A command that was stopped has so long to print how it ended.
+    /// How long a stopped command may take to print its final message.
     private static let conclusionTime = Duration.milliseconds(300)
 
     private enum Message {
@@ -33,13 +33,13 @@ public final class ConsoleLoop {
 
         func put(_ message: Message) {
             messages.withLockedValue { messages in
-                // Only the latest observation counts, with the events of all of them.
+                // Coalesce observations: keep the latest view and the events of all.
                 if case .observation(var new) = message,
-                    let place = messages.lastIndex(where: { if case .observation = $0 { true } else { false } }),
-                    case .observation(let old) = messages[place]
+                    let index = messages.lastIndex(where: { if case .observation = $0 { true } else { false } }),
+                    case .observation(let old) = messages[index]
                 {
                     new.events = Array((old.events + new.events).suffix(maxWaitingEvents))
-                    messages[place] = .observation(new)
+                    messages[index] = .observation(new)
                 } else {
                     messages.append(message)
                 }
@@ -98,22 +98,22 @@ public final class ConsoleLoop {
         let watcher = Watcher(
             session.loop, inspector: { session.watchInspector },
             report: { observation in
-                session.take(observation)
+                session.update(with: observation)
                 inbox.put(.observation(observation))
             })
         watcher.begin()
         defer { watcher.end() }
-        DetachedThread.start { session.learnGrammar() }
+        DetachedThread.start { session.loadGrammar() }
         let version = session.options.table.root.configuration.version
-        say("\(version), read-only (enable allows changes). ? shows what can be typed.\n")
-        if let failure = session.state.withLockedValue({ $0.history.failure }) { say("\(failure)\n") }
+        print("\(version), read-only (enable allows changes). ? shows what can be typed.\n")
+        if let failure = session.state.withLockedValue({ $0.history.failure }) { print("\(failure)\n") }
         wait(Self.firstObservationMS)
-        for case .observation(let observation) in inbox.take() { take(observation) }
+        for case .observation(let observation) in inbox.take() { handle(observation) }
         showPrompt()
-        while exitCode == nil { turn() }
-        editor.rest()
+        while exitCode == nil { pollOnce() }
+        editor.restoreTerminal()
         // A signal ended the session in the middle of a line.
-        if let exitCode, exitCode > 128 { say("\n") }
+        if let exitCode, exitCode > 128 { print("\n") }
         let deadline = ContinuousClock.now + Self.conclusionTime
         while unwrittenLines.withLockedValue({ !$0.isEmpty }), .now < deadline { usleep(2000) }
         session.transcript?.end()
@@ -126,25 +126,27 @@ public final class ConsoleLoop {
         _ = poll(&waiting, 1, milliseconds)
     }
 
-    // MARK: - One turn
+    // MARK: - Input
 
-    private func turn() {
+    private func pollOnce() {
         var descriptors = [signals.reader, inbox.pipe.reader, editor.isEditing ? STDIN_FILENO : -1]
             .map { pollfd(fd: $0, events: Int16(POLLIN), revents: 0) }
         guard poll(&descriptors, 3, 1000) >= 0 || errno == EINTR else {
             exitCode = 1
             return
         }
-        if descriptors[0].revents != 0 { for number in signals.read() where exitCode == nil { take(signal: number) } }
-        if descriptors[1].revents != 0 { for message in inbox.take() { take(message) } }
-        if exitCode == nil, descriptors[2].revents != 0, editor.isEditing, let entered = editor.read() { take(entered) }
+        if descriptors[0].revents != 0 { for number in signals.read() where exitCode == nil { handle(signal: number) } }
+        if descriptors[1].revents != 0 { for message in inbox.take() { handle(message) } }
+        if exitCode == nil, descriptors[2].revents != 0, editor.isEditing, let entered = editor.read() {
+            handle(entered)
+        }
         if exitCode == nil { refresh() }
     }
 
-    private func take(_ entered: LineEditor.Entered) {
+    private func handle(_ entered: LineEditor.Entered) {
         switch (mode, entered) {
         case (.prompt, .end):
-            say("\n")
+            print("\n")
             exitCode = 0
         case (.prompt, .line(let line, _)):
             if line.allSatisfy(\.isWhitespace) { showPrompt() } else { begin(line) }
@@ -154,17 +156,17 @@ public final class ConsoleLoop {
             reply.succeed(wasPasted ? .pasted : .typed(trimmed(text)))
         case (.asking(let reply, let number, let output), .end):
             mode = .running(number, output)
-            say("\n")
+            print("\n")
             reply.succeed(.none)
         case (.running, _): break
         }
     }
 
-    // MARK: - Carrying out a line
+    // MARK: - Running a line
 
     private func begin(_ line: String) {
         session.transcript?.note(.typed, line + "\n")
-        keep(line)
+        addToHistory(line)
         commands += 1
         let (number, output) = (commands, CommandOutput(transcript: session.transcript))
         mode = .running(number, output)
@@ -176,13 +178,13 @@ public final class ConsoleLoop {
             return (try? reply.futureResult.wait()) ?? .none
         }
         DetachedThread.start {
-            _ = session.carryOut(line, output, ask: ask)
+            _ = session.execute(line, output, ask: ask)
             inbox.put(.ended(number))
         }
     }
 
-    /// Adds a line to the history. Pasted text may have several lines, each of which is kept or not.
-    private func keep(_ line: String) {
+    /// Adds a line to the history. Each line of pasted text is filtered separately.
+    private func addToHistory(_ line: String) {
         for part in Session.parts(of: line).map(String.init) {
             let words = ShellWords(partOf: part)
             let first = words.complete.first ?? words.last ?? ""
@@ -205,7 +207,7 @@ public final class ConsoleLoop {
             lines.append(line)
             return lines.count == 1
         }
-        // Else the thread that writes the earlier lines writes this one, too.
+        // If a writer thread is already running, it also writes this line.
         guard isOnlyOne else { return }
         DetachedThread.start {
             var next: String? = line
@@ -223,9 +225,9 @@ public final class ConsoleLoop {
         }
     }
 
-    private func take(_ message: Message) {
+    private func handle(_ message: Message) {
         switch message {
-        case .observation(let observation): take(observation)
+        case .observation(let observation): handle(observation)
         case .notice(let text): announce(text)
         case .historyFailure(let text):
             if !hasReportedHistoryFailure { announce(text) }
@@ -234,7 +236,7 @@ public final class ConsoleLoop {
             guard case .running(asker, let output) = mode, !output.isStopped else { return reply.succeed(.none) }
             mode = .asking(reply, asker, output)
             session.transcript?.note(.question, question + "\n")
-            // What was typed before the question could be read does not answer it.
+            // Discard type-ahead, so that it cannot answer a question that the operator has not seen.
             tcflush(STDIN_FILENO, TCIFLUSH)
             editor.prompt(printable(question, limit: 1000), isQuestion: true)
             tcflush(STDIN_FILENO, TCIFLUSH)
@@ -247,23 +249,23 @@ public final class ConsoleLoop {
         if session.state.withLockedValue({ $0.isOver }) { exitCode = 0 } else { showPrompt() }
     }
 
-    /// ^C while a command runs.
+    /// Handles ^C while a command runs.
     private func stop(_ number: Int, _ output: CommandOutput) {
         // The terminal has shown ^C.
-        say(output.showsProgress ? "\r\u{1b}[K" : "\n")
+        print(output.showsProgress ? "\r\u{1b}[K" : "\n")
         output.stop()
         let deadline = ContinuousClock.now + Self.conclusionTime
         var hasEnded = false
         while !hasEnded, .now < deadline {
             wait(20)
             for message in inbox.take() {
-                if case .ended(number) = message { hasEnded = true } else { take(message) }
+                if case .ended(number) = message { hasEnded = true } else { handle(message) }
             }
         }
         // Later output would mix with that of the next line.
         output.abandon()
         if !output.hasConcluded {
-            say(
+            print(
                 "stopped waiting"
                     + (hasEnded ? "\n" : "; what was asked for may be done all the same: history shows it\n"))
         }
@@ -272,7 +274,7 @@ public final class ConsoleLoop {
 
     // MARK: - Signals
 
-    private func take(signal: UInt8) {
+    private func handle(signal: UInt8) {
         switch Int32(signal) {
         case SIGINT: interrupt()
         case SIGWINCH: editor.resize()
@@ -302,18 +304,18 @@ public final class ConsoleLoop {
     }
 
     private func showPrompt() {
-        // The transcript has these at the place where they happened.
+        // The transcript recorded these events when they happened.
         for text in waitingEvents { try? StandardOutput.write(text + "\n") }
         waitingEvents = []
         shownPrompt = promptText()
         editor.prompt(shownPrompt)
     }
 
-    /// Shows changes of the prompt.
+    /// Ends an expired `enable`, and redraws the prompt if it has changed.
     private func refresh() {
         if session.permissionExpired() {
             announce("-- read-only again: no command was used for a while; enable allows changes")
-            // A question was open all that time.
+            // Cancel a question that is still open.
             if case .asking = mode { interrupt() }
         }
         guard case .prompt = mode, editor.isEditing else { return }
@@ -321,7 +323,7 @@ public final class ConsoleLoop {
         if text != shownPrompt, editor.change(prompt: text) { shownPrompt = text }
     }
 
-    private func take(_ observation: Watcher.Observation) {
+    private func handle(_ observation: Watcher.Observation) {
         if !hasObserved, observation.view.verdict == .unreachable { announce("-- \(observation.view.headline)") }
         hasObserved = true
         guard !session.state.withLockedValue({ $0.isFollowing }) else { return }
@@ -339,7 +341,7 @@ public final class ConsoleLoop {
         editor.printAbove(text + "\n")
     }
 
-    private func say(_ text: String) {
+    private func print(_ text: String) {
         try? StandardOutput.write(text)
         session.transcript?.note(.output, text)
     }
@@ -352,7 +354,7 @@ public final class ConsoleLoop {
 }
 
 extension Session {
-    /// For the watcher. If the credentials cannot be read any more, commands say so.
+    /// The watcher's API client. It ignores unreadable credentials, because the next command reports them.
     fileprivate var watchInspector: Inspector {
         (try? inspector(timeout: Watcher.timeout))
             ?? Inspector(source: source, timeout: Watcher.timeout, credentials: .none, eventLoop: loop)

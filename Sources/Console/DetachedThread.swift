@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import Glibc
 
-/// Threads for work that blocks. Foundation's would add 44 MB to the program.
+/// Runs blocking work on a POSIX thread. Linking Foundation for its `Thread` would add 44 MB to the program.
 enum DetachedThread {
     private final class Task {
         let body: @Sendable () -> Void

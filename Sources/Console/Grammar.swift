@@ -1,9 +1,9 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
 
-/// What can be typed: commands, their options and what these take.
+/// The console's commands with their options and arguments, for completion and abbreviations.
 struct Grammar: Sendable {
-    /// What a value means, and so what completion offers.
+    /// The type of a value, which decides what completion offers.
     enum Value: Hashable, Sendable {
         /// A peer of the region on which the command acts.
         case peer
@@ -17,7 +17,7 @@ struct Grammar: Sendable {
     }
 
     struct Option: Hashable, Sendable {
-        /// With their hyphens.
+        /// The names include their hyphens.
         var names: [String]
         var help: String
         /// Nil for a flag.
@@ -45,10 +45,10 @@ struct Grammar: Sendable {
         }
     }
 
-    /// Those of the command line first.
+    /// The subcommands of `prodha`, followed by the built-in commands.
     var commands: [Command]
 
-    /// A short form that stands for none or several names.
+    /// An abbreviation that matches no name, or several.
     struct Ambiguity: Error, Equatable {
         var word: String
         var candidates: [String]
@@ -60,7 +60,7 @@ struct Grammar: Sendable {
         }
     }
 
-    /// The command with this name, or with this unique beginning.
+    /// Finds a command by its name or a unique prefix.
     func command(_ word: String) throws(Ambiguity) -> Command {
         if let exact = commands.first(where: { $0.name == word }) { return exact }
         let found = commands.filter { !word.isEmpty && $0.name.hasPrefix(word) }
@@ -72,7 +72,7 @@ struct Grammar: Sendable {
 }
 
 extension Grammar.Command {
-    /// Writes out the short forms of options.
+    /// Expands abbreviated long options.
     func expanded(_ words: [String]) throws(Grammar.Ambiguity) -> [String] {
         let longNames = options.flatMap(\.names).filter { $0.hasPrefix("--") }
         var result = words

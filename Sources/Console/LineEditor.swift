@@ -16,12 +16,12 @@ final class LineEditor {
     private let complete: (String) -> Completer.Offer
     private let help: (String) -> String?
     private var entered: Entered?
-    /// A prompt is shown, and keys are taken.
+    /// Whether a prompt is shown and keys are read.
     private(set) var isEditing = false
 
     /// - Parameters:
-    ///   - complete: what may stand at the end of this part of a line.
-    ///   - help: what `?` shows behind it; nil: the key stands for itself.
+    ///   - complete: returns the completions for the line up to the cursor.
+    ///   - help: returns the text for `?`, or nil to insert the character.
     init(
         lines: [String], complete: @escaping (String) -> Completer.Offer, help: @escaping (String) -> String?
     ) {
@@ -37,8 +37,8 @@ final class LineEditor {
         le_prompt(text, isQuestion)
     }
 
-    /// Gives the terminal back.
-    func rest() {
+    /// Restores the terminal's settings.
+    func restoreTerminal() {
         isEditing = false
         le_rest()
     }
@@ -51,7 +51,7 @@ final class LineEditor {
         return entered
     }
 
-    /// False: not now.
+    /// Returns false if readline is using the prompt, as during a search.
     func change(prompt: String) -> Bool { le_change_prompt(prompt) }
 
     func printAbove(_ text: String) { le_print_above(text) }
@@ -64,12 +64,12 @@ final class LineEditor {
 
     func resize() { le_resize() }
 
-    /// Stops the process as ^Z does, and goes on when it is continued.
+    /// Suspends the process for ^Z, and redraws when it resumes.
     func suspend() { le_suspend() }
 
     func remember(_ line: String) { le_remember(line) }
 
-    // MARK: - What readline calls
+    // MARK: - readline callbacks
 
     private static let handlers = le_handlers(
         line: { text, wasPasted in

@@ -3,7 +3,7 @@ import FoundationEssentials
 import Glibc
 import Operations
 
-/// The lines that were typed, in a file that only its owner can read. Each line is kept once, at its latest place.
+/// The command history, in a file that only its owner can read. Only the latest of equal lines is kept.
 struct LineHistory {
     static let maxLines = 1000
     /// A longer line is not kept.
@@ -14,7 +14,7 @@ struct LineHistory {
     /// Oldest first.
     private(set) var lines: [String] = []
     let path: String?
-    /// Why no lines are kept.
+    /// Why the history file cannot be used, if so.
     let failure: String?
 
     struct Failure: Error, CustomStringConvertible {
@@ -26,7 +26,6 @@ struct LineHistory {
         init(_ path: String, number: Int32) { self.init(path, String(cString: strerror(number))) }
     }
 
-    /// - Parameter folder: nil where there is none.
     init(folder: String?) {
         path = folder.map { $0 + "/lines" }
         guard let path else {
@@ -48,7 +47,7 @@ struct LineHistory {
             && line.utf8.count <= maxLineBytes
     }
 
-    /// For this session. `add(_:to:)` writes the file.
+    /// Adds the line in memory only. `add(_:to:)` writes the file.
     mutating func add(_ line: String) { lines = Self.latest(lines + [line]) }
 
     /// Other sessions write the file, too, so it is read again under a lock.

@@ -8,9 +8,9 @@ struct LastStatus: Sendable {
     var at: ContinuousClock.Instant
 }
 
-/// The prompt, which shows how the connected peer is.
+/// The console's prompt, which shows the state of the connected peer.
 struct Prompt: Equatable {
-    /// The age of an older answer is shown.
+    /// If the last answer is older than this, the prompt shows its age instead of the state.
     static let freshFor = Duration.seconds(4)
 
     /// ANSI colour codes.

@@ -2,13 +2,13 @@
 import Glibc
 import Operations
 
-/// A session without an operator, with commands from standard input or the command line.
+/// A non-interactive session, with commands from standard input or `--command`.
 public enum Script {
     static let maxLineBytes = 65_536
 
     /// Returns the exit code of the first command that failed.
     /// - Parameters:
-    ///   - commands: nil: those of standard input.
+    ///   - commands: nil to read them from standard input.
     ///   - keepsGoing: continues after a command that failed.
     public static func run(_ commands: [String]?, keepsGoing: Bool, _ options: SessionOptions) throws(CommandError)
         -> Int32
@@ -25,7 +25,7 @@ public enum Script {
             let code = session.report(to: output) { () throws(CommandError) in
                 let line = try line.get()
                 session.transcript?.note(.typed, line + "\n")
-                return session.carryOut(line, output, ask: nil)
+                return session.execute(line, output, ask: nil)
             }
             if first == 0 { first = code }
             // ^C during a switch that this process carried out also ends the session.

@@ -5,17 +5,17 @@ import NIOCore
 import NIOPosix
 import Operations
 
-/// What a session knows, and how it carries out a line. Lines are carried out one after the other, each on a thread of its
-/// caller's choice, while the watcher brings the knowledge up to date.
+/// The state of a console session, and the execution of its lines. Lines run one at a time on the caller's thread,
+/// while the `Watcher` updates the state from the event loop.
 final class Session: Sendable {
     typealias Ask = @Sendable (_ question: String) -> Answer
 
     struct State: Sendable {
-        /// The peer that the prompt shows. Its region is meant when none is named.
+        /// The peer that the prompt shows. Its region is the default for commands.
         var connected: PeerTarget
         var known: PeerSource
         /// False while only one API is known, whose peer has not answered yet.
-        var isLearnt: Bool
+        var hasDiscoveredPeers: Bool
         /// False until the operator, or the first observation, has chosen `connected`.
         var isChosen: Bool
         var format: OutputFormat
@@ -24,13 +24,13 @@ final class Session: Sendable {
         var view: ClusterView?
         /// The last answers, by the peers' labels.
         var statuses: [String: LastStatus] = [:]
-        /// The last known, by region.
+        /// The last known commit index of each region.
         var commitIndexes: [String: UInt64] = [:]
         var grammar: Grammar
         var inspectors: [(key: InspectorKey, inspector: Inspector)] = []
         var history: LineHistory
         var isOver = false
-        /// `follow` shows events itself.
+        /// While `follow` runs, it prints events instead of the main loop.
         var isFollowing = false
     }
 
@@ -42,15 +42,14 @@ final class Session: Sendable {
 
     private static let maxInspectors = 8
     private static let maxKnownPeers = 256
-    /// Completion waits so long for the options of all commands, directly after the start.
+    /// How long completion waits for `loadGrammar` just after the start.
     private static let grammarSeconds = 0.15
 
     let options: SessionOptions
     let loop: any EventLoop
     let transcript: Transcript?
     let state: NIOLockedValueBox<State>
-    private let isGrammarLearnt = ConditionLock(value: false)
-    /// An operator sits at a terminal.
+    private let isGrammarLoaded = ConditionLock(value: false)
     let isInteractive: Bool
 
     /// Opens the transcript and selects the first peer.
@@ -65,11 +64,11 @@ final class Session: Sendable {
         loop = MultiThreadedEventLoopGroup(numberOfThreads: 1).next()
         let targets = options.source.targets
         let known = options.source.with(targets)
-        let isLearnt = !options.source.isSeed
+        let hasDiscoveredPeers = !options.source.isSeed
         state = NIOLockedValueBox(
             State(
                 connected: targets.first ?? PeerTarget(region: nil, id: nil, api: nil, origin: .given), known: known,
-                isLearnt: isLearnt, isChosen: !isLearnt, format: options.format,
+                hasDiscoveredPeers: hasDiscoveredPeers, isChosen: !hasDiscoveredPeers, format: options.format,
                 grammar: Grammar(commands: options.table.names + Builtin.commands),
                 history: LineHistory(folder: isInteractive ? StateFolder.path(options.environment) : nil)))
         let code = report(to: CommandOutput(transcript: transcript)) { () throws(CommandError) in
@@ -81,12 +80,12 @@ final class Session: Sendable {
 
     var grammar: Grammar { state.withLockedValue { $0.grammar } }
 
-    /// Learns the options of all commands, which takes some 50 ms.
-    func learnGrammar() {
+    /// Loads the options of all commands, which takes about 50 ms.
+    func loadGrammar() {
         let grammar = Grammar(commands: options.table.described() + Builtin.commands)
         state.withLockedValue { $0.grammar = grammar }
-        isGrammarLearnt.lock()
-        isGrammarLearnt.unlock(withValue: true)
+        isGrammarLoaded.lock()
+        isGrammarLoaded.unlock(withValue: true)
     }
 
     // MARK: - Peers
@@ -94,7 +93,7 @@ final class Session: Sendable {
     /// The known peers, those of the connected region first.
     var source: PeerSource {
         state.withLockedValue { state in
-            guard state.isLearnt else { return options.source }
+            guard state.hasDiscoveredPeers else { return options.source }
             var known = state.known
             let own = known.targets.filter { $0.region == state.connected.region }
             known.targets = own + known.targets.filter { $0.region != state.connected.region }
@@ -102,7 +101,7 @@ final class Session: Sendable {
         }
     }
 
-    /// The region that is meant when none is named. Nil before any peer has answered.
+    /// The default region for commands. Nil before any peer has answered.
     var region: String? { state.withLockedValue { $0.connected.region ?? $0.view?.regions.first?.name } }
 
     /// An API client, by default with the session's settings. Clients are cached so that their connections stay open.
@@ -126,7 +125,7 @@ final class Session: Sendable {
         return made
     }
 
-    func take(_ observation: Watcher.Observation) {
+    func update(with observation: Watcher.Observation) {
         state.withLockedValue { state in
             state.view = observation.view
             for region in observation.view.regions {
@@ -144,7 +143,7 @@ final class Session: Sendable {
         }
     }
 
-    /// Learns the peers that others know, and who answers at an API that was given.
+    /// Adds the peers that status answers mention, and identifies peers that were known only by their API.
     private func learnPeers(_ view: ClusterView, _ state: inout State) {
         let reports = view.regions.flatMap(\.peers).map(\.report)
         if let itself = reports.map(\.target).first(where: { $0.isSame(as: state.connected) }) {
@@ -152,8 +151,8 @@ final class Session: Sendable {
         }
         var targets = state.known.targets
         for report in reports {
-            if let place = targets.firstIndex(where: { $0.isSame(as: report.target) }) {
-                targets[place] = report.target
+            if let index = targets.firstIndex(where: { $0.isSame(as: report.target) }) {
+                targets[index] = report.target
             } else if report.target.id != nil {
                 targets.append(report.target)
             }
@@ -163,7 +162,7 @@ final class Session: Sendable {
             }
         }
         guard targets.contains(where: { $0.id != nil }) else { return }
-        state.isLearnt = true
+        state.hasDiscoveredPeers = true
         state.known.targets = Array(targets.prefix(Self.maxKnownPeers))
     }
 
@@ -177,7 +176,7 @@ final class Session: Sendable {
     }
 
     var completer: Completer {
-        if isGrammarLearnt.lock(whenValue: true, timeoutSeconds: Self.grammarSeconds) { isGrammarLearnt.unlock() }
+        if isGrammarLoaded.lock(whenValue: true, timeoutSeconds: Self.grammarSeconds) { isGrammarLoaded.unlock() }
         let region = region
         return state.withLockedValue { state in
             Completer(
@@ -186,7 +185,7 @@ final class Session: Sendable {
         }
     }
 
-    /// The line for an event. If the connected peer is down, it offers others.
+    /// Formats an event. If the connected peer went down, the line suggests other peers.
     func line(for event: ClusterEvent, at time: UTCInstant) -> String {
         let line = event.line(at: time)
         let (connected, view) = state.withLockedValue { ($0.connected, $0.view) }
@@ -198,14 +197,13 @@ final class Session: Sendable {
         return line + offer + " (this session is connected to \(connected.label))"
     }
 
-    // MARK: - Carrying out a line
+    // MARK: - Running a line
 
-    /// Returns the exit code of the last command. Of several lines that were pasted together, the first that fails is the
-    /// last.
-    func carryOut(_ line: String, _ output: CommandOutput, ask: Ask?) -> Int32 {
+    /// Runs one line, or several pasted lines until one fails. Returns the last exit code.
+    func execute(_ line: String, _ output: CommandOutput, ask: Ask?) -> Int32 {
         var code: Int32 = 0
         for part in Self.parts(of: line) {
-            code = carryOut(part: part, output, ask)
+            code = execute(part: part, output, ask)
             if code != 0 || output.isStopped || state.withLockedValue({ $0.isOver }) { break }
         }
         return code
@@ -213,11 +211,11 @@ final class Session: Sendable {
 
     static func parts(of line: String) -> [Substring] { line.split(whereSeparator: \.isNewline) }
 
-    private func carryOut(part line: Substring, _ output: CommandOutput, _ ask: Ask?) -> Int32 {
+    private func execute(part line: Substring, _ output: CommandOutput, _ ask: Ask?) -> Int32 {
         guard let first = line.first(where: { !$0.isWhitespace }), first != "#" else { return 0 }
         let start = ContinuousClock.now
         let code = report(to: output) { () throws(CommandError) in
-            try carryOut(ShellWords.all(of: line), output, ask)
+            try execute(ShellWords.all(of: line), output, ask)
         }
         if !output.isStopped {
             prolongPermission()
@@ -239,11 +237,11 @@ final class Session: Sendable {
         }
     }
 
-    private func carryOut(_ words: [String], _ output: CommandOutput, _ ask: Ask?) throws(CommandError) -> Int32 {
+    private func execute(_ words: [String], _ output: CommandOutput, _ ask: Ask?) throws(CommandError) -> Int32 {
         guard let first = words.first else { return 0 }
         let rest = Array(words.dropFirst())
         let command = try command(first == "?" ? "help" : first)
-        if let builtin = Builtin(rawValue: command.name) { return try carryOut(builtin, rest, output, ask) }
+        if let builtin = Builtin(rawValue: command.name) { return try execute(builtin, rest, output, ask) }
         switch try parse(command, rest) {
         case .help(let text): try show(command.name, text)
         case .command(let parsed, let words): return try confirmAndRun(parsed, words, ask)
@@ -251,7 +249,7 @@ final class Session: Sendable {
         return 0
     }
 
-    /// The command that a word stands for.
+    /// Resolves a command's name or abbreviation.
     func command(_ word: String) throws(CommandError) -> Grammar.Command {
         do throws(Grammar.Ambiguity) {
             return try grammar.command(word)
@@ -262,7 +260,7 @@ final class Session: Sendable {
 
     func parse(_ command: Grammar.Command, _ words: [String]) throws(CommandError) -> CommandTable.Parsed {
         // A short form of an option can only be expanded when the options are known.
-        if command.options.isEmpty, words.contains(where: { $0.hasPrefix("--") }) { learnGrammar() }
+        if command.options.isEmpty, words.contains(where: { $0.hasPrefix("--") }) { loadGrammar() }
         let expanded: [String]
         do {
             expanded = try grammar.command(command.name).expanded(words)

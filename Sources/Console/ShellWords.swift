@@ -2,8 +2,8 @@
 
 import Operations
 
-/// A line, split into words as shells do it: at blanks that are not within '...' or "...". Outside '...' a backslash quotes
-/// the next character.
+/// A line, split into words as shells do it: at blanks that are not within '...' or "...". Outside '...' a backslash
+/// quotes the next character.
 struct ShellWords: Equatable {
     /// Words that are followed by a blank.
     var complete: [String] = []

@@ -3,14 +3,14 @@ import API
 import Glibc
 import Operations
 
-// A switch between regions must survive the session that began it. So a process of its own carries it out and writes a
-// record, which sessions read.
+// The console commands `failover` and `attach`. A region switch must survive the session that started it, so a separate
+// process runs it and writes a journal, which sessions follow.
 
 extension Session {
-    private static let lookPause = Duration.milliseconds(100)
+    private static let pollInterval = Duration.milliseconds(100)
 
     /// Shows the plan, asks for the region's name, and begins.
-    /// - Parameter words: the command, written out.
+    /// - Parameter words: the command line, with abbreviations expanded.
     func confirmAndSwitch(_ request: FailoverRequest, _ words: [String], _ ask: Ask) throws(CommandError) -> Int32 {
         var words = words
         switch request.purpose {
@@ -24,7 +24,7 @@ extension Session {
             }
             let code = rehearsal.runInSession()
             if code != 0 || Invocation.current.isStopped { return code }
-            // The rehearsal has said that there is nothing to do.
+            // The dry run has already reported that there is nothing to do.
             if try view().region(named: region)?.isActive == true { return code }
             try confirm(request.prompts(to: region), ask)
             words += ["--confirm", region]
@@ -38,7 +38,7 @@ extension Session {
 
     private func view() throws(CommandError) -> ClusterView { ClusterView(try inspector().inspectAndWait()) }
 
-    /// The switch that is to be continued or undone. There must be no doubt which one.
+    /// Finds the switch to resume or roll back. Exactly one must match.
     private func openSwitch(_ request: FailoverRequest) throws(CommandError) -> SwitchDocument {
         var open: [SwitchDocument] = []
         for found in try view().regions.compactMap(\.openSwitch)
@@ -62,7 +62,7 @@ extension Session {
                 "there is no folder for the switch's record; set XDG_STATE_HOME or HOME", name: "no_state_folder",
                 exitCode: 1)
         }
-        // Removes old records.
+        // Listing the journals also removes old ones.
         _ = SwitchJournal.all(in: folder)
         let stamp = UTCInstant.now.description.filter { $0.isNumber || $0 == "T" }
         let path = "\(folder)/\(stamp)-\(String(UInt32.random(in: 0 ... .max), radix: 36)).jsonl"
@@ -133,7 +133,7 @@ extension Session {
                     "its process ended without a result; failover --resume continues the switch, history shows what was "
                         + "done", name: "outcome_unknown", exitCode: 5)
             }
-            Pause.until(.now + Self.lookPause, ContinuousClock())
+            Pause.until(.now + Self.pollInterval, ContinuousClock())
         }
     }
 
@@ -147,8 +147,8 @@ extension Session {
 
     // MARK: - attach
 
-    /// Follows the running switch of this machine, else the one that is open in the logs; else shows the last one of this
-    /// machine.
+    /// Follows the running switch of this machine, else the one that is open in the logs; else shows the last one of
+    /// this machine.
     func attach(_ output: CommandOutput) throws(CommandError) -> Int32 {
         let records = StateFolder.path(options.environment, inner: "switches").map { SwitchJournal.all(in: $0) } ?? []
         let running = records.first { record in
@@ -165,7 +165,7 @@ extension Session {
         throw CommandError("no switch is running; history shows earlier ones", name: "no_such_switch", exitCode: 1)
     }
 
-    /// Follows a switch that somebody else carries out, by the regions' logs.
+    /// Follows a switch that runs on another machine, by polling the regions.
     private func follow(
         _ open: SwitchDocument, _ inspector: Inspector, _ output: CommandOutput
     ) throws(CommandError) -> Int32 {
@@ -198,8 +198,8 @@ extension Session {
     }
 }
 
-/// The process that carries out a switch. It has a POSIX session of its own, so neither ^C nor the end of the terminal reaches
-/// it.
+/// The process that carries out a switch. It has a POSIX session of its own, so neither ^C nor the end of the terminal
+/// reaches it.
 enum SwitchProcess {
     /// glibc's POSIX_SPAWN_SETSID, which Swift does not import.
     private static let newSession: Int16 = 0x80
@@ -236,7 +236,7 @@ enum SwitchProcess {
         return process
     }
 
-    /// The process stays a child until `reap`.
+    /// Does not reap the process.
     static func hasEnded(_ process: pid_t) -> Bool {
         var information = siginfo_t()
         let result = waitid(P_PID, id_t(process), &information, WEXITED | WNOHANG | WNOWAIT)

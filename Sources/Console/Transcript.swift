@@ -6,7 +6,7 @@ import Operations
 
 /// A file with all that was typed and printed in a session, each line with its time.
 final class Transcript: Sendable {
-    /// With the mark of its lines.
+    /// The raw value marks the line in the file.
     enum Kind: String {
         case typed = ">"
         case output = " "
@@ -46,7 +46,7 @@ final class Transcript: Sendable {
                 lines += line(kind, rest[..<end])
                 rest = String(rest[rest.index(after: end)...])
             }
-            // Progress may never end a line.
+            // Bound the buffer: progress output may never end its line.
             if rest.utf8.count > 65_536 {
                 lines += line(kind, rest[...])
                 rest = ""

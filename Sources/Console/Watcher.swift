@@ -3,15 +3,15 @@ import NIOConcurrencyHelpers
 import NIOCore
 import Operations
 
-/// Asks the peers once a second, on an event loop of its own, so that nothing waits for it.
+/// Polls the status of all peers once a second, in the background, for the prompt and for events.
 final class Watcher: Sendable {
     static let period = TimeAmount.seconds(1)
-    /// For one peer's answer. A later one would be too old for a prompt.
+    /// The timeout for each peer. A later answer would be too old for the prompt.
     static let timeout = Duration.seconds(1)
 
     struct Observation: Sendable {
         var view: ClusterView
-        /// Since the last observation.
+        /// The changes since the previous observation.
         var events: [ClusterEvent]
         var at: ContinuousClock.Instant
     }
@@ -53,12 +53,12 @@ final class Watcher: Sendable {
     static func smoothed(_ old: Inspection?, _ new: Inspection) -> Inspection {
         guard let old else { return new }
         var result = new
-        for place in result.reports.indices {
-            guard case .noAnswer? = result.reports[place].failure,
-                let before = old.reports.first(where: { $0.target.isSame(as: result.reports[place].target) }),
+        for index in result.reports.indices {
+            guard case .noAnswer? = result.reports[index].failure,
+                let before = old.reports.first(where: { $0.target.isSame(as: result.reports[index].target) }),
                 before.answer != nil
             else { continue }
-            result.reports[place] = before
+            result.reports[index] = before
         }
         return result
     }

@@ -3,7 +3,7 @@ import API
 import NIOConcurrencyHelpers
 import Operations
 
-/// `watch [SECONDS] COMMAND [until CONDITION]`
+/// The arguments of the console command `watch [SECONDS] COMMAND [until CONDITION]`.
 struct WatchRequest: Equatable {
     enum Condition: Equatable {
         case ok, fails, changes
@@ -68,7 +68,7 @@ extension Session {
                 throw .usage("watch takes a command that shows something and ends; \(command.name) does not")
             }
             return repeating(request, output) {
-                self.report { () throws(CommandError) in try self.carryOut(builtin, rest, output, ask) }
+                self.report { () throws(CommandError) in try self.execute(builtin, rest, output, ask) }
             }
         }
         switch try parse(command, rest) {
@@ -120,9 +120,9 @@ extension Session {
     }
 }
 
-/// Passes everything on and keeps a copy of the results, for `until`.
+/// Forwards all output, and keeps a copy of the result for `until`.
 private final class CopyingOutput: Outlet {
-    /// So much of one output is compared.
+    /// How much of a result is compared.
     private static let maxBytes = 1 << 20
 
     private let base: any Outlet

@@ -28,36 +28,35 @@ extension ActCommand {
     func execute() throws { try options.carryOut(act, isNow: now) }
 }
 
-/// What every command takes that changes something.
+/// The options of every command that changes something.
 struct ActOptions: ParsableArguments {
     static let exitCodes = """
-        Exit codes: 0 done, or it was so already; 1 tried, and things are as before; 3 refused, nothing was done; \
-        5 unknown, `prodha history` shows whether it was done; 64 usage; 69 no peer could be asked, nothing was done; \
-        77 the peers refuse the token; 78 the configuration file cannot be used; 130 after ^C, if nothing was done.
+        Exit codes: 0 done, or nothing to do; 1 failed, nothing changed; 3 refused, nothing was done; 5 unknown, \
+        `prodha history` shows whether it was done; 64 usage; 69 no peer could be asked, nothing was done; 77 the \
+        peers refuse the token; 78 the configuration file cannot be used; 130 after ^C, if nothing was done.
         """
 
     @OptionGroup var target: TargetOptions
 
     @Option(
-        name: .long,
-        help: ArgumentHelp("The region; else that of the configuration file or the peer.", valueName: "region"),
+        help: ArgumentHelp("The region. Default: that of the configuration file or the peer.", valueName: "region"),
         completion: .regions)
     var region: String?
 
-    @Option(name: .long, help: ArgumentHelp("Why; kept in the history for others, up to 512 bytes.", valueName: "text"))
+    @Option(help: ArgumentHelp("The reason, recorded in the history, up to 512 bytes.", valueName: "text"))
     var reason: String?
 
-    @Flag(name: .shortAndLong, help: "Do not ask, at a terminal either.")
+    @Flag(name: .shortAndLong, help: "Do not ask for confirmation.")
     var yes = false
 
-    /// Whoever types the command at a terminal is asked first. A shell script that runs there is not: its commands are in
-    /// the script's process group, those of an interactive shell lead their own.
+    /// A command typed at a terminal asks for confirmation; one in a shell script does not. Only an interactive shell
+    /// makes the command the leader of its process group.
     private var ask: (@Sendable (String) -> String?)? { yes || getpgrp() != getpid() ? nil : Invocation.current.ask }
 
-    /// Whether nobody is there to be asked, and `--yes` does not speak for them.
-    var isMute: Bool { !yes && ask == nil && Invocation.current.ownsProcess }
+    /// Whether the command can neither ask for confirmation nor has `--yes`.
+    var isUnconfirmed: Bool { !yes && ask == nil && Invocation.current.ownsProcess }
 
-    /// Carries it out, prints what became of it, and ends the command.
+    /// Performs the action, prints the outcome, and throws the exit code.
     func carryOut(_ act: Act, isNow: Bool) throws {
         try conclude(act.name) { runner, metadata, _ in
             runner.carryOut(act, region: region, metadata, isNow: isNow)
@@ -65,8 +64,8 @@ struct ActOptions: ParsableArguments {
     }
 
     /// - Parameters:
-    ///   - name: begins the names of the requests.
-    ///   - body: does the work. What is to be read before its end goes to the closure.
+    ///   - name: the prefix of the operation id.
+    ///   - body: does the work. It can print intermediate text through the closure that it receives.
     func conclude(
         _ name: String, _ body: (ActRunner, RequestMetadata, _ tell: (String) -> Void) throws -> ActOutcome
     ) throws {
@@ -77,7 +76,7 @@ struct ActOptions: ParsableArguments {
             question = { text in
                 progress.clear()
                 let answer = ask(text)
-                // At the question ^C ends the command; from here on it may have to find out what was done.
+                // At the prompt ^C kills the process. From here on, the command must first determine the outcome.
                 invocation.stopsOnInterrupt()
                 return answer
             }
@@ -122,8 +121,8 @@ struct PauseCommand: ActCommand {
         commandName: "pause",
         abstract: "Stop a region's production, until it is resumed.",
         discussion: """
-            What was signed is committed first. The pause is in the replicated log: it outlives restarts and changes of the \
-            leader, until `prodha resume`.
+            Signed blocks are committed first. The pause is in the replicated log: it outlives restarts and changes of \
+            the leader, until `prodha resume`.
 
             Example:
               prodha pause --reason "chain upgrade"
@@ -158,9 +157,9 @@ struct ConfirmCommand: ActCommand {
         commandName: "confirm",
         abstract: "Confirm that no other region is producing.",
         discussion: """
-            After a long silence an active region asks the others before it produces, and waits while one of them does not \
-            answer (region_unconfirmed). This takes the place of that answer, so be sure: two regions that produce fork the \
-            chain. Refused while another region says that it is active.
+            After a long silence an active region asks the others before it produces, and waits while one of them does \
+            not answer (region_unconfirmed). This command replaces that answer. Use it with care: two regions that \
+            produce fork the chain. Refused while another region says that it is active.
 
             Example:
               prodha confirm --region east --reason "west has no power"
@@ -179,8 +178,8 @@ struct TransferCommand: ActCommand {
         abstract: "Move leadership to another peer of the region.",
         discussion: """
             Finds the leader, which commits what it has signed and hands over; waits until the other peer leads and \
-            says how many time slots went without a block. A peer that is behind or not well is refused. On a chain with \
-            several producers it first waits until the turn of this one is over, and says for how long.
+            reports how many slots were missed. A lagging or unhealthy peer is refused. On a chain with several \
+            producers it first waits until this producer's turn is over, and shows how long that takes.
 
             Example:
               prodha transfer --to 2 --reason "new kernel on bp1"
@@ -190,16 +189,15 @@ struct TransferCommand: ActCommand {
             """)
 
     @Option(
-        name: .long,
         help: ArgumentHelp(
-            "The new leader's id or API; else the peer that is closest behind and well.", valueName: "peer"),
+            "The new leader's id or API. Default: the healthy peer with the least lag.", valueName: "peer"),
         completion: .peers)
     var to: String?
 
-    @Option(name: .long, help: ArgumentHelp("To the best peer of that site.", valueName: "site"), completion: .sites)
+    @Option(help: ArgumentHelp("Choose the best peer of this site.", valueName: "site"), completion: .sites)
     var site: String?
 
-    @Flag(name: .long, help: "Do not wait for the end of the producer's turn.")
+    @Flag(help: "Do not wait for the end of the producer's turn.")
     var now = false
 
     @OptionGroup var options: ActOptions
@@ -216,9 +214,9 @@ struct MaintenanceCommand: ActCommand {
         commandName: "maintenance",
         abstract: "Keep a peer from leading, or let it lead again.",
         discussion: """
-            A peer in maintenance keeps its vote and its log. It takes no leadership while another peer can have it; if it \
-            leads it hands over first, after its producer's turn as with `transfer`. Beginning it is refused when no other peer \
-            could lead.
+            A peer in maintenance keeps its vote and its log. It does not lead while another peer can; if it leads it \
+            hands over first, after its producer's turn as with `transfer`. `maintenance on` is refused when no other \
+            peer could lead.
 
             Examples:
               prodha maintenance on 1 --reason "new kernel"
@@ -229,13 +227,13 @@ struct MaintenanceCommand: ActCommand {
 
     enum Switch: String, ExpressibleByArgument, CaseIterable { case on, off }
 
-    @Argument(help: "Begin it or end it.")
+    @Argument(help: "Turn maintenance on or off.")
     var state: Switch
 
     @Argument(help: ArgumentHelp("The peer's id or API.", valueName: "peer"), completion: .peers)
     var peer: String
 
-    @Flag(name: .long, help: "Do not wait for the end of the producer's turn.")
+    @Flag(help: "Do not wait for the end of the producer's turn.")
     var now = false
 
     @OptionGroup var options: ActOptions
@@ -246,26 +244,26 @@ struct MaintenanceCommand: ActCommand {
 struct HistoryCommand: ClientCommand, SessionCommand {
     static let configuration = CommandConfiguration(
         commandName: "history",
-        abstract: "Show who changed what and who led, as the replicated log has it.",
+        abstract: "Show who changed what and who led, from the replicated log.",
         discussion: """
-            The latest hundred actions and the latest hundred leaders of each region. Times are those of the peers that \
-            wrote them. With --loss, after a forced switch: the blocks that only the old region has, with the ids of their \
-            transactions.
+            Shows the latest hundred actions and the latest hundred leaders of each region. Times are those of the \
+            peers that wrote them. With --loss, after a forced switch: the blocks that only the old region has, with \
+            the ids of their transactions.
 
             Examples:
               prodha history
               prodha history --loss
 
-            Exit codes: 0 shown; 1 the result could not be written; 64 usage; 69 no peer of a region tells its history; \
-            77 the peers refuse the token; 78 the configuration file cannot be used.
+            Exit codes: 0 shown; 1 the result could not be written; 64 usage; 69 no peer of a region returned its \
+            history; 77 the peers refuse the token; 78 the configuration file cannot be used.
             """)
 
     @OptionGroup var target: TargetOptions
 
-    @Option(name: .long, help: ArgumentHelp("This region alone.", valueName: "region"), completion: .regions)
+    @Option(help: ArgumentHelp("Show only this region.", valueName: "region"), completion: .regions)
     var region: String?
 
-    @Flag(name: .long, help: "The blocks that are in a region alone, because another one went on without it.")
+    @Flag(help: "Show the blocks that only the old region has after a forced switch.")
     var loss = false
 
     func execute() throws {

@@ -8,30 +8,30 @@ import Operations
 struct BundleCommand: ClientCommand, SessionCommand {
     static let configuration = CommandConfiguration(
         commandName: "bundle",
-        abstract: "Put what support needs into one archive: state, logs, metrics, configuration.",
+        abstract: "Collect status, logs, metrics and configuration in an archive for support.",
         discussion: """
-            Asks all peers at once and writes a compressed tar archive that nobody but its owner may read: the status, what \
-            happened, and from each peer its status, log entries, history, events, metrics, configuration and the latest \
-            lines of its own log. Passwords, tokens and private keys are taken out, by the peers and here again; blocks and \
-            transactions are not in it. `MANIFEST` in it lists all files, with sizes and SHA-256, and what is missing and \
-            why; the list is printed, too. An existing file stays as it is.
+            Asks all peers at once and writes a compressed tar archive that only its owner can read: the status, what \
+            happened, and from each peer its status, log entries, history, events, metrics, configuration and the \
+            latest lines of its own log. Passwords, tokens and private keys are removed by the peers and again by this \
+            command; blocks and transactions are not in it. `MANIFEST` in it lists all files, with sizes and SHA-256, \
+            and what is missing and why; the list is printed, too. An existing file is never overwritten.
 
             Example:
               prodha bundle
 
-            Exit codes: 0 all peers are in it; 2 something is missing; 64 usage; 69 no peer reachable, nothing was written; \
-            74 the file cannot be written; 77 the peers refuse the token; 78 the configuration file cannot be used.
+            Exit codes: 0 all peers are in it; 2 something is missing; 64 usage; 69 no peer reachable, nothing was \
+            written; 74 the file cannot be written; 77 the peers refuse the token; 78 the configuration file cannot be \
+            used.
             """)
 
     @Option(
-        name: .long,
         help: ArgumentHelp(
-            "The archive; else prodha-bundle-REGION-TIME.tar.gz in this folder.", valueName: "file.tar.gz"))
+            "The archive. Default: prodha-bundle-REGION-TIME.tar.gz in this folder.", valueName: "file.tar.gz"))
     var file: String?
 
     @Option(
-        name: .long,
-        help: ArgumentHelp("So many of the newest log entries from each peer, at most 20000.", valueName: "number"))
+        help: ArgumentHelp(
+            "The number of recent log entries to fetch from each peer, at most 20000.", valueName: "number"))
     var logEntries = BundleCollector.usualLogEntries
 
     @OptionGroup var target: TargetOptions

@@ -2,6 +2,7 @@
 import ArgumentParser
 import Operations
 
+/// Shell completions for the values of options.
 extension CompletionKind {
     static let configurationFile = file(extensions: ["json", "yaml", "yml"])
     static let regions = suggestions(\.regions)

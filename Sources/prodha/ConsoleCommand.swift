@@ -9,20 +9,21 @@ struct ConsoleCommand: ClientCommand {
         commandName: "console",
         abstract: "Work with a running group in an interactive session.",
         discussion: """
-            A session has the commands of the command line, with short forms, completion and help for the present line (?). \
-            Its prompt shows the state of the connected peer, and events in the group appear above the line. It is read-only \
-            until `enable`, and asks before it changes production. ^C stops waiting for an answer, but does not undo a request \
-            that a peer has received. A switch between regions continues when the session ends; `attach` follows it.
+            A session has the commands of the command line, with short forms, completion and help for the present line \
+            (?). Its prompt shows the state of the connected peer, and events in the group appear above the line. It \
+            is read-only until `enable`, and asks before it changes production. ^C stops waiting for an answer, but \
+            does not undo a request that a peer has received. A switch between regions continues when the session \
+            ends; `attach` follows it.
 
-            Without a terminal, or with --command, commands are carried out without questions until one fails, whose exit code \
-            is returned. Typed lines are kept in $XDG_STATE_HOME/prodha/lines.
+            Without a terminal, or with --command, commands are carried out without questions until one fails, whose \
+            exit code is returned. Typed lines are kept in $XDG_STATE_HOME/prodha/lines.
 
             Examples:
               prodha console
               prodha console -c status -c "log -n 3"
 
-            Exit codes: 0 the session was ended, or all commands succeeded; 64 usage; 74 the transcript cannot be written; \
-            78 the configuration file cannot be used.
+            Exit codes: 0 the session was ended, or all commands succeeded; 64 usage; 74 the transcript cannot be \
+            written; 78 the configuration file cannot be used.
             """)
 
     @Argument(
@@ -33,14 +34,13 @@ struct ConsoleCommand: ClientCommand {
 
     @Option(
         name: [.customShort("c"), .customLong("command")],
-        help: ArgumentHelp("Carry out this command and end. Can be given several times.", valueName: "command"))
+        help: ArgumentHelp("Run this command and exit. Can be repeated.", valueName: "command"))
     var commands: [String] = []
 
-    @Flag(name: .long, help: "Without a terminal: continue after a command that failed.")
+    @Flag(help: "Without a terminal: continue after a command that failed.")
     var keepGoing = false
 
     @Option(
-        name: .long,
         help: ArgumentHelp("Append all input and output to this file, with times.", valueName: "file"),
         completion: .file())
     var transcript: String?

@@ -10,63 +10,58 @@ struct FailoverCommand: ClientCommand, SessionCommand {
         commandName: "failover",
         abstract: "Switch the active region: planned, or forced when the old one is lost.",
         discussion: """
-            Looks first whether the switch would go through, shows each step with its deadline and its way back, and begins \
-            when the region's name has been typed (or given with --confirm). A planned switch loses nothing: the old region \
-            stops, and the new one goes on from its last block. What fails before the new region is active is rolled back. \
-            Every step is in the logs of both regions, so that --resume or --rollback goes on from any machine. \
-            ^C rolls back if it still can; a second ^C leaves it as it is and says so.
+            Checks whether the switch can succeed, shows each step with its deadline and its rollback, and begins when \
+            the region's name has been typed (or given with --confirm). A planned switch loses nothing: the old region \
+            stops, and the new one continues from its last block. A switch that fails before the new region is active \
+            is rolled back. Every step is in the logs of both regions, so that --resume or --rollback works from any \
+            machine. ^C rolls back if it still can; a second ^C exits and leaves the switch unfinished.
 
-            With the name of a site of the group, its leadership moves there: nothing stops, and nothing can be lost.
+            If --region names a site of the group, leadership moves there: nothing stops, and nothing can be lost.
 
-            --force is for a region that cannot be reached. "Unreachable" is not "stopped": it may produce until it hears of \
-            the switch, and blocks that only it has are lost (prodha history --loss lists them).
+            --force is for a region that cannot be reached. "Unreachable" is not "stopped": it may produce until it \
+            hears of the switch, and blocks that only it has are lost (prodha history --loss lists them).
 
             Examples:
               prodha failover --region west --reason "power work in east"
               prodha failover --region west --force --accept-loss
 
-            Exit codes: 0 done, it was so already, or a --dry-run that would begin; 1 other failure, such as a drill that \
-            did not come back, or somebody else who changed the regions; 3 refused, nothing was done; 4 rolled back: the \
-            old region goes on, or, forced, nothing was activated; 5 whether anything was done is unknown; 6 partly done, \
-            --resume or --rollback goes on; 64 usage; 69 no peer could be asked; 77 the peers refuse the token; \
-            78 the configuration file cannot be used.
+            Exit codes: 0 done, nothing to do, or a --dry-run that would begin; 1 other failure, such as a drill that \
+            did not switch back, or a concurrent change of the regions; 3 refused, nothing was done; 4 rolled back: \
+            the old region continues or, with --force, nothing was activated; 5 the outcome is unknown; 6 partly done, \
+            use --resume or --rollback; 64 usage; 69 no peer could be asked; 77 the peers refuse the token; 78 the \
+            configuration file cannot be used.
             """)
 
-    @Option(
-        name: .long,
-        help: ArgumentHelp("The region that is to be active, or the site that is to lead.", valueName: "name"),
-        completion: .regions)
+    @Option(help: ArgumentHelp("The region to activate, or the site to lead.", valueName: "name"), completion: .regions)
     var region: String?
 
-    @Flag(name: .long, help: "Show what would be done, and whether it would begin; change nothing.")
+    @Flag(help: "Show what would be done, and whether it would begin; change nothing.")
     var dryRun = false
 
-    @Flag(name: .long, help: "Without the old region, which cannot be reached.")
+    @Flag(help: "Switch without the old region, which cannot be reached.")
     var force = false
 
-    @Flag(name: .long, help: "With --force: blocks that only the old region has may be lost.")
+    @Flag(help: "With --force: blocks that only the old region has may be lost.")
     var acceptLoss = false
 
-    @Flag(name: .long, help: "A rehearsal: there and back, with times measured.")
+    @Flag(help: "Rehearse: switch there and back, and measure the times.")
     var drill = false
 
-    @Flag(name: .long, help: "Go on with the switch that has begun and not ended.")
+    @Flag(help: "Continue an unfinished switch.")
     var resume = false
 
-    @Flag(name: .long, help: "Undo the switch that has begun and not ended, if it still can be.")
+    @Flag(help: "Undo an unfinished switch, if that is still possible.")
     var rollback = false
 
-    @Flag(name: .long, help: "Do not wait for the end of the producer's turn.")
+    @Flag(help: "Do not wait for the end of the producer's turn.")
     var now = false
 
     @Option(
-        name: .long,
-        help: ArgumentHelp(
-            "The region's name once more, instead of typing it; needed without a terminal.",
-            valueName: "region"), completion: .regions)
+        help: ArgumentHelp("Confirm by repeating the region's name; required without a terminal.", valueName: "region"),
+        completion: .regions)
     var confirm: String?
 
-    @Option(name: .long, help: ArgumentHelp("Why; kept in the history for others, up to 512 bytes.", valueName: "text"))
+    @Option(help: ArgumentHelp("The reason, recorded in the history, up to 512 bytes.", valueName: "text"))
     var reason: String?
 
     @OptionGroup var target: TargetOptions
@@ -78,11 +73,11 @@ struct FailoverCommand: ClientCommand, SessionCommand {
         if let mistake = request.mistake { throw ValidationError(mistake) }
     }
 
-    /// For a session: where the record goes, and whom to ask.
-    @Option(name: .long, help: .hidden)
+    /// Set by the console: `record` is the journal to write, and `known` is a file that lists the peers to call.
+    @Option(help: .hidden)
     var record: String?
 
-    @Option(name: .long, help: .hidden)
+    @Option(help: .hidden)
     var known: String?
 
     var request: FailoverRequest {
@@ -96,16 +91,16 @@ struct FailoverCommand: ClientCommand, SessionCommand {
     func execute() throws {
         let report = target.report(of: FailoverOutcome.self)
         let recorder = try recorder()
-        let isTold = target.output == .table || Invocation.current.errorTerminal.kind != .none
+        let showsProgress = target.output == .table || Invocation.current.errorTerminal.kind != .none
         let outlet = Invocation.current.outlet
-        // Whoever looks on has seen the plan.
+        // The journal omits the plan, which the console has already shown.
         var hasBegun = false
         let runner = FailoverRunner(
             try inspector(), who: ActOptions.whoami(), reason: reason,
             interruptions: { Interruptions.count },
             tell: { text in
                 if hasBegun { recorder?.says(text) }
-                if isTold { outlet.tell(text + "\n") }
+                if showsProgress { outlet.tell(text + "\n") }
             },
             ask: Invocation.current.ask,
             begins: {
@@ -127,12 +122,12 @@ struct FailoverCommand: ClientCommand, SessionCommand {
         guard let bytes = try? Data(contentsOf: URL(filePath: known)), let peers = PeerSource(json: bytes) else {
             throw CommandError("\(known) cannot be read", name: "cannot_read", exitCode: ExitCode.usage.rawValue)
         }
-        // It was for this alone.
+        // The console wrote the file for this process only.
         unlink(known)
         return try target.inspector(for: peers)
     }
 
-    /// For whoever began it and looks on.
+    /// Opens the journal that the console follows.
     private func recorder() throws -> SwitchJournal.Writer? {
         guard let record else { return nil }
         do throws(SwitchJournal.Failure) {

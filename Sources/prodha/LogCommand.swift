@@ -21,57 +21,51 @@ struct LogCommand: ClientCommand, SessionCommand {
         commandName: "log",
         abstract: "Show the replicated log: blocks, changes of the region, operators, leaders.",
         discussion: """
-            Committed entries alone. Without --from the newest ones. The log of a peer that does not run is read from its \
-            data with --data-dir, which changes nothing there; what it holds beyond the committed entries is shown too, \
-            and where it is damaged it ends. JSON is one document per line.
+            Shows committed entries, by default the newest. With --data-dir, reads the log of a stopped peer without \
+            changing it. That includes uncommitted entries, and stops at the first damaged one. JSON is one document \
+            per line.
 
             Examples:
               prodha log --follow
               prodha log --incident --since 10m
 
             Exit codes: 0 shown, also after ^C; 1 the data is damaged or cannot be read, or the result could not be \
-            written; 64 usage; 69 no peer tells its log; 75 the data is in use by its peer, which should be asked; 77 the \
-            peers refuse the token; 78 the configuration file cannot be used.
+            written; 64 usage; 69 no peer returned its log; 75 the peer is running, so omit --data-dir; 77 the peers \
+            refuse the token; 78 the configuration file cannot be used.
             """)
 
-    @Option(name: .long, help: ArgumentHelp("The first entry.", valueName: "index"))
+    @Option(help: ArgumentHelp("The first entry.", valueName: "index"))
     var from: UInt64?
 
-    @Option(name: .long, help: ArgumentHelp("The last entry.", valueName: "index"))
+    @Option(help: ArgumentHelp("The last entry.", valueName: "index"))
     var to: UInt64?
 
     @Option(
         name: [.customShort("n"), .long],
-        help: ArgumentHelp("At most so many entries; without --from 50.", valueName: "number"))
+        help: ArgumentHelp("The maximum number of entries. Default without --from: 50.", valueName: "number"))
     var limit: UInt64?
 
-    @Flag(name: .shortAndLong, help: "Go on with what comes, until ^C; outlives changes of the leader.")
+    @Flag(name: .shortAndLong, help: "Print new entries until ^C, also across leader changes.")
     var follow = false
 
-    @Option(
-        name: .long, help: ArgumentHelp("This region; else that of the file.", valueName: "region"),
-        completion: .regions)
+    @Option(help: ArgumentHelp("The region. Default: that of the file.", valueName: "region"), completion: .regions)
     var region: String?
 
     @Option(
         name: .customLong("of"),
-        help: ArgumentHelp("As this peer has it, an id or an API; else as the leader.", valueName: "peer"),
+        help: ArgumentHelp("Read from this peer (id or API), not from the leader.", valueName: "peer"),
         completion: .peers)
     var peer: String?
 
-    @Option(
-        name: .long, help: ArgumentHelp("Read a stopped peer's data instead.", valueName: "directory"),
-        completion: .directory)
+    @Option(help: ArgumentHelp("Read a stopped peer's data instead.", valueName: "directory"), completion: .directory)
     var dataDir: String?
 
-    @Flag(name: .long, help: "One time line of what all peers tell: leaders, leases, operators, links, gaps.")
+    @Flag(help: "Merge the events of all peers into one timeline: leaders, leases, operators, links, gaps.")
     var incident = false
 
     @Option(
-        name: .long,
         help: ArgumentHelp(
-            "With --incident, only what came since: 10m, 03:10, \"2026-12-22 03:10\" or with a zone.", valueName: "time"
-        ))
+            "With --incident, the start: 10m, 03:10, \"2026-12-22 03:10\" or with a zone.", valueName: "time"))
     var since: Span?
 
     @OptionGroup var target: TargetOptions

@@ -11,9 +11,9 @@ struct MemberCommand: SessionCommand {
         commandName: "member",
         abstract: "Show, add, remove or replace the peers of a group.",
         discussion: """
-            The members change while the group produces, one at a time. With the first change they become part of the replicated \
-            log, and `peers` and `leader_election_quorum_size` in the files count no more. Each command can be given again: what is \
-            done already is not done twice.
+            The members change while the group produces, one at a time. With the first change they become part of the \
+            replicated log, and `peers` and `leader_election_quorum_size` in the files are ignored. Each command can \
+            safely be repeated.
 
             Examples:
               prodha member list
@@ -29,21 +29,21 @@ struct MemberCommand: SessionCommand {
         defaultSubcommand: MemberListCommand.self)
 
     static let exitCodes = """
-        Exit codes: 0 done, or it was so already; 1 `replace` has added the new peer and not removed the old one, or what was \
-        tried left things as they were; 3 refused, nothing was done; 5 unknown, `prodha history` shows whether it was done; \
-        64 usage; 69 no peer could be asked; 77 the peers refuse the token; 78 the configuration file cannot be used; \
-        130 after ^C, if nothing was done.
+        Exit codes: 0 done, or nothing to do; 1 `replace` has added the new peer and not removed the old one, or the \
+        command failed and nothing changed; 3 refused, nothing was done; 5 unknown, `prodha history` shows whether it \
+        was done; 64 usage; 69 no peer could be asked; 77 the peers refuse the token; 78 the configuration file cannot \
+        be used; 130 after ^C, if nothing was done.
         """
 }
 
 struct MemberListCommand: ClientCommand, SessionCommand {
     static let configuration = CommandConfiguration(
         commandName: "list", abstract: "Show the members of each region's group.",
-        discussion: "As the leader has them, else as the peer has them that has applied most of the log.")
+        discussion: "Shows the leader's list or, without a leader, that of the most up-to-date peer.")
 
     @OptionGroup var target: TargetOptions
 
-    @Option(name: .long, help: ArgumentHelp("This region alone.", valueName: "region"), completion: .regions)
+    @Option(help: ArgumentHelp("Show only this region.", valueName: "region"), completion: .regions)
     var region: String?
 
     func execute() throws {
@@ -56,7 +56,7 @@ struct MemberListCommand: ClientCommand, SessionCommand {
     }
 }
 
-/// What is said of a new peer.
+/// The arguments that describe a new peer.
 struct NewMemberOptions: ParsableArguments {
     @Argument(
         help: ArgumentHelp("The new peer's id, higher than that of any peer the group ever had.", valueName: "id"))
@@ -68,21 +68,20 @@ struct NewMemberOptions: ParsableArguments {
     var address: String
 
     @Option(
-        name: .long,
         help: ArgumentHelp(
-            "The new peer's API; else the host of its address, and the port + 1000.", valueName: "host:port"))
+            "The new peer's API. Default: the host of its address, and the port + 1000.", valueName: "host:port"))
     var api: String?
 
-    @Option(name: .long, help: ArgumentHelp("Where it stands.", valueName: "site"), completion: .sites)
+    @Option(help: ArgumentHelp("The new peer's site.", valueName: "site"), completion: .sites)
     var site: String?
 
-    @Flag(name: .long, help: "It votes and stores blocks, and has no nodeos.")
+    @Flag(help: "Add a witness, which votes and stores blocks and has no nodeos.")
     var witness = false
 
     @Option(
-        name: .long,
         help: ArgumentHelp(
-            "How long to wait for its vote, up to 300s. It gets it later, too, by itself.", valueName: "time"))
+            "How long to wait for the peer to become a voter, up to 300s. It can still become one later.",
+            valueName: "time"))
     var wait = Timeout(.milliseconds(ActRunner.joiningMS))
 
     func validate() throws { _ = try request }
@@ -100,7 +99,7 @@ struct NewMemberOptions: ParsableArguments {
         }
     }
 
-    /// What is said as soon as the group knows the peer: it can only be started then.
+    /// The text to print once the peer has been added. It cannot start before that.
     func instructions(_ lines: MemberLines, file: String?) -> String {
         """
         Peer \(id) is a member and has no vote yet. Write this into its configuration file, and start it without any data:
@@ -117,8 +116,8 @@ struct MemberAddCommand: ActCommand {
         commandName: "add",
         abstract: "Add a peer to the group.",
         discussion: """
-            Prints the lines for the new peer's configuration file and waits until the peer has its vote. The peer gets the log \
-            first, and its vote once it has caught up, whether or not the command still waits.
+            Prints the lines for the new peer's configuration file and waits until the peer has its vote. The peer \
+            gets the log first, and its vote once it has caught up, whether or not the command still waits.
             """)
 
     @OptionGroup var new: NewMemberOptions
@@ -140,23 +139,19 @@ struct MemberAddCommand: ActCommand {
 struct MemberRemoveCommand: ActCommand {
     static let configuration = CommandConfiguration(
         commandName: "remove",
-        abstract: "Remove a peer from the group for good.",
+        abstract: "Remove a peer from the group permanently.",
         discussion: """
-            If the peer leads, another one takes over first, after its producer's turn as with `transfer`. Its process ends and does \
-            not start on its data again. Refused if the remaining peers that answer are no quorum.
+            If the peer leads, another one takes over first, after its producer's turn as with `transfer`. Its process \
+            ends and does not start on its data again. Refused if the remaining peers that answer are not a quorum.
             """)
 
     @Argument(help: ArgumentHelp("The peer's id or API.", valueName: "peer"), completion: .peers)
     var peer: String
 
-    @Flag(
-        name: .long,
-        help:
-            "Although the remaining peers that answer are no quorum: the region then stops producing until more are back."
-    )
+    @Flag(help: "Remove it even if no quorum remains reachable. Production stops until more peers return.")
     var force = false
 
-    @Flag(name: .long, help: "Do not wait for the end of the producer's turn.")
+    @Flag(help: "Do not wait for the end of the producer's turn.")
     var now = false
 
     @OptionGroup var options: ActOptions
@@ -164,7 +159,7 @@ struct MemberRemoveCommand: ActCommand {
     var act: Act { .removeMember(PeerName(peer), isForced: force) }
 
     func execute() throws {
-        if force, options.isMute {
+        if force, options.isUnconfirmed {
             throw CommandError(
                 "--force can stop the region: without a terminal it needs --yes; nothing was done",
                 name: "not_confirmed", exitCode: 3)
@@ -178,7 +173,8 @@ struct MemberReplaceCommand: ActCommand {
         commandName: "replace",
         abstract: "Add a peer, and remove another one once the new one has its vote.",
         discussion: """
-            As `add` and then `remove`. If the new peer has no vote in time, nothing is removed; the same command goes on from there.
+            Runs `add` and then `remove`. If the new peer has no vote in time, nothing is removed; repeat the command \
+            to continue.
             """)
 
     @Argument(help: ArgumentHelp("The peer to be removed: its id or API.", valueName: "peer"), completion: .peers)
@@ -186,7 +182,7 @@ struct MemberReplaceCommand: ActCommand {
 
     @OptionGroup var new: NewMemberOptions
 
-    @Flag(name: .long, help: "Do not wait for the end of the producer's turn.")
+    @Flag(help: "Do not wait for the end of the producer's turn.")
     var now = false
 
     @OptionGroup var options: ActOptions

@@ -13,8 +13,8 @@ struct Prodha: ParsableCommand {
         commandName: "prodha",
         abstract: "High availability for block producers of EOSIO-style chains.",
         discussion: """
-            Several block producers with one key form a Raft group. One of them at a time holds a lease and may produce, \
-            and every block is committed by a quorum before anyone sees it.
+            Several block producers with one key form a Raft group. One of them at a time holds a lease and may \
+            produce, and every block is committed by a quorum before anyone sees it.
             """,
         version: "prodha \(Version.current)",
         subcommands: [
@@ -43,7 +43,7 @@ struct Prodha: ParsableCommand {
 }
 
 extension ExitCode {
-    /// Codes of the commands that look or act; those of `run` are with the daemon.
+    /// The exit codes of the operator commands. The daemon declares those of `run`.
     static let degraded = ExitCode(2)
     static let usage = ExitCode(64)
     static let unreachable = ExitCode(69)

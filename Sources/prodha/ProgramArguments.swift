@@ -2,10 +2,10 @@
 
 import FoundationEssentials
 
-/// What the program was called with, by the kernel's word. Swift looks for it next to the environment, and finds nothing when a
-/// library that is loaded into every program, as monitoring agents are, has changed the environment before `main`.
+/// Reads a process's arguments from /proc. Swift's `CommandLine` looks for them next to the environment, and finds none
+/// if a preloaded library, such as a monitoring agent, has changed the environment before `main`.
 enum ProgramArguments {
-    /// Without the program's own name. Nil: the kernel does not tell.
+    /// Returns the arguments without the program's name, or nil if the file cannot be read.
     static func read(from file: String = "/proc/self/cmdline") -> [String]? {
         guard let bytes = try? Data(contentsOf: URL(filePath: file)), bytes.last == 0 else { return nil }
         return bytes.dropLast().split(separator: 0, omittingEmptySubsequences: false).dropFirst()

@@ -1,8 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import Operations
 
-/// What a command is busy with, on a standard error that is a terminal: one line that is written anew and is gone when
-/// the command has its answer. On a terminal without escape sequences each text has a line of its own.
+/// A progress message on standard error, if that is a terminal. Each message overwrites the previous one. A terminal
+/// without escape sequences gets one line per message.
 struct ProgressLine {
     private let terminal = Invocation.current.errorTerminal
     private let outlet = Invocation.current.outlet
@@ -11,7 +11,7 @@ struct ProgressLine {
         switch terminal.kind {
         case .none: return
         case .dumb: outlet.show("... \(text)\n")
-        // A line that wraps could not be taken back.
+        // A line that wraps could not be erased.
         case .full: outlet.show("\r\u{1b}[K" + "... \(text)".prefix((terminal.size?.columns ?? 80) - 1))
         }
     }

@@ -8,19 +8,20 @@ import Operations
 struct ReloadCommand: Command {
     static let configuration = CommandConfiguration(
         commandName: "reload",
-        abstract: "Have a peer of this machine read its files again, if they can be used.",
+        abstract: "Check the files of a local peer, and make it reload them.",
         discussion: """
-            Reads the configuration file as the peer would, with the peer's own command line, and the files that it names. Only if \
-            nothing is wrong the peer gets SIGHUP. This is what `systemctl reload prodha@1` does.
+            Reads the configuration file as the peer would, with the peer's own command line, and the files that it \
+            names. Sends SIGHUP to the peer only if there are no errors. This is what `systemctl reload prodha@1` \
+            does.
 
             Example:
               prodha reload $(pidof prodha)
 
-            Exit codes: 0 the peer was told; 64 usage; 69 that process is no peer, or not this user's; 78 wrong \
-            configuration, the peer goes on with what it has.
+            Exit codes: 0 the signal was sent; 64 usage; 69 the process is not a peer of this user; 78 wrong \
+            configuration, the peer keeps its present settings.
             """)
 
-    @Argument(help: ArgumentHelp("The peer's process.", valueName: "pid"))
+    @Argument(help: ArgumentHelp("The peer's process id.", valueName: "pid"))
     var process: Int32
 
     func execute() throws {
@@ -31,7 +32,7 @@ struct ReloadCommand: Command {
             throw refuse("is not there, or tells nothing to this user")
         }
         guard let command = try? Prodha.parseAsRoot(words) as? RunCommand else { throw refuse("is no `prodha run`") }
-        // Relative paths count from where the peer was started, as far as that can be known.
+        // Resolve relative paths from the peer's working directory, if it is accessible.
         _ = chdir("/proc/\(process)/cwd")
         guard try command.load() != nil else { throw ExitCode.badConfiguration }
         guard kill(process, SIGHUP) == 0 else { throw refuse("takes no signal: \(String(cString: strerror(errno)))") }

@@ -12,39 +12,37 @@ struct RunCommand: ParsableCommand {
         abstract: "Run one peer of a group.",
         discussion: """
             Takes EOSIO-Taurus's producer-ha-config file as it is. Runs in the foreground and logs to standard error. \
-            SIGTERM hands leadership to another peer and ends; SIGHUP reads the file again; SIGUSR1 opens the file anew that \
-            standard error goes to, after somebody has moved it away.
+            SIGTERM hands leadership to another peer and ends; SIGHUP reads the file again; SIGUSR1 reopens the file \
+            that standard error goes to, for log rotation.
 
             Example:
               prodha run --config group.yaml --self 1 --data-dir /var/lib/prodha/1
 
-            Exit codes: 0 after SIGTERM or SIGINT; 64 usage; 70 an impossible state, please report the facts it printed; \
-            74 a disk that failed, data that is damaged, or a directory that cannot be opened; 75 data in use by another \
-            process, a nodeos that another prodha of this machine guards, or an address that cannot be listened on; 78 \
-            wrong configuration, data of another peer, of a group of another shape or of a newer version, settings \
-            that this version cannot honour, or a peer that was removed from its group.
+            Exit codes: 0 after SIGTERM or SIGINT; 64 usage; 70 an internal error, please report it with the output; \
+            74 a disk that failed, data that is damaged, or a directory that cannot be opened; 75 data in use by \
+            another process, a nodeos that another prodha of this machine guards, or an address that cannot be \
+            listened on; 78 wrong configuration, data of another peer, of a group of another shape or of a newer \
+            version, settings that this version cannot honour, or a peer that was removed from its group.
             """)
 
     @Option(
-        name: .long,
         help: ArgumentHelp(
-            "The configuration file, JSON or YAML; else /etc/prodha/group.yaml or group.json.", valueName: "file"),
+            "The configuration file, JSON or YAML. Default: /etc/prodha/group.yaml or group.json.", valueName: "file"),
         completion: .configurationFile)
     var config: String?
 
     @Option(
-        name: .customLong("self"), help: ArgumentHelp("This peer's id; beats `self` in the file.", valueName: "id"),
+        name: .customLong("self"), help: ArgumentHelp("This peer's id; overrides `self` in the file.", valueName: "id"),
         completion: .peers)
     var selfID: Int?
 
     @Option(
-        name: .long,
         help: ArgumentHelp(
-            "Where durable data is kept, made if missing; beats `data_dir` in the file.", valueName: "directory"),
+            "The data directory, created if missing; overrides `data_dir` in the file.", valueName: "directory"),
         completion: .directory)
     var dataDir: String?
 
-    /// Its configuration, as it is now. Nil: it has errors, which were told.
+    /// Loads the configuration and prints its diagnostics. Returns nil if it has errors.
     func load() throws -> Configuration? { load(try config ?? usualFile()) }
 
     func run() throws {

@@ -10,21 +10,21 @@ struct SetupCommand: Command {
         commandName: "setup",
         abstract: "Make the files of a new group: configuration, certificates and tokens.",
         discussion: """
-            Makes a folder with an archive for each machine, to be unpacked in /etc/prodha there, and with the group's own \
-            authority, which `prodha certificate` needs. Shows what it is going to write, and asks. Changes no file that is \
-            there.
+            Makes a folder with an archive for each machine, to be unpacked in /etc/prodha there, and with the group's \
+            own authority, which `prodha certificate` needs. Shows what it is going to write, and asks. Never \
+            overwrites a file.
 
             With --nodeos-config the archives have a configuration for nodeos, too, that works behind prodha: \
-            `nodeos.ini`, to take the place of config.ini. Keys that sign blocks move from it to prodha; those of a finalizer \
-            stay with the first machine, since each nodeos has its own.
+            `nodeos.ini`, to take the place of config.ini. Keys that sign blocks move from it to prodha; those of a \
+            finalizer stay with the first machine, since each nodeos has its own.
 
             Examples:
               prodha setup east=bp1.example.net,bp2.example.net,bp3.example.net
               prodha setup east=10.0.0.1,10.0.0.2,10.0.0.3 --nodeos-config config.ini
               prodha setup bp=paris/10.0.0.1,oslo/10.0.0.2,rome/10.0.0.3 --witness 10.0.0.3
 
-            Exit codes: 0 written, or shown with --dry-run; 1 nothing was written; 64 usage; 74 the folder cannot be made; 78 \
-            nodeos's configuration cannot be used.
+            Exit codes: 0 written, or shown with --dry-run; 1 nothing was written; 64 usage; 74 the folder cannot be \
+            made; 78 nodeos's configuration cannot be used.
             """)
 
     @Argument(
@@ -34,24 +34,21 @@ struct SetupCommand: Command {
     var regions: [String] = []
 
     @Option(
-        name: .long,
         help: ArgumentHelp(
             "The config.ini of the nodeos beside each peer: one for all, or one for each in their order.",
             valueName: "file"), completion: .file(extensions: ["ini"]))
     var nodeosConfig: [String] = []
 
-    @Option(
-        name: .long,
-        help: ArgumentHelp("A host whose peer only votes and stores blocks, without a nodeos.", valueName: "host"))
+    @Option(help: ArgumentHelp("A host whose peer only votes and stores blocks, without a nodeos.", valueName: "host"))
     var witness: [String] = []
 
-    @Option(name: .long, help: ArgumentHelp("The folder to be made.", valueName: "folder"), completion: .directory)
+    @Option(help: ArgumentHelp("The folder to create.", valueName: "folder"), completion: .directory)
     var directory = SetupFolder.usualPath
 
-    @Flag(name: .long, help: "Show what would be written, and write nothing.")
+    @Flag(help: "Show what would be written, and write nothing.")
     var dryRun = false
 
-    @Flag(name: .shortAndLong, help: "Do not ask, at a terminal either.")
+    @Flag(name: .shortAndLong, help: "Do not ask for confirmation.")
     var yes = false
 
     func execute() throws {
@@ -114,8 +111,8 @@ struct CertificateCommand: Command {
         commandName: "certificate",
         abstract: "Renew a peer's certificate with the authority that setup made.",
         discussion: """
-            Makes a new key and certificate, in an archive to be unpacked in /etc/prodha on the peer's machine. The peer takes \
-            them when it is told to read its files again: `systemctl reload prodha@2`.
+            Makes a new key and certificate, in an archive to be unpacked in /etc/prodha on the peer's machine. The \
+            peer uses them after a reload: `systemctl reload prodha@2`.
 
             Example:
               prodha certificate east-2
@@ -126,10 +123,10 @@ struct CertificateCommand: Command {
     @Argument(help: ArgumentHelp("The peer: its region and id, like east-2.", valueName: "peer"))
     var peer: String
 
-    @Option(name: .long, help: ArgumentHelp("The folder that setup made.", valueName: "folder"), completion: .directory)
+    @Option(help: ArgumentHelp("The folder that setup made.", valueName: "folder"), completion: .directory)
     var directory = SetupFolder.usualPath
 
-    @Option(name: .long, help: ArgumentHelp("So long it is valid, at most 3650.", valueName: "days"))
+    @Option(help: ArgumentHelp("The validity in days, at most 3650.", valueName: "days"))
     var days = CertificateAuthority.usualDaysOfPeers
 
     func validate() throws {

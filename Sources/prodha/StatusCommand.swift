@@ -9,15 +9,15 @@ struct StatusCommand: ClientCommand, SessionCommand {
         commandName: "status",
         abstract: "Show every peer of every region, dead ones too, and where they disagree.",
         discussion: """
-            Asks all peers at once, each with its own deadline. Above the table stands one sentence that says how things \
-            are; marks: * the leader, x a peer that gave no status, ! what is not well.
+            Asks all peers at once, each with its own deadline. A one-sentence summary precedes the table. Marks: * \
+            the leader, x a peer that gave no status, ! a problem.
 
             Examples:
               prodha status
               prodha status -o json | jq .verdict
 
-            Exit codes: 0 every region is well; 1 the result could not be written; 2 degraded, something is not well; \
-            64 usage; 69 no peer gave a status; 77 the peers refuse the token; 78 the configuration file cannot be used.
+            Exit codes: 0 every region is healthy; 1 the result could not be written; 2 degraded; 64 usage; 69 no peer \
+            gave a status; 77 the peers refuse the token; 78 the configuration file cannot be used.
             """)
 
     @OptionGroup var target: TargetOptions
@@ -40,7 +40,7 @@ struct StatusCommand: ClientCommand, SessionCommand {
         let terminal = Invocation.current.terminal
         let isPainted = terminal.kind == .full && target.output == .table
         let invocation = Invocation.current
-        // In a session the cursor and ^C are the session's.
+        // The console manages the cursor and ^C itself.
         let hidesCursor = isPainted && invocation.ownsProcess
         if hidesCursor { Cursor.hide() } else { invocation.endsOnInterrupt() }
         defer { if hidesCursor { Cursor.show() } }

@@ -4,18 +4,15 @@ import ArgumentParser
 import Configuration
 import Operations
 
-/// What every command that asks peers takes.
+/// The options of every command that calls peers.
 struct TargetOptions: ParsableArguments {
     @Option(
-        name: .long,
         help: ArgumentHelp(
-            "A configuration file: all peers of all its regions; else /etc/prodha/group.yaml or group.json. (environment: PRODHA_CONFIG)",
-            valueName: "file"),
-        completion: .configurationFile)
+            "The configuration file that lists the peers. Default: /etc/prodha/group.yaml or group.json. (environment: PRODHA_CONFIG)",
+            valueName: "file"), completion: .configurationFile)
     var config: String?
 
     @Option(
-        name: .long,
         help: ArgumentHelp(
             "One peer's API, also https://host:port or unix:/path; the others are learnt from it. (environment: PRODHA_PEER)",
             valueName: "host:port"), completion: .apis)
@@ -23,8 +20,7 @@ struct TargetOptions: ParsableArguments {
 
     @OptionGroup var credentials: CredentialOptions
 
-    @Option(
-        name: .long, help: ArgumentHelp("How long each peer may take: 2, 2s or 500ms, up to 300s.", valueName: "time"))
+    @Option(help: ArgumentHelp("The timeout for each peer: 2, 2s or 500ms, up to 300s.", valueName: "time"))
     var timeout = Timeout(Invocation.current.usualTimeout)
 
     @Option(
@@ -32,7 +28,7 @@ struct TargetOptions: ParsableArguments {
         help: ArgumentHelp("How to print the result; with json, errors are JSON too.", valueName: "format"))
     var output = Invocation.current.usualFormat
 
-    @Flag(name: .long, help: "No colours. (environment: NO_COLOR)")
+    @Flag(help: "No colours. (environment: NO_COLOR)")
     var noColor = false
 
     /// The peers to call.
@@ -52,17 +48,16 @@ struct TargetOptions: ParsableArguments {
         return Report(format: output, style: style, width: terminal.width)
     }
 
-    /// Says what is worth knowing beside the result, in JSON where that is asked for.
+    /// Prints a remark to standard error, in JSON if that is the output format.
     func note(_ text: String) {
         Invocation.current.note(output == .json ? text : "prodha: \(text)", isJSON: output == .json)
     }
 
-    /// Prints a result. A reader that has gone is not told, but the command has failed.
     func print(_ text: String) throws { try Invocation.current.print(text, isJSON: output == .json) }
 }
 
 extension Invocation {
-    /// Prints a result, or says why it cannot be printed and ends the command.
+    /// Prints a result. A write error fails the command, silently in the case of a broken pipe.
     func print(_ text: String, isJSON: Bool) throws {
         do throws(StandardOutput.Closed) {
             try outlet.write(text)
@@ -75,7 +70,7 @@ extension Invocation {
     }
 }
 
-/// This machine's configuration file, where none is named.
+/// The default configuration file.
 func usualFile() throws -> String {
     do throws(UsualFile.Ambiguous) {
         if let file = try UsualFile.find() { return file }
@@ -110,23 +105,21 @@ struct Timeout: ExpressibleByArgument {
 
 extension OutputFormat: ExpressibleByArgument {}
 
-/// What a command shows to the peers' APIs, and whom it trusts.
+/// The TLS options: the trusted authority and the client certificate.
 struct CredentialOptions: ParsableArguments {
     @Option(
-        name: .long,
         help: ArgumentHelp(
-            "The authority of the APIs' certificates, for https; else that of the file's api.tls.ca_file, else those that the system trusts. (environment: PRODHA_CACERT)",
+            "The CA for https. Default: api.tls.ca_file, then the system's CAs. (environment: PRODHA_CACERT)",
             valueName: "file"), completion: .file(extensions: ["pem", "crt"]))
     var cacert: String?
 
     @Option(
-        name: .long,
         help: ArgumentHelp("This operator's certificate, for https. (environment: PRODHA_CERT)", valueName: "file"),
         completion: .file(extensions: ["pem", "crt"]))
     var cert: String?
 
     @Option(
-        name: .long, help: ArgumentHelp("Its private key. (environment: PRODHA_KEY)", valueName: "file"),
+        help: ArgumentHelp("The private key for --cert. (environment: PRODHA_KEY)", valueName: "file"),
         completion: .file(extensions: ["pem", "key"]))
     var key: String?
 

@@ -12,25 +12,27 @@ struct ValidateCommand: Command, SessionCommand {
         commandName: "validate",
         abstract: "Check configuration files.",
         discussion: """
-            Prints every finding at once, as file:line:column, with a suggestion. Several files are compared, too: those of \
-            one region must agree on its peers and quorum, those of several on each other. With --live the peers that run \
-            are compared with the files and with each other. If the members of a group have changed since a file was written, \
-            the lines for it are printed.
+            Prints every finding at once, as file:line:column, with a suggestion. Several files are compared, too: \
+            those of one region must agree on its peers and quorum, those of several on each other. With --live the \
+            peers that run are compared with the files and with each other. If the members of a group have changed \
+            since a file was written, the lines for it are printed.
 
-            With --nodeos-config the configuration of nodeos is checked for what does not work behind prodha's gates. It is \
-            compared with the only configuration file, or, of several, with the one in the same place.
+            With --nodeos-config the configuration of nodeos is checked for what does not work behind prodha's gates. \
+            It is compared with the only configuration file, or, if there are several, with the one at the same \
+            position on the command line.
 
             Examples:
               prodha validate --self 1 group.yaml
               prodha validate bp1.json --nodeos-config /etc/nodeos/config.ini
 
-            Exit codes: 0 no errors, there may be warnings; 2 with --live, something that runs differs; 64 usage; 69 with \
-            --live, no peer of a region gave a status; 77 with --live, the peers refuse the token; 78 an error in at least one file.
+            Exit codes: 0 no errors, there may be warnings; 2 with --live, a running peer differs; 64 usage; 69 with \
+            --live, no peer of a region gave a status; 77 with --live, the peers refuse the token; 78 an error in at \
+            least one file.
             """)
 
     @Argument(
         help: ArgumentHelp(
-            "Configuration files, JSON or YAML; else /etc/prodha/group.yaml or group.json.", valueName: "file"),
+            "Configuration files, JSON or YAML. Default: /etc/prodha/group.yaml or group.json.", valueName: "file"),
         completion: .configurationFile)
     var files: [String] = []
 
@@ -46,12 +48,11 @@ struct ValidateCommand: Command, SessionCommand {
         completion: .peers)
     var selfID: Int?
 
-    @Flag(name: .long, help: "Compare what runs with the files, one for each region, and the peers with each other.")
+    @Flag(help: "Compare the running peers with the files, one for each region, and with each other.")
     var live = false
 
     @Option(
-        name: .long,
-        help: ArgumentHelp("With --live, how long each peer may take: 2, 2s or 500ms, up to 300s.", valueName: "time"))
+        help: ArgumentHelp("With --live, the timeout for each peer: 2, 2s or 500ms, up to 300s.", valueName: "time"))
     var timeout = Timeout(Invocation.current.usualTimeout)
 
     @OptionGroup var credentials: CredentialOptions
@@ -104,7 +105,7 @@ struct ValidateCommand: Command, SessionCommand {
         var check = NodeosConfigCheck()
         return nodeosFiles.enumerated().map { index, nodeosFile in
             let file = files.count > 1 ? files[index] : files.first
-            // As for a tool: keys and certificates may be on another machine.
+            // Load it as a tool does, since keys and certificates may be on another machine.
             let peer = file.flatMap { file in
                 ConfigurationLoader.load(
                     file: file, overrides: .init(selfID: selfID), environment: environment, purpose: .tool
@@ -114,7 +115,7 @@ struct ValidateCommand: Command, SessionCommand {
         }
     }
 
-    /// One for each region, by its first file that says where its peers are.
+    /// Runs one check per region, using the first of its files that lists the peers.
     private func liveChecks(_ results: [LoadResult], _ environment: [String: String]) throws -> [LiveCheck] {
         var checks: [LiveCheck] = []
         for (file, result) in zip(files, results) {
@@ -131,7 +132,7 @@ struct ValidateCommand: Command, SessionCommand {
         return checks
     }
 
-    // MARK: - What is printed
+    // MARK: - Output
 
     private func print(_ line: String) throws { try Invocation.current.print(line + "\n", isJSON: output == .json) }
 
