@@ -269,7 +269,7 @@ extension Acceptance {
                 // Who has the name keeps it.
                 try Data("mine".utf8).write(to: desk.appending(path: "mine"))
                 let taken = try await bundle(cluster, in: desk, ["--file", "mine"])
-                try #require(taken.ending == .exit(74) && taken.errors.contains("is there already"), "\(taken)")
+                try #require(taken.ending == .exit(74) && taken.errors.contains("already exists"), "\(taken)")
                 try #require(try Data(contentsOf: desk.appending(path: "mine")) == Data("mine".utf8))
                 let nowhere = try await bundle(cluster, in: desk, ["--file", "no/such/x", "-o", "json"])
                 try #require(nowhere.ending == .exit(74) && nowhere.output.isEmpty, "\(nowhere)")

@@ -187,7 +187,7 @@ extension Acceptance {
                 let shown = try entries(try String(contentsOf: output, encoding: .utf8))
                 try #require(shown.map { $0["index"]?.int } == Array(1...shown.count), "gaps or repetitions")
                 let told = try String(contentsOf: errors, encoding: .utf8)
-                try #require(told.contains("goes on with peer"), "\(told)")
+                try #require(told.contains("continuing with peer"), "\(told)")
             }
         }
 

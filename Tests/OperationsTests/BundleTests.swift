@@ -295,7 +295,7 @@ private enum Secret {
         let missing = Dictionary(uniqueKeysWithValues: bundle.gaps.map { ($0.name, $0.missing ?? "") })
         let reasons = [
             "east/peer-2": "connection refused", "east/peer-3": "no answer within 3000 ms",
-            "east/peer-4/history.json": "it is not JSON", "east/peer-4/metrics.txt": "it is no text",
+            "east/peer-4/history.json": "it is not JSON", "east/peer-4/metrics.txt": "it is not UTF-8 text",
             "east/peer-4/events.jsonl": "over 4194304 bytes",
             "east/peer-4/configuration.json": "it is nested more than 16 levels deep",
             "east/peer-4/daemon.log": "HTTP 404 not_found", "east/peer-4/log.jsonl": "no answer within 3000 ms",
@@ -375,10 +375,10 @@ private enum Secret {
         let bundle = try await collect(
             .directory(try directory("east", [cut, mad])), timeout: .seconds(3), logEntries: 2000)
         let gaps = bundle.gaps.filter { $0.name.hasSuffix("log.jsonl") }
-        #expect(gaps.map(\.missing) == ["1000 entries alone: no answer within 3000 ms"])
+        #expect(gaps.map(\.missing) == ["1000 entries only: no answer within 3000 ms"])
         let files = try await unpacked(bundle)
         #expect(try text(files, "east/peer-1/log.jsonl").split(separator: "\n").count == 1000)
-        #expect(try text(files, "MANIFEST").contains("; 1000 entries alone: no answer within 3000 ms\n"))
+        #expect(try text(files, "MANIFEST").contains("; 1000 entries only: no answer within 3000 ms\n"))
     }
 
     // MARK: - Bounds
@@ -390,7 +390,7 @@ private enum Secret {
         let source = PeerSource.directory(try directory("east", [try await serve(papers)]))
         let bundle = try await collect(source, limits: .init(part: 6000, all: 100_000))
         let missing = Dictionary(uniqueKeysWithValues: bundle.gaps.map { ($0.name, $0.missing ?? "") })
-        #expect(missing["east/peer-1/metrics.txt"] == "it has 8000 bytes, 6000 are taken")
+        #expect(missing["east/peer-1/metrics.txt"] == "it has 8000 bytes, the limit is 6000")
         let files = try await unpacked(bundle)
         let log = try text(files, "east/peer-1/daemon.log")
         #expect(log.hasSuffix("line 998\nline 999\n") && log.utf8.count <= 6000 && log.hasPrefix("line "))
@@ -402,7 +402,7 @@ private enum Secret {
         let small = try await collect(source, limits: .init(part: 6000, all: 1500))
         let size: Int = small.files.reduce(0) { $0 + ($1.bytes?.count ?? 0) }
         #expect(size <= 1500)
-        #expect(small.gaps.contains { $0.missing == "the bundle has its 1500 bytes already" })
+        #expect(small.gaps.contains { $0.missing == "the bundle is limited to 1500 bytes" })
         #expect(small.files.count + small.gaps.filter { $0.bytes == nil }.count == small.items.count)
         _ = try await unpacked(small)
     }
@@ -520,7 +520,7 @@ private enum Secret {
             }
             Issue.record("it was written over")
         } catch {
-            #expect("\(error)".contains("is there already"), "\(error)")
+            #expect("\(error)".contains("already exists"), "\(error)")
         }
         #expect(throws: CommandError.self) { try NewFile.check(path) }
         #expect(try names(folder) == ["x"] && String(contentsOfFile: path, encoding: .utf8) == "other")

@@ -218,7 +218,8 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
         for (told, words) in [(unknown, "up to 3 blocks"), (none, "up to 0 blocks")] {
             let found = try await losses(told.json(), Array("no".utf8))
             let text = Report<RegionLoss>(format: .table, width: 500).text(found)
-            #expect(text.contains("is not known here: \(words)") && !text.contains("no block is here alone"), "\(text)")
+            #expect(
+                text.contains("is not known here: \(words)") && !text.contains("no block exists only here"), "\(text)")
         }
     }
 

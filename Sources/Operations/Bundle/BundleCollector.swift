@@ -35,7 +35,7 @@ public struct BundleCollector: Sendable {
 
     /// Blocks the calling thread, which must not be the event loop's.
     public func collect() throws(CommandError) -> SupportBundle {
-        progress("asking all peers how they are")
+        progress("asking all peers for their status")
         var inspection = inspector.inspectAndWait()
         inspection.reports = inspection.reports.map { $0.scrubbed(scrubber) }
         let view = ClusterView(inspection)
@@ -139,7 +139,7 @@ public struct BundleCollector: Sendable {
             let log = region.tellers.compactMap { answers[$0.report.target]?.log.entries }.first { !$0.isEmpty }
             let incident = Incident(region: region.name, events: events, log: log ?? [], notes: notes)
             bundle.add(
-                "\(folder)/incident.txt", "\(region.label): what happened, as log --incident tells",
+                "\(folder)/incident.txt", "\(region.label): the timeline of log --incident",
                 text: Report<Incident>(format: .table, width: Terminal.unlimited).text(incident))
         }
         for peer in region.peers {
@@ -171,7 +171,7 @@ public struct BundleCollector: Sendable {
         json("history.json", "what operators did, and who led") {
             try HistoryDocument(json: answers.body(.history)).scrubbed(scrubber)
         }
-        json("configuration.json", "what it runs with") {
+        json("configuration.json", "its effective configuration") {
             let document = try ConfigurationDocument(json: answers.body(.configuration)).scrubbed(scrubber)
             guard JSONValue.object(document.configuration).depth <= Self.maxDepth else {
                 throw MalformedDocument(what: "it is nested more than \(Self.maxDepth) levels deep")
@@ -180,7 +180,7 @@ public struct BundleCollector: Sendable {
         }
         file("metrics.txt", "its metrics") { path, what in
             guard let text = String(validating: try answers.body(.metrics), as: UTF8.self) else {
-                throw MalformedDocument(what: "it is no text")
+                throw MalformedDocument(what: "it is not UTF-8 text")
             }
             bundle.add(path, what, text: text)
         }
@@ -190,7 +190,7 @@ public struct BundleCollector: Sendable {
             let older = log.dropped > 0 ? " (\(log.dropped) older ones are no longer kept)" : ""
             bundle.add(path, what + older, lines: log.lines)
         }
-        file("events.jsonl", "what happened at it") { path, what in
+        file("events.jsonl", "its events") { path, what in
             let page = try EventsDocument(json: answers.body(.events)).scrubbed(scrubber)
             bundle.add(path, what + (page.missed ? " (older ones are no longer kept)" : ""), documents: page.events)
         }
@@ -198,7 +198,7 @@ public struct BundleCollector: Sendable {
             let log = answers.log
             if log.entries.isEmpty, let error = log.error { throw error }
             let missing = log.error.map {
-                "\(counted(log.entries.count, "entry", "entries")) alone: \(reason($0, peer))"
+                "\(counted(log.entries.count, "entry", "entries")) only: \(reason($0, peer))"
             }
             bundle.add(path, what, documents: log.entries, missing: missing)
         }

@@ -58,7 +58,7 @@ extension CommandError {
     }
 
     fileprivate static func exists(_ path: String) -> Self {
-        .cannotWrite("cannot write \(path): it is there already, and stays as it is; choose another name with --file")
+        .cannotWrite("cannot write \(path): it already exists; choose another name with --file")
     }
 }
 

@@ -128,9 +128,9 @@ public struct SupportBundle: Sendable {
         }
         let size = text?.utf8.count ?? 0
         if size > limits.part {
-            item.missing = "it has \(size) bytes, \(limits.part) are taken"
+            item.missing = "it has \(size) bytes, the limit is \(limits.part)"
         } else if bytes + size > limits.all {
-            item.missing = "the bundle has its \(limits.all) bytes already"
+            item.missing = "the bundle is limited to \(limits.all) bytes"
         } else {
             item.bytes = text.map { Array($0.utf8) }
             bytes += size

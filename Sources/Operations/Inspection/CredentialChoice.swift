@@ -24,7 +24,7 @@ public struct Credentials: Sendable {
 /// The options `--cacert`, `--cert` and `--key`.
 public struct CredentialChoice: Hashable, Sendable {
     /// A hint for an operator whose request was rejected.
-    static let whatIsShown = "what is shown is PRODHA_TOKEN, or the certificate of --cert"
+    static let whatIsShown = "the credentials come from PRODHA_TOKEN or --cert"
 
     public var authorityFile: String?
     public var certificateFile: String?
@@ -126,7 +126,8 @@ public struct CredentialChoice: Hashable, Sendable {
                 throw error
             } catch {
                 throw .credentials(
-                    "\(files.joined(separator: " or ")) cannot be used for TLS: see that it is there, is PEM, and fits")
+                    "\(files.joined(separator: " or ")) cannot be used for TLS: check that the files exist, are PEM, and match"
+                )
             }
         }
 

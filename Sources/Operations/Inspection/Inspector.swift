@@ -91,7 +91,7 @@ public final class Inspector: Sendable {
         EventLoopFuture.whenAllSucceed(targets.map { ask($0) }, on: eventLoop)
     }
 
-    /// Asks the seed and the peers that its first answer listed. Without a file to give an order, they are sorted by id.
+    /// Asks the seed and the peers that its first answer listed. The reports are sorted by id.
     private func askGroup(of seed: PeerTarget) -> EventLoopFuture<[PeerReport]> {
         let first = ask(discovered.value.first { $0.api == seed.api } ?? seed)
         let known = ask(discovered.value.filter { $0.api != seed.api })

@@ -75,14 +75,14 @@ public struct LiveCheck: Hashable, Sendable {
         if group == nil, status.raft.quorumSize != directory.quorumSize {
             add(
                 .error, id, "runs with the quorum \(status.raft.quorumSize), the file says \(directory.quorumSize)",
-                "the files cannot change it once a group has run: put the file right")
+                "the files cannot change it once a group has run: correct the file")
         }
         let members = Set(answer.members)
         let listed = Set(directory.peers.map(\.id))
         if group == nil, members != listed {
             add(
                 .error, id, "runs with the peers \(idList(members)), the file lists \(idList(listed))",
-                "the files cannot change them once a group has run: put the file right, and use prodha member")
+                "the files cannot change them once a group has run: correct the file, and use prodha member")
         }
         for peer in directory.peers {
             let address = peer.id == id ? status.peer.address : status.peers.first { $0.id == peer.id }?.address
@@ -126,7 +126,7 @@ public struct LiveCheck: Hashable, Sendable {
             .warning, nil,
             "the region is \(state.regionActive ? "active" : "standby") (epoch \(state.epoch)), and the file has "
                 + "is_active_raft_cluster \(configuration.isActive)",
-            "the group decides, not the file; put the file right so that nobody is misled")
+            "the group decides, not the file; correct the file so that nobody is misled")
     }
 
     /// 0 everything matches, 2 something differs, 69 no peer answers, 77 the token is rejected.

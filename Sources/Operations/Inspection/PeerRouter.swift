@@ -117,7 +117,7 @@ final class PeerRouter {
     /// Tries the relays in turn until one delivers the request, starting with those in the target's region.
     func sendRelayed(_ request: Request, to target: PeerTarget) -> EventLoopFuture<HTTPAnswer> {
         let noRelay: EventLoopFuture<HTTPAnswer> = eventLoop.makeFailedFuture(
-            HTTPClientError.notPassedOn("no other peer answers that could pass it on"))
+            HTTPClientError.notPassedOn("no peer is available to relay the request"))
         guard let region = target.region, let id = target.id else { return noRelay }
         var forwarded = request
         forwarded.path = "/v1/prodha/peer/\(region)/\(id)" + request.path
@@ -143,7 +143,7 @@ final class PeerRouter {
         case ErrorKind.peerSilent.name: .noAnswer(after: .milliseconds(timeoutMS))
         // Version 0.1.0 does not have this route.
         case ErrorKind.notFound.name where error.message.contains("/v1/prodha/peer/"):
-            .notPassedOn("\(relay.name) of \(relay.region ?? "?") passes no calls on: update its prodha")
+            .notPassedOn("\(relay.name) of \(relay.region ?? "?") cannot relay requests: update its prodha")
         default: nil
         }
     }

@@ -85,7 +85,7 @@ public struct TargetChoice: Hashable, Sendable {
         if text.hasPrefix(scheme) {
             let path = String(text.dropFirst(scheme.count))
             guard UnixSocket.isPath(path) else {
-                throw Self.usage("\(origin): \(printable(text)) is no socket; write unix:/run/prodha/1.sock")
+                throw Self.usage("\(origin): \(printable(text)) is not a socket path; write unix:/run/prodha/1.sock")
             }
             return ServiceURL(unixSocket: path)
         }

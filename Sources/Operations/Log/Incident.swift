@@ -157,7 +157,7 @@ extension RegionView {
                 return nil
             }
             guard let page = try? fetch(peer.report.target) else {
-                notes.append("peer \(id) tells no events")
+                notes.append("peer \(id) returned no events")
                 return nil
             }
             let clock = answer.clockOffset.map {
@@ -175,7 +175,7 @@ extension ActRunner {
         guard let region = view.region(named: name) else { throw view.unknown(name ?? "") }
         var notes: [String] = []
         let events = region.collectEvents(notes: &notes) { target in
-            progress("asking \(target.name) what it saw")
+            progress("asking \(target.name) for its events")
             return try inspector.document(EventsDocument.self, "/v1/prodha/events?once=true", of: target)
         }
         progress("reading the log")

@@ -56,9 +56,9 @@ public final class LogFeed: Sendable {
                 page = try firstPage.take() ?? fetch(LogRange(from: next, to: range.to, limit: remaining), from: source)
             } catch {
                 guard follows else { throw unavailable("\(source.name): \(error)") }
-                note("\(source.name) does not answer any more (\(error)); looks for another one")
+                note("\(source.name) stopped answering (\(error)); looking for another peer")
                 source = try waitForPeer(region, peer)
-                note("goes on with \(source.name)")
+                note("continuing with \(source.name)")
                 continue
             }
             if let wanted = next, page.firstIndex > wanted, page.firstIndex > 1 {

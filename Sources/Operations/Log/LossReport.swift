@@ -97,7 +97,7 @@ extension Report<RegionLoss> {
 
     private func summary(_ loss: RegionLoss) -> String {
         if let givenUp = loss.givenUp { return givenUp.text }
-        guard let document = loss.document else { return loss.note ?? "no peer tells" }
+        guard let document = loss.document else { return loss.note ?? "no peer answered" }
         guard let superseded = document.superseded else { return "no other region went on without it" }
         let base = superseded.base.map { " from block \($0.blockNum)" } ?? ""
         let at = superseded.at.map { " at \($0)" } ?? ""
@@ -105,16 +105,16 @@ extension Report<RegionLoss> {
         let count = counted(document.blocks.count, "block")
         let transactions = counted(document.blocks.reduce(0) { $0 + $1.transactions.count }, "transaction")
         if !document.forkKnown {
-            let more = document.truncated ? ", and some that are no longer in the log or too many to be told" : ""
+            let more = document.truncated ? ", and some that are no longer in the log or too many to list" : ""
             return "\(before); which of this region's blocks are on its chain is not known here: up to \(count) with "
-                + "\(transactions) may be here alone\(more)"
+                + "\(transactions) may exist only here\(more)"
         }
         if document.truncated {
-            return "\(before); at least \(count) with \(transactions) are here alone: there are more than can be told, "
+            return "\(before); at least \(count) with \(transactions) exist only here: there are too many to list, "
                 + "or some are no longer in the log"
         }
         return document.blocks.isEmpty
-            ? "\(before); no block is here alone" : "\(before); \(count) with \(transactions) are here alone"
+            ? "\(before); no block exists only here" : "\(before); \(count) with \(transactions) exist only here"
     }
 
     private func document(_ losses: [RegionLoss]) -> Tree {

@@ -69,7 +69,7 @@ public struct CertificateAuthority: Sendable {
     /// Creates a key and a certificate for a peer, and returns them as files for its archive.
     func issue(_ name: String, days: Int) throws(CommandError) -> [Tar.Entry] {
         guard access(file("\(name).cnf"), R_OK) == 0 else {
-            throw .cannotWrite("\(folder) knows no peer \(name), but \(try enrolledPeers().joined(separator: ", "))")
+            throw .cannotWrite("\(folder) has no peer \(name); it has \(try enrolledPeers().joined(separator: ", "))")
         }
         let parts = ["key", "csr", "pem"].map { file(".new.\($0)") }
         defer { for part in parts { unlink(part) } }

@@ -150,7 +150,7 @@ public struct GuardedNodeos: Hashable, Sendable {
 
     private static func address(_ text: String, of option: String) throws(CommandError) -> HostPort {
         guard let address = NodeosP2PAddress(text) else {
-            throw .badConfiguration("\(option) = \(text): this is no host:port")
+            throw .badConfiguration("\(option) = \(text): expected host:port")
         }
         return address.endpoint
     }

@@ -66,7 +66,7 @@ public struct Setup: Sendable {
         )
         .dropLast().map { $0.isEmpty ? "" : "  \($0)" }
         if let own = nodeos[first] {
-            lines += ["", "nodeos.ini, beside the lines that stay:"] + own.changes.map { "  \($0)" }
+            lines += ["", "nodeos.ini, changed lines only:"] + own.changes.map { "  \($0)" }
         }
         return lines.joinedLines
     }

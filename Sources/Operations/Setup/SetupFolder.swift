@@ -19,7 +19,7 @@ public struct SetupFolder: Sendable {
         guard mkdir(path, 0o700) == 0 else {
             let why =
                 errno == EEXIST
-                ? "it is there already; choose another one with --directory" : String(cString: strerror(errno))
+                ? "it already exists; choose another one with --directory" : String(cString: strerror(errno))
             throw .cannotWrite("cannot make the folder \(path): \(why)")
         }
         try authority.create()
