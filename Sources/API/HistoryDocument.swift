@@ -32,11 +32,11 @@ public struct HistoryEntry: Codable, Hashable, Sendable {
     /// The block from which the region continues, if the change named one or gave up another region.
     @Nullable public var base: UInt32?
     /// Set for a forced activation.
-    @Nullable public var givenUp: GivenUpDocument?
+    @Nullable public var givenUp: GivenUpRegion?
     /// For a switch, a text like "east to west, planned". For `left_behind`, which region continued from which block.
     @Nullable public var about: String?
     /// Null if no operator requested it.
-    @Nullable public var act: ActDocument?
+    @Nullable public var act: OperatorAct?
     public var result: HistoryResult
     /// A short explanation of the result.
     @Nullable public var outcome: String?
@@ -45,7 +45,7 @@ public struct HistoryEntry: Codable, Hashable, Sendable {
 
     public init(
         index: UInt64, term: UInt64, epoch: UInt64, at: UTCInstant?, event: HistoryEvent, peer: Int? = nil,
-        base: UInt32? = nil, givenUp: GivenUpDocument? = nil, about: String? = nil, act: ActDocument? = nil,
+        base: UInt32? = nil, givenUp: GivenUpRegion? = nil, about: String? = nil, act: OperatorAct? = nil,
         result: HistoryResult = .done, outcome: String? = nil, durationMS: Milliseconds? = nil
     ) {
         self.givenUp = givenUp

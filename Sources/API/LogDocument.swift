@@ -52,14 +52,14 @@ public struct LogEntryDocument: Codable, Hashable, Sendable {
         public var paused: Bool
         /// The number of the block from which the region continues, if the change names one.
         @Nullable public var base: UInt32?
-        @Nullable public var act: ActDocument?
+        @Nullable public var act: OperatorAct?
         /// Set for a forced activation.
-        @Nullable public var givenUp: GivenUpDocument?
+        @Nullable public var givenUp: GivenUpRegion?
 
         public init(
             epoch: UInt64, expects: UInt64, state: RegionActivity, paused: Bool, base: UInt32? = nil,
-            act: ActDocument? = nil,
-            givenUp: GivenUpDocument? = nil
+            act: OperatorAct? = nil,
+            givenUp: GivenUpRegion? = nil
         ) {
             self.givenUp = givenUp
             self.epoch = epoch
@@ -79,13 +79,13 @@ public struct LogEntryDocument: Codable, Hashable, Sendable {
         @Nullable public var about: String?
         /// By the clock of the peer that wrote it.
         public var at: UTCInstant
-        @Nullable public var act: ActDocument?
+        @Nullable public var act: OperatorAct?
         /// The id of the operation that this entry ends.
         @Nullable public var ends: String?
         @Nullable public var outcome: String?
 
         public init(
-            event: HistoryEvent, peer: Int? = nil, about: String? = nil, at: UTCInstant, act: ActDocument? = nil,
+            event: HistoryEvent, peer: Int? = nil, about: String? = nil, at: UTCInstant, act: OperatorAct? = nil,
             ends: String? = nil, outcome: String? = nil
         ) {
             self.about = about

@@ -48,7 +48,7 @@ public struct RegionRequest: Codable, Hashable, Sendable {
     /// The new epoch. Defaults to the next one.
     @Nullable public var epoch: UInt64?
     /// For `deactivate`: standby, which is the default, or activating.
-    @Nullable public var state: RegionStanding?
+    @Nullable public var state: RegionActivity?
     /// The packed block from which the region continues, in hex.
     @Nullable public var base: String?
     /// If set, the request is refused unless this switch is open in the region.
@@ -58,11 +58,11 @@ public struct RegionRequest: Codable, Hashable, Sendable {
     /// For `activate`: proceeds even if another region is active or unreachable.
     @Nullable public var force: Bool?
     /// For a forced `activate`: what the caller knows about the lost region. The peer adds what it knows.
-    @Nullable public var givenUp: GivenUpDocument?
+    @Nullable public var givenUp: GivenUpRegion?
 
     public init(
-        expects: UInt64? = nil, epoch: UInt64? = nil, state: RegionStanding? = nil, base: String? = nil,
-        switch: String? = nil, renew: Bool? = nil, force: Bool? = nil, givenUp: GivenUpDocument? = nil
+        expects: UInt64? = nil, epoch: UInt64? = nil, state: RegionActivity? = nil, base: String? = nil,
+        switch: String? = nil, renew: Bool? = nil, force: Bool? = nil, givenUp: GivenUpRegion? = nil
     ) {
         self.givenUp = givenUp
         self.expects = expects
@@ -82,19 +82,19 @@ public struct RegionDocument: Document {
     public var changed: Bool
     public var epoch: UInt64
     public var regionActive: Bool
-    @Nullable public var state: RegionStanding?
+    @Nullable public var state: RegionActivity?
     public var paused: Bool
     /// See `RegionReportDocument`. Null from older versions.
     @Nullable public var activatedEpoch: UInt64?
     /// The entry that made the change. Null if nothing changed.
     @Nullable public var index: UInt64?
     @Nullable public var head: BlockReference?
-    @Nullable public var `switch`: SwitchDocument?
+    @Nullable public var `switch`: OpenSwitch?
 
     public init(
-        changed: Bool, epoch: UInt64, regionActive: Bool, state: RegionStanding? = nil, paused: Bool,
+        changed: Bool, epoch: UInt64, regionActive: Bool, state: RegionActivity? = nil, paused: Bool,
         activatedEpoch: UInt64? = nil, index: UInt64? = nil, head: BlockReference? = nil,
-        switch: SwitchDocument? = nil
+        switch: OpenSwitch? = nil
     ) {
         self.changed = changed
         self.epoch = epoch

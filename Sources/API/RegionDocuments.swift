@@ -10,7 +10,7 @@ public struct RegionReportDocument: Document {
     public var peer: Int
     /// Increases with every change of the region's state.
     public var epoch: UInt64
-    public var state: RegionStanding
+    public var state: RegionActivity
     public var paused: Bool
     /// The epoch of the last activation, or 0. Of two active regions, the one with the higher value wins.
     public var activatedEpoch: UInt64
@@ -25,12 +25,12 @@ public struct RegionReportDocument: Document {
     @Nullable public var base: BlockReference?
     /// The last block that came from another region, if known. This region produced all later ones.
     @Nullable public var inherited: BlockReference?
-    @Nullable public var `switch`: SwitchDocument?
+    @Nullable public var `switch`: OpenSwitch?
 
     public init(
-        region: String, peer: Int, epoch: UInt64, state: RegionStanding, paused: Bool, activatedEpoch: UInt64,
+        region: String, peer: Int, epoch: UInt64, state: RegionActivity, paused: Bool, activatedEpoch: UInt64,
         current: Bool, leaderID: Int, term: UInt64, head: BlockReference? = nil, base: BlockReference? = nil,
-        inherited: BlockReference? = nil, switch: SwitchDocument? = nil
+        inherited: BlockReference? = nil, switch: OpenSwitch? = nil
     ) {
         self.region = region
         self.peer = peer

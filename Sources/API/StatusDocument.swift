@@ -241,11 +241,11 @@ public struct StatusDocument: Document {
     /// Whether this peer may produce, and the state of its region.
     public struct Production: Codable, Hashable, Sendable {
         public var regionActive: Bool
-        @Nullable public var state: RegionStanding?
+        @Nullable public var state: RegionActivity?
         /// The epoch at which the region last became active.
         @Nullable public var activatedEpoch: UInt64?
         /// A switch that has begun and not ended.
-        @Nullable public var `switch`: SwitchDocument?
+        @Nullable public var `switch`: OpenSwitch?
         @Nullable public var lastDrill: Drill?
         /// Another region went on without this one, and this region has not been active since.
         @Nullable public var superseded: LossDocument.Superseded?
@@ -253,7 +253,7 @@ public struct StatusDocument: Document {
         public var epoch: UInt64
         public var paused: Bool
         /// Who paused it and why; null while it is not paused, and where nobody said.
-        @Nullable public var pause: ActDocument?
+        @Nullable public var pause: OperatorAct?
         public var canProduce: Bool
         /// Null when it may produce.
         @Nullable public var reason: CanProduceReason?
@@ -266,9 +266,9 @@ public struct StatusDocument: Document {
         @Nullable public var turnEndsInMS: Milliseconds?
 
         public init(
-            regionActive: Bool, state: RegionStanding? = nil, activatedEpoch: UInt64? = nil,
-            switch: SwitchDocument? = nil, lastDrill: Drill? = nil, superseded: LossDocument.Superseded? = nil,
-            epoch: UInt64, paused: Bool, pause: ActDocument? = nil, canProduce: Bool,
+            regionActive: Bool, state: RegionActivity? = nil, activatedEpoch: UInt64? = nil,
+            switch: OpenSwitch? = nil, lastDrill: Drill? = nil, superseded: LossDocument.Superseded? = nil,
+            epoch: UInt64, paused: Bool, pause: OperatorAct? = nil, canProduce: Bool,
             reason: CanProduceReason? = nil, head: Head? = nil, control: ProducerControl? = nil,
             missedSlots: MissedSlots? = nil, turnEndsInMS: Milliseconds? = nil
         ) {
@@ -293,9 +293,9 @@ public struct StatusDocument: Document {
     /// A peer in maintenance, and who wanted that.
     public struct Maintenance: Codable, Hashable, Sendable {
         public var peer: Int
-        public var act: ActDocument
+        public var act: OperatorAct
 
-        public init(peer: Int, act: ActDocument) {
+        public init(peer: Int, act: OperatorAct) {
             self.peer = peer
             self.act = act
         }

@@ -62,7 +62,7 @@ struct ClusterEvent: Equatable, Sendable {
             add(.region, "is \(new.standingWords) now (was \(old.standingWords))\(epoch)")
         }
         if (new.pause == nil) != (old.pause == nil), new.isActive != nil, old.isActive != nil {
-            add(.region, new.pause.map { "is paused \($0.words())" } ?? "is not paused any more")
+            add(.region, new.pause.map { "is paused \($0.attribution())" } ?? "is not paused any more")
         }
         for alarm in new.alarms where !old.alarms.contains(alarm) { add(.alarm, "ALARM: \(printable(alarm))") }
         return events
@@ -72,10 +72,10 @@ struct ClusterEvent: Equatable, Sendable {
     private static func switches(_ old: ClusterView, _ new: ClusterView) -> [ClusterEvent] {
         let before = old.regions.compactMap(\.openSwitch)
         let now = new.regions.compactMap(\.openSwitch)
-        func event(_ switches: [SwitchDocument], notIn others: [SwitchDocument], _ end: String) -> [ClusterEvent] {
+        func event(_ switches: [OpenSwitch], notIn others: [OpenSwitch], _ end: String) -> [ClusterEvent] {
             var ids = Set(others.map(\.id))
             return switches.filter { ids.insert($0.id).inserted }
-                .map { ClusterEvent(kind: .switch, text: "\($0.words) \(end)") }
+                .map { ClusterEvent(kind: .switch, text: "\($0.text) \(end)") }
         }
         let begun = event(now, notIn: before, "has begun")
         // It may still be open in a region that does not answer.

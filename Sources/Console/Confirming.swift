@@ -99,8 +99,8 @@ extension Session {
         try check(ask(question + " [y/N] ")) { ["y", "yes"].contains($0.lowercased()) }
     }
 
-    func confirm(_ prompts: [FailoverPrompt], _ ask: Ask) throws(CommandError) {
-        for prompt in prompts { try check(ask(prompt.question)) { !$0.isEmpty && $0 == prompt.expected } }
+    func confirm(_ prompts: [ActQuestion], _ ask: Ask) throws(CommandError) {
+        for prompt in prompts { try check(ask(prompt.text)) { !$0.isEmpty && $0 == prompt.expected } }
     }
 
     private func check(_ answer: Answer, _ isExpected: (String) -> Bool) throws(CommandError) {

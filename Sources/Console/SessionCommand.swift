@@ -37,7 +37,7 @@ public enum Confirmation: Hashable, Sendable {
     /// For a command that can be undone.
     case yes(question: String)
     /// For a command that cannot be undone: the operator must type these texts.
-    case typed([FailoverPrompt])
+    case typed([ActQuestion])
     /// A switch between regions. It continues when the session ends.
     case `switch`(FailoverRequest)
 

@@ -30,7 +30,7 @@ extension Session {
             words += ["--confirm", region]
         case .resume, .rollBack:
             let open = try openSwitch(request)
-            try confirm("\(request.purpose == .resume ? "Continue" : "Undo") \(open.words)?", ask)
+            try confirm("\(request.purpose == .resume ? "Continue" : "Undo") \(open.text)?", ask)
         }
         try checkStillEnabled()
         return try begin(words)
@@ -39,8 +39,8 @@ extension Session {
     private func view() throws(CommandError) -> ClusterView { ClusterView(try inspector().inspectAndWait()) }
 
     /// Finds the switch to resume or roll back. Exactly one must match.
-    private func openSwitch(_ request: FailoverRequest) throws(CommandError) -> SwitchDocument {
-        var open: [SwitchDocument] = []
+    private func openSwitch(_ request: FailoverRequest) throws(CommandError) -> OpenSwitch {
+        var open: [OpenSwitch] = []
         for found in try view().regions.compactMap(\.openSwitch)
         where (request.region == nil || found.to == request.region) && !open.contains(where: { $0.id == found.id }) {
             open.append(found)
@@ -167,9 +167,9 @@ extension Session {
 
     /// Follows a switch that runs on another machine, by polling the regions.
     private func follow(
-        _ open: SwitchDocument, _ inspector: Inspector, _ output: CommandOutput
+        _ open: OpenSwitch, _ inspector: Inspector, _ output: CommandOutput
     ) throws(CommandError) -> Int32 {
-        note("\(open.words) is open; from the logs:")
+        note("\(open.text) is open; from the logs:")
         var last = ""
         while !output.isStopped {
             let view = ClusterView(inspector.inspectAndWait())
@@ -189,7 +189,7 @@ extension Session {
                 }
                 try show(
                     "attach",
-                    "\(open.words) has ended" + (result.map { ": \($0.resultWords)" } ?? "; history shows how"))
+                    "\(open.text) has ended" + (result.map { ": \($0.resultWords)" } ?? "; history shows how"))
                 return 0
             }
             Pause.until(.now + .milliseconds(500), ContinuousClock())

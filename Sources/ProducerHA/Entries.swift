@@ -41,7 +41,7 @@ public enum ChainProducers: UInt8, Sendable {
     case several = 1
 
     /// The setting in terms of the configuration file.
-    public var words: String {
+    public var text: String {
         switch self {
         case .sole: "all blocks of the chain (no nodeos.producers)"
         case .several: "the blocks of some producers (nodeos.producers)"

@@ -23,7 +23,7 @@ public struct History: Hashable, Sendable {
     public struct Ending: Hashable, Sendable {
         public var isDone: Bool
         /// A short description of the result.
-        public var words: String
+        public var summary: String
         /// Unix milliseconds, by the clock of the peer that wrote the entry.
         public var at: Int64
         public var term: Term
@@ -59,7 +59,7 @@ public struct History: Hashable, Sendable {
         if case .leads(let peer) = item.event, let at = item.at {
             end(
                 before: item.term,
-                with: { .init(isDone: $0 == peer, words: "peer \(peer) leads", at: at, term: item.term) })
+                with: { .init(isDone: $0 == peer, summary: "peer \(peer) leads", at: at, term: item.term) })
         }
         items.append(item)
         let same = items.count { $0.isLeaderChange == item.isLeaderChange }
@@ -109,7 +109,7 @@ extension History: BinaryCodable {
             out.value(item.at)
             if let ending = item.ending {
                 out.flags(ending.isDone)
-                out.text(ending.words)
+                out.text(ending.summary)
                 out.value(ending.at)
                 out.number(ending.term)
             }
@@ -126,7 +126,7 @@ extension History: BinaryCodable {
             if has[1] { item.at = try input.value() }
             if has[2] {
                 item.ending = try Ending(
-                    isDone: input.flag(), words: input.text(), at: input.value(), term: input.number())
+                    isDone: input.flag(), summary: input.text(), at: input.value(), term: input.number())
             }
             if has[3] { item.givenUp = try input.value() }
             items.append(item)

@@ -37,16 +37,16 @@ public struct SwitchEnd: Hashable, Sendable {
     /// True if the new region took over, and false after a rollback.
     public var isDone: Bool
     /// A short description of the result.
-    public var words: String
+    public var summary: String
     /// From the old region's last block to the first of the new one, by their times, in milliseconds.
     public var gapMS: Int64?
     /// Unix milliseconds, by the clock of the peer that wrote the entry.
     public var at: Int64
 
-    public init(id: String, isDone: Bool, words: String, gapMS: Int64? = nil, at: Int64) {
+    public init(id: String, isDone: Bool, summary: String, gapMS: Int64? = nil, at: Int64) {
         self.id = id
         self.isDone = isDone
-        self.words = words
+        self.summary = summary
         self.gapMS = gapMS
         self.at = at
     }
@@ -60,7 +60,7 @@ extension GroupState {
         case .leads(let peer, let at): addToHistory(.leads(peer), entry, at: at)
         case .transfer(let peer, let act): addToHistory(.transfer(to: peer), entry, act: act)
         case .transferFailed(let operation, let why, let at):
-            let ending = History.Ending(isDone: false, words: why, at: at, term: entry.term)
+            let ending = History.Ending(isDone: false, summary: why, at: at, term: entry.term)
             guard history.end(operation, with: ending) else { return .refused(.changesNothing) }
         case .maintenance(let peer, let isOn, let act):
             guard (maintenance[peer] != nil) != isOn else { return .refused(.changesNothing) }
@@ -81,7 +81,7 @@ extension GroupState {
             guard let open = region.openSwitch, open.id == end.id else { return .refused(.noSuchSwitch) }
             region.openSwitch = nil
             if open.kind == .drill, end.isDone { region.lastDrill = .init(at: end.at, gapMS: end.gapMS) }
-            let ending = History.Ending(isDone: end.isDone, words: end.words, at: end.at, term: entry.term)
+            let ending = History.Ending(isDone: end.isDone, summary: end.summary, at: end.at, term: entry.term)
             // The history may have dropped the switch's item by now.
             _ = history.end(open.act.operation, with: ending)
         case .leftBehind(let report, let first, let at):
@@ -137,7 +137,7 @@ extension Record: BinaryCodable {
             out.byte(Tag.switchEnds.rawValue)
             out.text(end.id)
             out.flags(end.isDone)
-            out.text(end.words)
+            out.text(end.summary)
             out.optional(end.gapMS)
             out.value(end.at)
         case .leftBehind(let report, let first, let at):
@@ -159,7 +159,8 @@ extension Record: BinaryCodable {
         case .switchBegins: self = try .switchBegins(input.value())
         case .switchEnds:
             let end = try SwitchEnd(
-                id: input.text(), isDone: input.flag(), words: input.text(), gapMS: input.optional(), at: input.value())
+                id: input.text(), isDone: input.flag(), summary: input.text(), gapMS: input.optional(),
+                at: input.value())
             self = .switchEnds(end)
         case .leftBehind: self = try .leftBehind(by: input.value(), lostFrom: input.height(), at: input.value())
         }

@@ -73,7 +73,7 @@ public struct GivenUpRegion: Codable, Hashable, Sendable {
     }
 
     /// Takes the higher epoch and the higher block of the two. For equal blocks, the more recent report wins.
-    public func knowing(_ other: GivenUpRegion) -> GivenUpRegion {
+    public func merged(with other: GivenUpRegion) -> GivenUpRegion {
         var best = self
         best.epoch = max(epoch, other.epoch)
         guard let theirs = other.known else { return best }

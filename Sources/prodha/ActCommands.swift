@@ -21,8 +21,8 @@ extension ActCommand {
     func confirmation(region: String) -> Confirmation {
         // An act that cannot be built also makes `execute` fail.
         guard let question = try? act.question(region: region) else { return .none }
-        guard let expected = question.expected else { return .yes(question: question.text) }
-        return .typed([FailoverPrompt(question: question.text, expected: expected)])
+        guard question.expected != nil else { return .yes(question: question.text) }
+        return .typed([question])
     }
 
     func execute() throws { try options.carryOut(act, isNow: now) }

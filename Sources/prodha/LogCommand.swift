@@ -118,7 +118,7 @@ struct LogCommand: ClientCommand, SessionCommand {
             defer { progress.clear() }
             log = try OfflineLog(dataDirectory: directory)
         } catch {
-            throw CommandError(error.words, name: "cannot_read", exitCode: error.exitCode)
+            throw CommandError(error.message, name: "cannot_read", exitCode: error.exitCode)
         }
         var last: UInt64?
         do {
@@ -142,7 +142,7 @@ struct LogCommand: ClientCommand, SessionCommand {
             }
         } catch let error as OfflineLog.Failure {
             let place = last.map { "; the last sound entry shown is \($0)" } ?? ""
-            throw CommandError(error.words + place, name: "damaged", exitCode: ExitCode.failure.rawValue)
+            throw CommandError(error.message + place, name: "damaged", exitCode: ExitCode.failure.rawValue)
         }
     }
 }

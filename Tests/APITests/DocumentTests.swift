@@ -93,7 +93,7 @@ private let id1034 = String(repeating: "0", count: 5) + "40a" + String(repeating
     }
 
     @Test func aRegionThatWasGivenUpIsSpelledAsTheReferenceSays() throws {
-        let givenUp = GivenUpDocument(
+        let givenUp = GivenUpRegion(
             region: "east", epoch: 7,
             known: .init(
                 block: BlockReference(blockNum: 1034, blockID: id1034), toldBy: 2, source: .beacon, ageMS: 1200))
@@ -102,7 +102,7 @@ private let id1034 = String(repeating: "0", count: 5) + "40a" + String(repeating
              "age_ms":1200}}
             """
         try expectJSON(givenUp, json)
-        try expectJSON(GivenUpDocument(region: "east"), #"{"region":"east","epoch":0,"known":null}"#)
+        try expectJSON(GivenUpRegion(region: "east"), #"{"region":"east","epoch":0,"known":null}"#)
         try expectJSON(
             LogEntryDocument.Region(
                 epoch: 1_000_000, expects: 2, state: "active", paused: false, givenUp: givenUp),
@@ -317,7 +317,7 @@ private let id1034 = String(repeating: "0", count: 5) + "40a" + String(repeating
     }
 
     @Test func whatOperatorsDoIsSpelledAsTheReferenceSays() throws {
-        let act = ActDocument(
+        let act = OperatorAct(
             operation: "pause-1", who: "alice@bp1", from: "10.0.0.1", reason: "disk",
             at: 0)
         let actJSON =

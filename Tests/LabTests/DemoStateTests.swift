@@ -40,7 +40,7 @@ struct Scenario {
     }
 
     static func production(
-        _ state: RegionStanding, epoch: UInt64, isSuperseded: Bool = false
+        _ state: RegionActivity, epoch: UInt64, isSuperseded: Bool = false
     ) -> StatusDocument.Production {
         .init(
             regionActive: state == .active, state: state,

@@ -441,7 +441,7 @@ private enum Secret {
                         id: 2, ageMS: 5, status: PeerFixture.follower(2) { $0.queueTrouble = Secret.text }.status)
                 ]
             })
-        let act = ActDocument(
+        let act = OperatorAct(
             operation: "a", who: Secret.token, from: "x", reason: Secret.text, at: 0)
         papers.said.pause = act
         papers.history.entries[0].act = act

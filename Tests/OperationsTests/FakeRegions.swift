@@ -40,10 +40,10 @@ final class FakeRegions: Sendable {
 
     struct State: Sendable {
         var epoch: UInt64
-        var standing: RegionStanding
+        var standing: RegionActivity
         var activatedEpoch: UInt64
         var blocks: [Block]
-        var openSwitch: SwitchDocument?
+        var openSwitch: OpenSwitch?
         var ended: [SwitchEndRequest] = []
         /// Who ended them.
         var enders: [String?] = []
@@ -56,7 +56,7 @@ final class FakeRegions: Sendable {
         /// The block that it went on from.
         var base: Block?
         /// Of its last activation.
-        var givenUp: GivenUpDocument?
+        var givenUp: GivenUpRegion?
 
         var head: Block { blocks[blocks.count - 1] }
     }
@@ -253,9 +253,9 @@ final class FakeRegions: Sendable {
         if let open = state.openSwitch {
             return open.id == request.id ? document(state, changed: false) : error(.switchRunning)
         }
-        state.openSwitch = SwitchDocument(
+        state.openSwitch = OpenSwitch(
             request,
-            act: ActDocument(
+            act: OperatorAct(
                 operation: metadata.operation ?? "", who: metadata.who ?? "", from: "127.0.0.1",
                 reason: metadata.reason ?? "", at: PeerFixture.now))
         if let operation = metadata.operation { state.operations.insert(operation) }
@@ -283,7 +283,7 @@ final class FakeRegions: Sendable {
         if let expects = request.expects, expects != state.epoch { return error(.epochChanged) }
         if let id = request.switch, state.openSwitch?.id != id { return error(.noSuchSwitch) }
         let isActivation = path.hasSuffix("/activate")
-        let wanted = isActivation ? RegionStanding.active : request.state ?? .standby
+        let wanted = isActivation ? RegionActivity.active : request.state ?? .standby
         if state.standing == wanted, request.renew != true { return document(state, changed: false) }
         let epoch = request.epoch ?? state.epoch + 1
         guard epoch > state.epoch else { return error(.malformedRequest) }

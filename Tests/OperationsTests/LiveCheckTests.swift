@@ -114,7 +114,7 @@ import Testing
     }
 
     @Test func whoPausedAndWhoIsInMaintenanceIsOnTheScreen() {
-        let act = ActDocument(
+        let act = OperatorAct(
             operation: "p", who: "alice@bp1", from: "10.0.0.1", reason: "disk\u{1b}[2J swap",
             at: PeerFixture.now)
         let reports = [1, 2, 3].map { id -> PeerReport in

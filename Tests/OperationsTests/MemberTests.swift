@@ -75,7 +75,7 @@ private final class FakeGroup: Sendable {
         state.history.append(
             HistoryEntry(
                 index: state.index, term: 7, epoch: 3, at: nil, event: .memberAdded,
-                act: ActDocument(
+                act: OperatorAct(
                     operation: operation ?? "", who: "", from: "", reason: "",
                     at: PeerFixture.now)))
         if state.losesAnswer == call { return .json(.conflict, ErrorDocument(.outcomeUnknown).json()) }

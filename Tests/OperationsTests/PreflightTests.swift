@@ -58,7 +58,7 @@ func report(_ region: String, epoch: UInt64, activated: UInt64? = nil, head: UIn
         head: BlockReference(blockNum: head, blockID: "0000040a5c"))
 }
 
-let alice = ActDocument(
+let alice = OperatorAct(
     operation: "pause-1", who: "alice@ops-1", from: "127.0.0.1", reason: "disk swap",
     at: PeerFixture.now)
 
@@ -107,7 +107,7 @@ private func attach(_ regions: inout TwoRegions) {
     regions.eachOfWest { $0.nodeos = nodeos(1034) }
 }
 
-let running = SwitchDocument(
+let running = OpenSwitch(
     SwitchRecord(id: "s1", kind: .planned, from: "east", to: "west", fromExpects: 3, toExpects: 2), act: alice)
 
 let flaws: [Flaw] = [
@@ -313,19 +313,19 @@ let flaws: [Flaw] = [
         regions.eachOfWest {
             $0.lastDrill = .init(at: UTCInstant(unixMilliseconds: PeerFixture.now - 12 * 86_400_000 - 5000), gapMS: 812)
         }
-        #expect(regions.view.regions[1].readiness?.words == "ready, last drill 12 days ago: 0.8 s")
-        #expect(TwoRegions().view.regions[1].readiness?.words == "ready, never rehearsed")
+        #expect(regions.view.regions[1].readiness?.text == "ready, last drill 12 days ago: 0.8 s")
+        #expect(TwoRegions().view.regions[1].readiness?.text == "ready, never rehearsed")
         #expect(TwoRegions().view.regions[0].readiness == nil, "an active region has nothing to be ready for")
         attach(&regions)
         regions.eachOfEast { $0.head = 2234 }
         regions.west[0].nodeos = nodeos(2234)
         regions.west[1].nodeos = nodeos(1034)
         regions.west[2].nodeos = nodeos(1034)
-        let words = try #require(regions.view.regions[1].readiness?.words)
+        let words = try #require(regions.view.regions[1].readiness?.text)
         #expect(words.hasPrefix("not ready: ") && words.contains("peer 2's chain is 1,200 blocks behind"), "\(words)")
         var lost = TwoRegions()
         lost.silent["east"] = [1: silence, 2: silence, 3: silence]
-        #expect(lost.view.regions[1].readiness?.words == "ready for a forced switch, never rehearsed")
+        #expect(lost.view.regions[1].readiness?.text == "ready for a forced switch, never rehearsed")
     }
 
     @Test func theActiveRegionIsNotSwitchedTo() {
@@ -371,14 +371,14 @@ let flaws: [Flaw] = [
         regions.silent["east"] = [1: silence, 2: silence, 3: silence]
         regions.eachOfWest { $0.hears = [.init(name: "east")] }
         #expect(
-            Preflight(regions.view.regions, to: "west", kind: .forced).givenUp == GivenUpDocument(region: "east"))
+            Preflight(regions.view.regions, to: "west", kind: .forced).givenUp == GivenUpRegion(region: "east"))
         // Nobody says how old the first is, and the log takes no such age as the second's.
         for age in [nil, 1e18, -5] as [Double?] {
             regions.eachOfWest {
                 $0.hears = [.init(name: "east", ageMS: age.map { Milliseconds($0) }, report: report("east", epoch: 7))]
             }
             let known = try #require(Preflight(regions.view.regions, to: "west", kind: .forced).givenUp?.known)
-            #expect(known.ageMS.value == (age == -5 ? 0 : Double(GivenUpDocument.longestAgeMS)))
+            #expect(known.ageMS.value == (age == -5 ? 0 : Double(GivenUpRegion.longestAgeMS)))
         }
     }
 

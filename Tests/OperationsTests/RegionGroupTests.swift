@@ -234,15 +234,15 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
 }
 
 @Suite struct GivenUpTests {
-    private let known = GivenUpDocument.Known(
+    private let known = GivenUpRegion.Known(
         block: BlockReference(blockNum: 123, blockID: "0000007bab12cd340000"), toldBy: 2, source: .beacon, ageMS: 1200)
 
     private func entry(
-        _ region: String, _ known: GivenUpDocument.Known?, base: UInt32? = 120, epoch: UInt64 = 1_000_000
+        _ region: String, _ known: GivenUpRegion.Known?, base: UInt32? = 120, epoch: UInt64 = 1_000_000
     ) -> HistoryEntry {
         HistoryEntry(
             index: 9, term: 2, epoch: epoch, at: UTCInstant(unixMilliseconds: PeerFixture.now - 60_000), event: .active,
-            base: base, givenUp: GivenUpDocument(region: region, epoch: 3, known: known))
+            base: base, givenUp: GivenUpRegion(region: region, epoch: 3, known: known))
     }
 
     /// What is said of east, which is silent, when west's history is that.

@@ -307,8 +307,8 @@ private enum Scene: String, CaseIterable {
 @Suite struct StoryTests {
     private func time(_ seconds: Int64) -> UTCInstant { UTCInstant(unixMilliseconds: PeerFixture.now + 1000 * seconds) }
 
-    private func act(_ operation: String, _ seconds: Int64, _ reason: String) -> ActDocument {
-        ActDocument(
+    private func act(_ operation: String, _ seconds: Int64, _ reason: String) -> OperatorAct {
+        OperatorAct(
             operation: operation, who: "alice@ops-1", from: "127.0.0.1 (token)", reason: reason,
             at: time(seconds).unixMilliseconds)
     }
@@ -342,7 +342,7 @@ private enum Scene: String, CaseIterable {
         ]
     }
 
-    private let lostEast = GivenUpDocument(
+    private let lostEast = GivenUpRegion(
         region: "east",
         known: .init(
             block: BlockReference(blockNum: 1034, blockID: "0000040a5ca1ab1e0000000000000000"), toldBy: 2,

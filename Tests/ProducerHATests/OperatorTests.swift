@@ -125,17 +125,17 @@ import Testing
         log.apply(.leads(PeerID(2), at: 300), term: 4)
         #expect(
             log.state.history.item(of: "good")?.ending
-                == History.Ending(isDone: true, words: "peer 2 leads", at: 300, term: 4))
+                == History.Ending(isDone: true, summary: "peer 2 leads", at: 300, term: 4))
         log.apply(.transfer(to: PeerID(3), Self.act("lost", at: 400)), term: 4)
         log.apply(.leads(PeerID(1), at: 500), term: 6)
         #expect(
             log.state.history.item(of: "lost")?.ending
-                == History.Ending(isDone: false, words: "peer 1 leads", at: 500, term: 6))
+                == History.Ending(isDone: false, summary: "peer 1 leads", at: 500, term: 6))
         log.apply(.transfer(to: PeerID(3), Self.act("slow", at: 600)), term: 6)
         #expect(log.apply(.transferFailed(operation: "slow", why: "it is behind", at: 700), term: 6) == .accepted)
         #expect(
             log.state.history.item(of: "slow")?.ending
-                == History.Ending(isDone: false, words: "it is behind", at: 700, term: 6))
+                == History.Ending(isDone: false, summary: "it is behind", at: 700, term: 6))
         // Its end is its end.
         #expect(
             log.apply(.transferFailed(operation: "slow", why: "again", at: 800), term: 6) == .refused(.changesNothing))

@@ -95,14 +95,14 @@ import Vocabulary
         #expect(log.state.region.epoch == 1)
         #expect(log.change(.standby, switchID: "a") == .accepted)
         #expect(GroupState(log.state.snapshot()) == log.state)
-        let end = SwitchEnd(id: "a", isDone: true, words: "west produces", gapMS: 500, at: 3000)
-        #expect(log.apply(.switchEnds(SwitchEnd(id: "b", isDone: true, words: "", at: 1))) == .refused(.noSuchSwitch))
+        let end = SwitchEnd(id: "a", isDone: true, summary: "west produces", gapMS: 500, at: 3000)
+        #expect(log.apply(.switchEnds(SwitchEnd(id: "b", isDone: true, summary: "", at: 1))) == .refused(.noSuchSwitch))
         #expect(log.apply(.switchEnds(end)) == .accepted)
         #expect(log.apply(.switchEnds(end)) == .refused(.noSuchSwitch))
         // A step that comes late changes nothing any more.
         #expect(log.change(.active, switchID: "a") == .refused(.noSuchSwitch))
         let item = log.state.history.item(of: "a/begin")
-        #expect(item?.ending == .init(isDone: true, words: "west produces", at: 3000, term: 3))
+        #expect(item?.ending == .init(isDone: true, summary: "west produces", at: 3000, term: 3))
         #expect(log.state.region.openSwitch == nil && log.state.region.lastDrill == nil)
         #expect(GroupState(log.state.snapshot()) == log.state)
     }
@@ -113,7 +113,7 @@ import Vocabulary
         ] {
             let log = Log()
             log.apply(.switchBegins(Self.note("a", kind: kind)))
-            log.apply(.switchEnds(SwitchEnd(id: "a", isDone: isDone, words: "", gapMS: 800, at: 9)))
+            log.apply(.switchEnds(SwitchEnd(id: "a", isDone: isDone, summary: "", gapMS: 800, at: 9)))
             #expect(log.state.region.lastDrill == (isKept ? .init(at: 9, gapMS: 800) : nil))
             #expect(GroupState(log.state.snapshot()) == log.state)
         }
@@ -205,14 +205,15 @@ import Vocabulary
         }
         let nothing = GivenUpRegion(region: "east")
         let own = GivenUpRegion(region: "east", known: Self.known)
-        #expect(nothing.knowing(nothing) == nothing && own.knowing(nothing) == own)
-        #expect(nothing.knowing(own) == own)
-        #expect(own.knowing(region(122, 0)) == own && own.knowing(region(123, 1300)) == own)
-        #expect(own.knowing(region(124, 9000)).known == word(124, 9000))
-        #expect(own.knowing(region(123, 1100)).known == word(123, 1100))
+        #expect(nothing.merged(with: nothing) == nothing && own.merged(with: nothing) == own)
+        #expect(nothing.merged(with: own) == own)
+        #expect(own.merged(with: region(122, 0)) == own && own.merged(with: region(123, 1300)) == own)
+        #expect(own.merged(with: region(124, 9000)).known == word(124, 9000))
+        #expect(own.merged(with: region(123, 1100)).known == word(123, 1100))
         // Each of the two counts for itself.
-        #expect(own.knowing(region(122, 0, epoch: 7)) == GivenUpRegion(region: "east", epoch: 7, known: Self.known))
-        #expect(region(1, 0, epoch: 7).knowing(own) == GivenUpRegion(region: "east", epoch: 7, known: Self.known))
+        #expect(
+            own.merged(with: region(122, 0, epoch: 7)) == GivenUpRegion(region: "east", epoch: 7, known: Self.known))
+        #expect(region(1, 0, epoch: 7).merged(with: own) == GivenUpRegion(region: "east", epoch: 7, known: Self.known))
     }
 
     /// Two peers that tell each other what they heard must not make it young again.
@@ -252,8 +253,8 @@ import Vocabulary
     @Test func entriesAreReadAsTheyWereWritten() {
         let records: [Record] = [
             .confirm(expects: 1 << 40, Self.act("c")), .switchBegins(Self.note("a", kind: .forced)),
-            .switchEnds(SwitchEnd(id: "a", isDone: false, words: "why", at: -5)),
-            .switchEnds(SwitchEnd(id: "a", isDone: true, words: "", gapMS: -1, at: 5)),
+            .switchEnds(SwitchEnd(id: "a", isDone: false, summary: "why", at: -5)),
+            .switchEnds(SwitchEnd(id: "a", isDone: true, summary: "", gapMS: -1, at: 5)),
             .leftBehind(by: Self.report(.active, epoch: 7, activated: 3), lostFrom: .max, at: -1),
         ]
         var random = SplitMix64(seed: 11)

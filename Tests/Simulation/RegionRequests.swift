@@ -90,7 +90,7 @@ extension TwoRegions {
             guard state.openSwitch?.id == id else { return .unchanged }
             change = .record(
                 .switchEnds(
-                    SwitchEnd(id: id, isDone: outcome == .done, words: words, gapMS: gapMS, at: world.timeOfDay)))
+                    SwitchEnd(id: id, isDone: outcome == .done, summary: words, gapMS: gapMS, at: world.timeOfDay)))
         case .deactivate(let standing, let expects, let epoch, let record):
             if isEarlier { return .done }
             if !isHasty, let refusal = refusal(record, expects, epoch, state) { return refusal }

@@ -36,7 +36,7 @@ struct PeerFixture {
     var version = "0.1.0"
     /// By how many milliseconds its clock is ahead; nil: it does not say.
     var clock: Int64?
-    var pause: ActDocument?
+    var pause: OperatorAct?
     var maintenance: [StatusDocument.Maintenance]?
     var leaseExpiry: Milliseconds = 750
     var nodeos: StatusDocument.Nodeos?
@@ -46,9 +46,9 @@ struct PeerFixture {
     var knows: [KnownStatus] = []
     /// When the answer came, after the first.
     var later: Int64 = 0
-    var state: RegionStanding?
+    var state: RegionActivity?
     var activatedEpoch: UInt64?
-    var openSwitch: SwitchDocument?
+    var openSwitch: OpenSwitch?
     var lastDrill: StatusDocument.Drill?
     var superseded: LossDocument.Superseded?
     /// The other regions; nil: it does not say.

@@ -86,9 +86,9 @@ extension LogEntryDocument.Operation {
         case .switchEnds(let end):
             self.init(
                 event: .failover, at: time(end.at), ends: end.id,
-                outcome: "\(end.isDone ? "done" : "rolled back"): \(end.words)")
+                outcome: "\(end.isDone ? "done" : "rolled back"): \(end.summary)")
         case .leftBehind(let report, _, let at):
-            self.init(event: .leftBehind, about: report.forkWords, at: time(at))
+            self.init(event: .leftBehind, about: report.forkText, at: time(at))
         }
     }
 }
@@ -109,7 +109,7 @@ extension HistoryEntry {
     /// Fills in the result of a transfer or a switch.
     private mutating func end(_ item: History.Item) {
         result = item.ending.map { $0.isDone ? .done : .failed } ?? .open
-        outcome = item.ending?.words
+        outcome = item.ending?.summary
         if let end = item.ending?.at, let at = item.at, end >= at { durationMS = Milliseconds(Double(end - at)) }
     }
 
@@ -148,7 +148,7 @@ extension HistoryEntry {
                 entry.peer = peer.value
             case .leftBehind(let name, let epoch, let fork):
                 entry.event = .leftBehind
-                entry.about = History.Event.forkWords(name, from: fork, epoch: epoch)
+                entry.about = History.Event.forkText(name, from: fork, epoch: epoch)
             }
             return entry
         }
@@ -176,11 +176,11 @@ extension Node {
                 begun.act.details.merging(["switch": .string(begun.id)]) { $1 })
         case .switchEnds(let end):
             announce(
-                .region, "the switch is \(end.isDone ? "done" : "rolled back"): \(end.words)",
+                .region, "the switch is \(end.isDone ? "done" : "rolled back"): \(end.summary)",
                 ["switch": .string(end.id)])
         case .leftBehind(let report, _, _):
             announce(
-                .region, "region \(settings.region) was left behind: \(report.forkWords)",
+                .region, "region \(settings.region) was left behind: \(report.forkText)",
                 ["by": .string(report.name), "their_epoch": JSONValue(report.activatedEpoch)])
         case .leads, .transferFailed: break
         }

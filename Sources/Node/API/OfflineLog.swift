@@ -7,20 +7,20 @@ import Storage
 /// Reads the log of a stopped peer. It works on a copy of the data, so not even crash recovery changes the original.
 public struct OfflineLog {
     public struct Failure: Error, Sendable {
-        public var words: String
+        public var message: String
         /// 75 if the peer is running, otherwise 1.
         public var exitCode: Int32
 
         init(_ error: StoreError) {
             switch error {
             case .inUse(let directory):
-                words = "\(directory) is in use: the peer runs, so ask its API, with --config or --peer"
+                message = "\(directory) is in use: the peer runs, so ask its API, with --config or --peer"
                 exitCode = 75
             case .damaged(let path, let reason):
-                words = "\(path) is damaged: \(reason)"
+                message = "\(path) is damaged: \(reason)"
                 exitCode = 1
             default:
-                words = "\(error)"
+                message = "\(error)"
                 exitCode = 1
             }
         }

@@ -50,7 +50,9 @@ extension NodeAPI {
             guard let ending = item.ending, case .transfer(let target) = item.event else {
                 return answer(outcomeUnknown(act))
             }
-            guard ending.isDone else { throw rejection(.transferFailed, "transfer to peer \(target): \(ending.words)") }
+            guard ending.isDone else {
+                throw rejection(.transferFailed, "transfer to peer \(target): \(ending.summary)")
+            }
             return answer(.document(TransferDocument(leaderID: target.value, term: ending.term)))
         }
         let target = try transferTarget(body)

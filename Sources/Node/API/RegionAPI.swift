@@ -109,7 +109,7 @@ extension NodeAPI {
         }
         change.base = try parseBase(hex).bytes
         // A rebase raises the epoch. A switch that has stopped this region could then neither continue nor roll back.
-        if body.switch == nil, let open = node.openSwitchWords { throw rejection(.switchRunning, open) }
+        if body.switch == nil, let open = node.openSwitchText { throw rejection(.switchRunning, open) }
         return answer(to: act, node.changeRegion(change))
     }
 
@@ -147,7 +147,8 @@ extension NodeAPI {
         // The switch may have ended already.
         guard region.openSwitch?.id == body.id else { return answer(regionResponse(changedAt: nil)) }
         let end = SwitchEnd(
-            id: body.id, isDone: body.result == .done, words: body.words, gapMS: body.gapMS, at: act.at.unixMilliseconds
+            id: body.id, isDone: body.result == .done, summary: body.words, gapMS: body.gapMS,
+            at: act.at.unixMilliseconds
         )
         return answer(to: act, node.change(.record(.switchEnds(end))))
     }
@@ -236,7 +237,7 @@ extension NodeAPI {
         guard reported.region.isEmpty || regions.others.contains(reported.region) else {
             return regions.givenUp(nil, at: Clock.now())
         }
-        return reported.knowing(regions.givenUp(reported.region, at: Clock.now()))
+        return reported.merged(with: regions.givenUp(reported.region, at: Clock.now()))
     }
 
     // MARK: - Responses
@@ -275,7 +276,7 @@ extension GroupState {
 }
 
 extension Node {
-    var openSwitchWords: String? {
+    var openSwitchText: String? {
         replica.state.region.openSwitch.map { "the switch \($0.id), \($0.summary), has begun and not ended" }
     }
 

@@ -15,13 +15,13 @@ extension OpenSwitch {
 
 extension RegionReport {
     /// Describes where the region continued.
-    var forkWords: String {
-        History.Event.forkWords(name, from: inherited?.blockNumber, epoch: activatedEpoch)
+    var forkText: String {
+        History.Event.forkText(name, from: inherited?.blockNumber, epoch: activatedEpoch)
     }
 }
 
 extension History.Event {
-    static func forkWords(_ region: String, from fork: UInt32?, epoch: UInt64) -> String {
+    static func forkText(_ region: String, from fork: UInt32?, epoch: UInt64) -> String {
         "\(region) went on\(fork.map { " from block \($0)" } ?? ""), epoch \(epoch)"
     }
 }

@@ -59,8 +59,8 @@ public struct Daemon {
             if state.groupID != nil, state.producers != settings.replica.producers {
                 logger.error(
                     """
-                    the group was begun with \(state.producers.words), the configuration says \
-                    \(settings.replica.producers.words). This is fixed once a group has run: put nodeos.producers back as \
+                    the group was begun with \(state.producers.text), the configuration says \
+                    \(settings.replica.producers.text). This is fixed once a group has run: put nodeos.producers back as \
                     it was, or start a new group with empty data
                     """)
                 return Exit.badConfiguration

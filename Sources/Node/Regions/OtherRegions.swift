@@ -13,7 +13,7 @@ extension Node {
         let now = Clock.now()
         switch replica.regions.objection(toActivating: replica.state.region, at: now) {
         case nil: return nil
-        case .switchIsOpen: return (.switchRunning, openSwitchWords ?? "a switch has begun and not ended")
+        case .switchIsOpen: return (.switchRunning, openSwitchText ?? "a switch has begun and not ended")
         case .hasHandedOver:
             return (.switchRunning, "this region has handed over, and the other one may just become active")
         case .isSilent(let name):

@@ -58,9 +58,9 @@ public struct ActOutcome: Hashable, Sendable {
     }
 }
 
-extension ActDocument {
+extension OperatorAct {
     /// "by alice@bp1 at 12:00:00Z: new disk".
-    public func words(isDated: Bool = true) -> String {
+    public func attribution(isDated: Bool = true) -> String {
         let name = who.isEmpty ? from : who
         return "by \(printable(name.isEmpty ? "somebody" : name))" + (isDated ? " at \(at)" : "")
             + (reason.isEmpty ? "" : " (\(printable(reason)))")

@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
 
-/// The confirmation question that the operator answers before an act.
+/// The confirmation question that the operator answers before an act or a switch.
 public struct ActQuestion: Hashable, Sendable {
     public var text: String
     /// The text that the operator must type. If nil, a yes is enough, because the act can be undone.

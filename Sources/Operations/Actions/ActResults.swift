@@ -22,7 +22,7 @@ extension ActRunner {
                 "head_block_num": document.head?.blockNum,
             ]
             guard document.changed else {
-                let pause = region.pause.map { "; \($0.words())" } ?? ""
+                let pause = region.pause.map { "; \($0.attribution())" } ?? ""
                 return run.outcome(
                     .unchanged, "\(region.label) \(state) already (epoch \(document.epoch))\(pause); nothing was done",
                     facts)

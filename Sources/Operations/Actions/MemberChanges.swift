@@ -26,7 +26,7 @@ extension ActRunner {
         var unknown = 0
         while true {
             let region = ClusterView(inspector.inspectAndWait()).region(named: region)
-            var words = region?.headline ?? "no peer answers"
+            var text = region?.headline ?? "no peer answers"
             if let region, let status = region.leaderStatus {
                 let members = MembersDocument(status)
                 switch members.members.first(where: { $0.id == member.id })?.voter {
@@ -35,14 +35,14 @@ extension ActRunner {
                     if outcome.kind == .unchanged, outcome.hasVote { return outcome }
                     outcome.kind = .done
                     outcome.message =
-                        "peer \(member.id) of \(outcome.region ?? "the group") has its vote; \(members.words). "
+                        "peer \(member.id) of \(outcome.region ?? "the group") has its vote; \(members.text). "
                         + "The files of the other peers can follow later: prodha validate --live prints the lines"
                     outcome.hasVote = true
                     return outcome
                 case false?:
                     if !hasShownLines { tell(MemberLines(members, new: (region.label, member.id))) }
                     hasShownLines = true
-                    words = status.progress(ofLearner: member.id)
+                    text = status.progress(ofLearner: member.id)
                     unknown = 0
                 case nil where unknown < Self.mostUnknown: unknown += 1
                 case nil:
@@ -57,11 +57,11 @@ extension ActRunner {
             guard clock.now < deadline, !Invocation.current.isStopped else {
                 outcome.message =
                     "peer \(member.id) is a member of \(outcome.region ?? "the group"), and gets its vote by itself once it runs and has caught up. "
-                    + "It has none yet: \(words)"
+                    + "It has none yet: \(text)"
                 outcome.hasVote = false
                 return outcome
             }
-            progress("waiting: \(words)")
+            progress("waiting: \(text)")
             Pause.until(min(deadline, clock.now + .milliseconds(Self.lookMS)), clock)
         }
     }
@@ -160,7 +160,7 @@ extension ActRunner.Run {
         outcome(
             .done,
             "peer \(printable(peer.text)) is removed from \(region?.label ?? "the group") and its process ends: disable its service "
-                + "(systemctl disable); \(members.words)",
+                + "(systemctl disable); \(members.text)",
             members.facts)
     }
 }
@@ -183,7 +183,7 @@ extension RequestMetadata {
 
 extension MembersDocument {
     /// "the group has peers 1, 2 and 3, and 2 of them are a quorum".
-    var words: String { "the group has \(peerNames(members.map(\.id))), and \(quorumSize) are a quorum" }
+    var text: String { "the group has \(peerNames(members.map(\.id))), and \(quorumSize) are a quorum" }
 
     fileprivate var facts: Tree {
         [

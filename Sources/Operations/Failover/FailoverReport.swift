@@ -24,7 +24,7 @@ public struct FailoverOutcome: Hashable, Sendable {
         /// Time slots without a block.
         public var missedSlots: Int64 { max(0, gapMS / Incident.slot - 1) }
 
-        public var words: String {
+        public var text: String {
             let by = isIndependent ? source : "\(source), which leads: no other peer was asked in time"
             return
                 "block \(last.blockNum) was the last, block \(first.blockNum) is the first and follows it; the gap is "
@@ -152,9 +152,9 @@ extension Report<FailoverOutcome> {
     }
 }
 
-extension SwitchDocument {
+extension OpenSwitch {
     /// "a planned switch from east to west, by alice@ops at 12:00:00Z (drill)".
-    public var words: String {
+    public var text: String {
         let sort =
             switch self.kind {
             case .planned: "a planned switch"
@@ -163,19 +163,19 @@ extension SwitchDocument {
             default: "a switch (\(printable(self.kind.rawValue, limit: 20)))"
             }
         let origin = self.from.isEmpty ? "" : " from \(printable(self.from, limit: 64))"
-        return "\(sort)\(origin) to \(printable(self.to, limit: 64)) \(act.words())"
+        return "\(sort)\(origin) to \(printable(self.to, limit: 64)) \(act.attribution())"
     }
 
-    var unended: String { "\(words) has not ended: prodha failover --resume goes on, --rollback undoes it" }
+    var unended: String { "\(text) has not ended: prodha failover --resume goes on, --rollback undoes it" }
 }
 
-extension GivenUpDocument {
+extension GivenUpRegion {
     /// For example "east was given up; its last known block was 123 (0000007bab12cd34), told by its peer 2; ...".
-    var words: String {
+    var text: String {
         guard !region.isEmpty else { return "which region was active was not known" }
         let name = printable(region, limit: 64)
         guard let known else { return "\(name) was given up; no block of it was known" }
-        return "\(name) was given up; its last known block was \(known.words)"
+        return "\(name) was given up; its last known block was \(known.text)"
     }
 }
 
@@ -189,7 +189,7 @@ extension GivenUpRegion.Known {
     }
 
     /// For the history: "123 (0000007bab12cd34), told by its peer 2; the region was heard last 1.2 s before".
-    var words: String {
+    var text: String {
         let id = printable(String(block.blockID.prefix(16)), limit: 16)
         let origin = source == .command ? "as \(peer) answered" : "told by \(peer); the region was heard last"
         return "\(block.blockNum) (\(id)), \(origin) \(span(ageMS.value)) before"

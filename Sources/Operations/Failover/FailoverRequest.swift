@@ -65,28 +65,15 @@ public struct FailoverRequest: Hashable, Sendable {
         }
         return nil
     }
-}
 
-/// A question that the operator must answer with a given text.
-public struct FailoverPrompt: Hashable, Sendable {
-    public var question: String
-    public var expected: String
-
-    public init(question: String, expected: String) {
-        self.question = question
-        self.expected = expected
-    }
-}
-
-extension FailoverRequest {
     /// The questions to ask before the switch begins, in order.
-    public func prompts(to region: String) -> [FailoverPrompt] {
-        let name = FailoverPrompt(
-            question: "Type the name of the region that is to take over (\(region)) to begin: ", expected: region)
+    public func prompts(to region: String) -> [ActQuestion] {
+        let name = ActQuestion(
+            text: "Type the name of the region that is to take over (\(region)) to begin: ", expected: region)
         guard purpose == .forced else { return [name] }
         return [
             name,
-            FailoverPrompt(question: "Type 'accept loss' if its blocks may be lost: ", expected: "accept loss"),
+            ActQuestion(text: "Type 'accept loss' if its blocks may be lost: ", expected: "accept loss"),
         ]
     }
 }

@@ -84,7 +84,7 @@ public final class FailoverRunner {
                 .usage, reason: "unknown_region", preflight.refusals.map(\.what).joined())
         }
         if preflight.isActiveAlready {
-            let rest = to.openSwitch.map { "; \($0.words) has not ended: prodha failover --resume ends it" } ?? ""
+            let rest = to.openSwitch.map { "; \($0.text) has not ended: prodha failover --resume ends it" } ?? ""
             return FailoverOutcome(
                 .unchanged,
                 "\(region) is active already (epoch \(to.epoch ?? 0)); nothing was done\(rest)",
@@ -140,13 +140,9 @@ public final class FailoverRunner {
                 region: region
             )
         }
-        for prompt in request.prompts(to: region) {
-            let typed = ask(prompt.question)?.filter { !$0.isNewline }
-            guard typed == prompt.expected else {
-                return FailoverOutcome(
-                    .refused, reason: "not_confirmed", "nothing was done: it was not confirmed",
-                    region: region)
-            }
+        guard request.prompts(to: region).allSatisfy({ $0.isConfirmed(by: ask($0.prompt)) }) else {
+            return FailoverOutcome(
+                .refused, reason: "not_confirmed", "nothing was done: it was not confirmed", region: region)
         }
         return nil
     }
@@ -164,18 +160,18 @@ public final class FailoverRunner {
         guard SwitchKind.known.contains(record.kind) else {
             return FailoverOutcome(
                 .failed, reason: "later_version",
-                "\(document.words) was begun by a later version; use a tool of that one")
+                "\(document.text) was begun by a later version; use a tool of that one")
         }
         if let unknown = [record.from, record.to].first(where: { name in
             !name.isEmpty && !view.regions.contains { $0.name == name }
         }) {
             return FailoverOutcome(
                 .usage, reason: "unknown_region",
-                "\(document.words) concerns \(printable(unknown)), which is not known here; give --config with a file "
+                "\(document.text) concerns \(printable(unknown)), which is not known here; give --config with a file "
                     + "that lists it")
         }
         begins()
-        tell("\(document.words): \(goal == .forward ? "going on with it" : "undoing it")")
+        tell("\(document.text): \(goal == .forward ? "going on with it" : "undoing it")")
         return carryOut(SwitchJob(record: record, regions: view.regions, goal: goal, isSeen: true))
     }
 
@@ -188,7 +184,7 @@ public final class FailoverRunner {
                 + (region.epoch.map { " (epoch \($0))" } ?? "")
         }
         let silent = view.regions.filter { $0.leaderStatus == nil }.map(\.label)
-        let words = "no switch is open; \(states.joined(separator: ", "))"
+        let text = "no switch is open; \(states.joined(separator: ", "))"
         if !silent.isEmpty {
             return FailoverOutcome(
                 .unknown, reason: "outcome_unknown",
@@ -200,9 +196,9 @@ public final class FailoverRunner {
         }
         let isAsWanted = isActive.map { $0 == (goal == .forward) } ?? true
         return isAsWanted
-            ? FailoverOutcome(.unchanged, "\(words); nothing was done", region: request.region)
+            ? FailoverOutcome(.unchanged, "\(text); nothing was done", region: request.region)
             : FailoverOutcome(
-                .refused, reason: "no_such_switch", "nothing was done: \(words)", region: request.region)
+                .refused, reason: "no_such_switch", "nothing was done: \(text)", region: request.region)
     }
 
     func carryOut(_ job: SwitchJob) -> FailoverOutcome { SwitchRun(job, by: self).run() }

@@ -40,7 +40,7 @@ public struct Preflight: Sendable {
     public private(set) var from: RegionView?
     public private(set) var to: RegionView?
     /// For a forced switch: what is known about the region that is given up.
-    public private(set) var givenUp: GivenUpDocument?
+    public private(set) var givenUp: GivenUpRegion?
     /// The target is active, and no other region is.
     public private(set) var isActiveAlready = false
 
@@ -106,7 +106,7 @@ public struct Preflight: Sendable {
         // A switch that is open in the lost region's log is closed when that region returns.
         let region = kind == .forced ? new : regions.first { $0.openSwitch != nil }
         guard let region, let running = region.openSwitch else { return }
-        let what = "\(running.words) has begun and not ended"
+        let what = "\(running.text) has begun and not ended"
         let remedy = "see it through with prodha failover --resume, or undo it with --rollback"
         if kind != .forced {
             refuse("switch_running", region, "\(what), as the log of \(region.label) has it", remedy)
@@ -144,7 +144,9 @@ public struct Preflight: Sendable {
             refuse("no_block", old, "\(old.label) has no block yet", "wait for its first block")
         }
         if let pause = old.pause {
-            warn("old_paused", old, "\(old.label) is paused \(pause.words())", "\(target) will produce nevertheless")
+            warn(
+                "old_paused", old, "\(old.label) is paused \(pause.attribution())",
+                "\(target) will produce nevertheless")
         }
         if let theirs = new.head?.blockNum, let ours = old.head?.blockNum, theirs > ours {
             refuse(
@@ -246,7 +248,7 @@ public struct Preflight: Sendable {
 
     private mutating func checkTarget(_ new: RegionView) {
         guard new.leaderStatus?.production.paused == true else { return }
-        let pause = new.pause.map { " \($0.words())" } ?? ""
+        let pause = new.pause.map { " \($0.attribution())" } ?? ""
         refuse(
             "paused", new, "\(new.label) is paused\(pause), so it would not produce",
             "prodha resume --region \(target)")

@@ -29,7 +29,7 @@ public struct Readiness: Hashable, Sendable {
     }
 
     /// "ready, last drill 12 days ago: 0.8 s", "not ready: west: peer 5's chain is 1,200 blocks behind".
-    public var words: String {
+    public var text: String {
         guard isReady else { return "not ready: " + obstacles.joined(separator: "; ") }
         let state = kind == .forced ? "ready for a forced switch" : "ready"
         guard let lastDrill, let sinceDrill else { return "\(state), never rehearsed" }

@@ -183,9 +183,9 @@ final class SwitchRun {
 
     private func outcome(of ending: Ending) -> FailoverOutcome {
         switch ending {
-        case .done(let isWitnessed, let gapMS, let words):
+        case .done(let isWitnessed, let gapMS, let text):
             let gap = gapMS.map { "; the gap is \(tenths(Double($0)))" } ?? ""
-            let evidence = reader.proof?.words ?? words + (isWitnessed ? gap : ": see prodha status")
+            let evidence = reader.proof?.text ?? text + (isWitnessed ? gap : ": see prodha status")
             let late = runner.interruptions() > 0 ? "it was too late to roll back: " : ""
             return FailoverOutcome(.done, "\(late)\(record.to) is active now; \(evidence)")
         case .rolledBack(let why):

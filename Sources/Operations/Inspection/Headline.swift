@@ -23,7 +23,7 @@ extension RegionView {
         parts += concerns.filter { !($0.hasPrefix("no block for") && first.contains($0)) }
         let disputed = disagreements.map(\.subject.text)
         if !disputed.isEmpty { parts.append("they disagree about \(enumeration(disputed))") }
-        if let readiness, !readiness.isReady { parts.append(readiness.words) }
+        if let readiness, !readiness.isReady { parts.append(readiness.text) }
         if !uncontrolled.isEmpty { parts.append("no nodeos is attached to \(peerNames(uncontrolled))") }
         return (alarms.map { "ALARM: \($0)" } + [parts.joined(separator: ", ")]).joined(separator: "; ")
     }
@@ -45,7 +45,7 @@ extension RegionView {
         case .standby where standing == .activating:
             return ("\(label) has stopped, so that another region can start", false)
         case .standby: return (isCertain ? "\(label) is standby" : "\(label) is standby, as its peers here say", false)
-        case .paused: return ("\(label) is paused \(pause?.words() ?? "by an operator")", false)
+        case .paused: return ("\(label) is paused \(pause?.attribution() ?? "by an operator")", false)
         case .waiting(.leaseWait, let rest):
             let time = rest.map { " \(span($0.value))" } ?? ""
             return ("\(cannot) yet: \(leads) and waits\(time) for an earlier lease", true)

@@ -157,10 +157,10 @@ public struct RegionView: Hashable, Sendable {
 
     public var epoch: UInt64? { authoritativeStatus?.production.epoch ?? answers.map(\.status.production.epoch).max() }
     public var activatedEpoch: UInt64? { latest?.production.activatedEpoch }
-    public var openSwitch: SwitchDocument? { latest?.production.switch }
+    public var openSwitch: OpenSwitch? { latest?.production.switch }
     public var superseded: LossDocument.Superseded? { latest?.production.superseded }
     public var lastDrill: StatusDocument.Drill? { latest?.production.lastDrill }
-    public var pause: ActDocument? { latest?.production.pause }
+    public var pause: OperatorAct? { latest?.production.pause }
     public var maintenance: [StatusDocument.Maintenance] { latest?.maintenance ?? [] }
 
     /// Nil if the answers do not decide it.
@@ -172,7 +172,7 @@ public struct RegionView: Hashable, Sendable {
     }
 
     /// Nil if the answers do not decide it.
-    public var standing: RegionStanding? {
+    public var standing: RegionActivity? {
         guard isActive != nil, let production = latest?.production else { return nil }
         return production.state ?? (production.regionActive ? .active : .standby)
     }

@@ -69,10 +69,10 @@ extension Report<RegionHistory> {
                     history.region, entry.index, entry.term, entry.epoch, entry.at, entry.event, entry.peer, entry.base,
                     entry.result, entry.outcome, entry.durationMS.map { Int64($0.value) }, entry.act?.operation,
                     entry.act?.who, entry.act?.from, entry.act?.reason,
-                ] + GivenUpDocument.tsvFields(entry.givenUp)
+                ] + GivenUpRegion.tsvFields(entry.givenUp)
             }
         }
-        return tsvTable(header + GivenUpDocument.tsvNames, rows)
+        return tsvTable(header + GivenUpRegion.tsvNames, rows)
     }
 }
 
@@ -102,7 +102,7 @@ extension HistoryEntry {
         if event == .missedSlots { return printable(outcome ?? "", limit: 512) }
         let detail = outcome.map { ": \(printable($0, limit: 512))" } ?? ""
         switch result {
-        case .done: return "done" + (givenUp.map { ": " + $0.words } ?? (event == .failover ? detail : ""))
+        case .done: return "done" + (givenUp.map { ": " + $0.text } ?? (event == .failover ? detail : ""))
         case .failed: return "failed" + detail
         default: return printable(result.rawValue, limit: 20)
         }
@@ -114,12 +114,12 @@ extension HistoryEntry {
     }
 }
 
-extension GivenUpDocument {
+extension GivenUpRegion {
     static let tsvNames = [
         "given_up", "given_up_block_num", "given_up_block_id", "given_up_told_by", "given_up_source", "given_up_age_ms",
     ]
 
-    static func tsvFields(_ region: GivenUpDocument?) -> TSVRow {
+    static func tsvFields(_ region: GivenUpRegion?) -> TSVRow {
         let known = region?.known
         let age = known.map { Int64($0.ageMS.value) }
         return [

@@ -11,7 +11,7 @@ public struct LogReport: Sendable {
     public mutating func text(_ entries: [LogEntryDocument]) -> String {
         var text = ""
         if needsHeader, report.format == .table { text = report.style.dim("   index   term  what") + "\n" }
-        if needsHeader, report.format == .tsv { text = tsvRow(Self.tsvNames + GivenUpDocument.tsvNames) }
+        if needsHeader, report.format == .tsv { text = tsvRow(Self.tsvNames + GivenUpRegion.tsvNames) }
         needsHeader = false
         for entry in entries {
             text += report.format.streamed(
@@ -45,12 +45,13 @@ extension LogEntryDocument {
         if let region {
             let base = region.base.map { ", from block \($0)" } ?? ""
             let state = printable(region.state.rawValue, limit: 20) + (region.paused ? ", paused" : "")
-            let act = region.act.map { " " + $0.words(isDated: isDated) } ?? ""
-            let givenUp = region.givenUp.map { "; " + $0.words } ?? ""
+            let act = region.act.map { " " + $0.attribution(isDated: isDated) } ?? ""
+            let givenUp = region.givenUp.map { "; " + $0.text } ?? ""
             return "region \(state) (epoch \(region.epoch))\(base)\(act)\(givenUp)"
         }
         if let operation {
-            let act = operation.act.map { " " + $0.words(isDated: isDated) } ?? (isDated ? " at \(operation.at)" : "")
+            let act =
+                operation.act.map { " " + $0.attribution(isDated: isDated) } ?? (isDated ? " at \(operation.at)" : "")
             let outcome = operation.outcome.map { ": " + printable($0) } ?? ""
             let entry = HistoryEntry(
                 index: index, term: term, epoch: 0, at: nil, event: operation.event, peer: operation.peer)
@@ -73,6 +74,6 @@ extension LogEntryDocument {
             region?.state.rawValue, region?.paused, operation?.event, operation?.peer, time, operationID, act?.who,
             act?.from,
             act?.reason, operation?.outcome,
-        ] + GivenUpDocument.tsvFields(region?.givenUp)
+        ] + GivenUpRegion.tsvFields(region?.givenUp)
     }
 }

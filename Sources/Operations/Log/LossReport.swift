@@ -19,7 +19,7 @@ public struct RegionLoss: Hashable, Sendable {
         /// The activated region.
         public var by: String
         public var entry: HistoryEntry
-        public var known: GivenUpDocument.Known? { entry.givenUp?.known }
+        public var known: GivenUpRegion.Known? { entry.givenUp?.known }
     }
 }
 
@@ -158,7 +158,7 @@ extension RegionLoss.GivenUp {
 
     fileprivate var text: String {
         let time = entry.at.map { " at \($0)" } ?? ""
-        let last = known.map { "its last known block was \($0.words)" } ?? "no block of it was known"
+        let last = known.map { "its last known block was \($0.text)" } ?? "no block of it was known"
         let base = entry.base.map { "block \($0)" } ?? "its own last block"
         let count =
             switch lost {

@@ -20,7 +20,7 @@ extension RegionView: TreeValue {
             "state": state.name, "reason": state.reason?.rawValue, "certain": isCertain,
             "active": isActive, "epoch": epoch, "standing": standing?.rawValue, "activated_epoch": activatedEpoch,
             "switch": Tree(encoding: openSwitch), "superseded": Tree(encoding: superseded),
-            "last_drill": Tree(encoding: lastDrill), "ready": readiness?.isReady, "readiness": readiness?.words,
+            "last_drill": Tree(encoding: lastDrill), "ready": readiness?.isReady, "readiness": readiness?.text,
             "heard": (heard ?? []).map(Self.document), "pause": pause.map(Self.document),
             "maintenance": maintenance.map { ["peer": $0.peer, "act": Self.document($0.act)] as Tree },
             "leader_id": leader?.id, "leader_term": leader?.term, "lease_holders": leaseHolders,
@@ -35,7 +35,7 @@ extension RegionView: TreeValue {
         ["region": heard.name, "by": heard.by, "age_ms": heard.age, "report": Tree(encoding: heard.report)]
     }
 
-    private static func document(_ act: ActDocument) -> Tree {
+    private static func document(_ act: OperatorAct) -> Tree {
         ["operation": act.operation, "who": act.who, "from": act.from, "reason": act.reason, "at": act.at]
     }
 }

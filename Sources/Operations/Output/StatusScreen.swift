@@ -24,14 +24,14 @@ public struct StatusScreen: Sendable {
             for alarm in region.alarms { lines += finding("ALARM: " + alarm, style.alarm) }
             for disagreement in region.disagreements { lines += finding(disagreement.sentence, style.yellow) }
             for peer in region.maintenance {
-                lines += bullet("peer \(peer.peer) is in maintenance, \(peer.act.words())")
+                lines += bullet("peer \(peer.peer) is in maintenance, \(peer.act.attribution())")
             }
             for concern in region.concerns { lines += finding(concern, style.yellow) }
             if let running = region.openSwitch { lines += finding(running.unended, style.yellow) }
             for notice in region.notices { lines += finding(notice, style.yellow) }
             for fact in facts(region, view) { lines += bullet(fact) }
             if let readiness = region.readiness {
-                lines += readiness.isReady ? bullet(readiness.words) : finding(readiness.words, style.yellow)
+                lines += readiness.isReady ? bullet(readiness.text) : finding(readiness.text, style.yellow)
             }
         }
         return lines
