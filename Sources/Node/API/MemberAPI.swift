@@ -34,8 +34,14 @@ extension NodeAPI {
     }
 
     private func requireCurrentVersions(except leaving: Int?) throws {
-        guard let old = node.peersWithOldVersion.first, old.value != leaving else { return }
+        let versions = node.links?.links.filter { $0.value.connectedSince != nil }.mapValues(\.wireVersion) ?? [:]
+        guard let old = Self.outdatedPeer(wireVersions: versions, except: leaving) else { return }
         throw memberRefused("peer \(old) runs a version that knows no change of members: update it first")
+    }
+
+    /// A remaining peer that would not understand a membership change.
+    static func outdatedPeer(wireVersions: [PeerID: UInt16], except leaving: Int?) -> PeerID? {
+        wireVersions.filter { $0.key.value != leaving && $0.value < LinkSettings.firstWithMembers }.keys.min()
     }
 
     private func change(_ request: MemberRequest, _ act: OperatorAct) throws -> Answer {
@@ -90,12 +96,6 @@ extension Peer {
 }
 
 extension Node {
-    /// The connected peers that would not understand a membership change, in ascending order.
-    var peersWithOldVersion: [PeerID] {
-        links?.links.filter { $0.value.connectedSince != nil && $0.value.wireVersion < LinkSettings.firstWithMembers }
-            .keys.sorted() ?? []
-    }
-
     var membersDocument: MembersDocument {
         let learners = replica.raft.members.learners
         return MembersDocument(
