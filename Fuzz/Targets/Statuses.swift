@@ -30,7 +30,7 @@ private func report(_ answer: HTTPAnswer, from target: PeerTarget) -> [PeerRepor
         target.id = status.peer.id
         let at = UTCInstant(unixMilliseconds: 1_790_000_000_000)
         let others = status.neighbours
-        check(others.count <= ClusterView.maxHearsay, "\(others.count) peers by hearsay")
+        check(others.count <= ClusterView.maxReported, "\(others.count) peers by hearsay")
         return [PeerReport(target: target, outcome: .success(PeerAnswer(status: status, at: at, roundTrip: 3)))]
             + others.map { PeerReport(target: $0, outcome: .failure(.refused)) }
     } catch {

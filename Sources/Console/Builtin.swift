@@ -94,7 +94,7 @@ extension Session {
 
     private func setOutput(_ word: String?) throws(CommandError) {
         guard let word else {
-            let format = Invocation.current.usualFormat.rawValue
+            let format = Invocation.current.defaultFormat.rawValue
             return try print(format + "\n", json: ["schema_version": 1, "output": format])
         }
         let found = OutputFormat.allCases.filter { $0.rawValue.hasPrefix(word) }

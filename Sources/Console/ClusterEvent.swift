@@ -59,7 +59,7 @@ struct ClusterEvent: Equatable, Sendable {
         }
         if let standing = new.standing, let was = old.standing, standing != was {
             let epoch = new.epoch.map { ", epoch \($0)" } ?? ""
-            add(.region, "is \(new.standingWords) now (was \(old.standingWords))\(epoch)")
+            add(.region, "is \(new.standingText) now (was \(old.standingText))\(epoch)")
         }
         if (new.pause == nil) != (old.pause == nil), new.isActive != nil, old.isActive != nil {
             add(.region, new.pause.map { "is paused \($0.attribution())" } ?? "is not paused any more")

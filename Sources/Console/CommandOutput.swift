@@ -4,7 +4,7 @@ import NIOConcurrencyHelpers
 import Operations
 
 /// Sends one command's output to the terminal and the transcript, until the operator stops the command.
-final class CommandOutput: Outlet {
+final class CommandOutput: OutputSink {
     private enum State { case open, stopped, abandoned }
 
     private let state = NIOLockedValueBox(State.open)
@@ -30,7 +30,7 @@ final class CommandOutput: Outlet {
         transcript?.note(.output, text)
     }
 
-    func tell(_ text: String) { writeError(text, while: [.open]) }
+    func writeError(_ text: String) { writeError(text, while: [.open]) }
 
     func show(_ text: String) {
         flags.withLockedValue { $0.showsProgress = text != "\r\u{1b}[K" }

@@ -74,7 +74,7 @@ extension Session {
         if let view = state.withLockedValue({ $0.view }), let target = view.region(named: region),
             let remark = view.remark(onActingOn: target)
         {
-            Invocation.current.outlet.tell("\(remark)\n")
+            Invocation.current.sink.writeError("\(remark)\n")
         }
         switch confirmation {
         case .yes(let question): try confirm(question, ask)
@@ -105,7 +105,7 @@ extension Session {
 
     private func check(_ answer: Answer, _ isExpected: (String) -> Bool) throws(CommandError) {
         if case .typed(let text) = answer, isExpected(text) { return }
-        if answer == .pasted { Invocation.current.outlet.tell("pasted text is no answer\n") }
+        if answer == .pasted { Invocation.current.sink.writeError("pasted text is no answer\n") }
         throw CommandError("nothing was done: it was not confirmed", name: "not_confirmed", exitCode: 3)
     }
 

@@ -112,7 +112,7 @@ extension Session {
         if Invocation.current.isStopped { throw .silent(exitCode: 1) }
         let connected = state.withLockedValue { $0.connected }
         let peers = ClusterView(found).regions.flatMap(\.peers)
-        let format = Invocation.current.usualFormat
+        let format = Invocation.current.defaultFormat
         if [.json, .yaml].contains(format) {
             let list = peers.map { peer -> Tree in
                 let target = peer.report.target

@@ -272,10 +272,10 @@ final class Session: Sendable {
 
     // MARK: - Output
 
-    var isJSON: Bool { Invocation.current.usualFormat == .json }
+    var isJSON: Bool { Invocation.current.defaultFormat == .json }
 
     func print(_ text: String) throws(CommandError) {
-        do { try Invocation.current.outlet.write(text) } catch { throw .silent(exitCode: 1) }
+        do { try Invocation.current.sink.write(text) } catch { throw .silent(exitCode: 1) }
     }
 
     /// Prints a text, or a document where JSON is wanted.
@@ -300,8 +300,8 @@ final class Session: Sendable {
         }
         return Invocation(
             environment: environment, terminal: terminal(1), errorTerminal: terminal(2),
-            jsonLayout: format == .json ? .oneLine : .lines, usualFormat: format, usualTimeout: options.timeout,
-            usualSource: source, outlet: output, ask: nil, isStopped: { output.isStopped },
+            jsonLayout: format == .json ? .oneLine : .lines, defaultFormat: format, defaultTimeout: options.timeout,
+            defaultSource: source, sink: output, ask: nil, isStopped: { output.isStopped },
             inspector: { (source, timeout, choice, _) throws(CommandError) in
                 try self.inspector(source, timeout: timeout, credentials: choice)
             })

@@ -25,7 +25,7 @@ extension SessionCommand {
             return code.rawValue
         } catch {
             return CommandError(Self.message(for: error), name: "failed", exitCode: Self.exitCode(for: error).rawValue)
-                .report(isJSON: Invocation.current.usualFormat == .json)
+                .report(isJSON: Invocation.current.defaultFormat == .json)
         }
     }
 }

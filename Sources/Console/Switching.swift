@@ -96,7 +96,7 @@ extension Session {
                     "the process that was to carry it out ended at once; prodha status shows the present state",
                     name: "cannot_start", exitCode: 5)
             }
-            Pause.until(.now + .milliseconds(20), ContinuousClock())
+            Pause.until(.now + .milliseconds(20))
             if Invocation.current.isStopped { return stoppedFollowing() }
         }
         return try follow(path, process: child)
@@ -133,14 +133,14 @@ extension Session {
                     "its process ended without a result; failover --resume continues the switch, history shows what was "
                         + "done", name: "outcome_unknown", exitCode: 5)
             }
-            Pause.until(.now + Self.pollInterval, ContinuousClock())
+            Pause.until(.now + Self.pollInterval)
         }
     }
 
     private func note(_ text: String) { Invocation.current.note(printable(text, limit: 2000), isJSON: isJSON) }
 
     private func stoppedFollowing() -> Int32 {
-        Invocation.current.outlet.conclude(
+        Invocation.current.sink.conclude(
             "the switch continues: attach follows it, failover --rollback undoes it while that is possible\n")
         return 0
     }
@@ -177,7 +177,7 @@ extension Session {
             let states = view.regions.map { region in
                 let epoch = region.epoch.map { " (epoch \($0))" } ?? ""
                 return "\(region.label) "
-                    + (region.isActive == nil ? "does not answer" : "is \(region.standingWords)\(epoch)")
+                    + (region.isActive == nil ? "does not answer" : "is \(region.standingText)\(epoch)")
             }.joined(separator: ", ")
             if states != last { note(states) }
             last = states
@@ -189,10 +189,10 @@ extension Session {
                 }
                 try show(
                     "attach",
-                    "\(open.text) has ended" + (result.map { ": \($0.resultWords)" } ?? "; history shows how"))
+                    "\(open.text) has ended" + (result.map { ": \($0.resultText)" } ?? "; history shows how"))
                 return 0
             }
-            Pause.until(.now + .milliseconds(500), ContinuousClock())
+            Pause.until(.now + .milliseconds(500))
         }
         return stoppedFollowing()
     }

@@ -93,7 +93,7 @@ extension Session {
             let text = copy.take()
             if request.condition?.isMet(exitCode: code, output: text, first: first ?? text) ?? false { return }
             first = first ?? text
-            Pause.until(next, ContinuousClock())
+            Pause.until(next)
         }
     }
 
@@ -115,20 +115,20 @@ extension Session {
                 try print((isJSON ? event.document(at: time).json(.oneLine) : line(for: event, at: time)) + "\n")
             }
             (last, shown) = (found, view)
-            Pause.until(next, ContinuousClock())
+            Pause.until(next)
         }
     }
 }
 
 /// Forwards all output, and keeps a copy of the result for `until`.
-private final class CopyingOutput: Outlet {
+private final class CopyingOutput: OutputSink {
     /// How much of a result is compared.
     private static let maxBytes = 1 << 20
 
-    private let base: any Outlet
+    private let base: any OutputSink
     private let copy = NIOLockedValueBox("")
 
-    init(_ base: any Outlet) { self.base = base }
+    init(_ base: any OutputSink) { self.base = base }
 
     /// What was written since the last call.
     func take() -> String { copy.withLockedValue { exchange(&$0, with: "") } }
@@ -138,7 +138,7 @@ private final class CopyingOutput: Outlet {
         try base.write(text)
     }
 
-    func tell(_ text: String) { base.tell(text) }
+    func writeError(_ text: String) { base.writeError(text) }
     func show(_ text: String) { base.show(text) }
     func conclude(_ text: String) { base.conclude(text) }
 }

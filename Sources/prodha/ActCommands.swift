@@ -91,13 +91,13 @@ struct ActOptions: ParsableArguments {
         let outcome = try body(actor, metadata) { text in
             progress.clear()
             // A result in JSON or YAML is one document.
-            if isPlain { try? invocation.outlet.write(text) } else { target.note(text) }
+            if isPlain { try? invocation.sink.write(text) } else { target.note(text) }
         }
         progress.clear()
         let line = outcome.message + "\n"
         let text = target.output.text(table: line, document: outcome.document, tsv: line)
         if Invocation.current.isStopped || isPlain && outcome.kind.exitCode != 0 {
-            Invocation.current.outlet.conclude((isPlain ? "prodha: " : "") + text)
+            Invocation.current.sink.conclude((isPlain ? "prodha: " : "") + text)
         } else {
             try target.print(text)
         }
@@ -278,6 +278,6 @@ struct HistoryCommand: ClientCommand, SessionCommand {
         let histories = try runner.histories(region: region)
         try target.print(target.report(of: RegionHistory.self).text(histories))
         if histories.contains(where: \.isDenied) { throw ExitCode.denied }
-        if histories.contains(where: { $0.teller == nil }) { throw ExitCode.unreachable }
+        if histories.contains(where: { $0.peerID == nil }) { throw ExitCode.unreachable }
     }
 }

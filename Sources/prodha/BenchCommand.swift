@@ -49,6 +49,6 @@ struct BenchCommand: ParsableCommand {
             throw ExitCode.failure
         }
         guard let text else { throw ExitCode(130) }
-        try invocation.outlet.write(text)
+        try invocation.sink.write(text)
     }
 }

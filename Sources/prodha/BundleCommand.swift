@@ -32,7 +32,7 @@ struct BundleCommand: ClientCommand, SessionCommand {
     @Option(
         help: ArgumentHelp(
             "The number of recent log entries to fetch from each peer, at most 20000.", valueName: "number"))
-    var logEntries = BundleCollector.usualLogEntries
+    var logEntries = BundleCollector.defaultLogEntries
 
     @OptionGroup var target: TargetOptions
 

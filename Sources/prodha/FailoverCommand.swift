@@ -92,7 +92,7 @@ struct FailoverCommand: ClientCommand, SessionCommand {
         let report = target.report(of: FailoverOutcome.self)
         let recorder = try recorder()
         let showsProgress = target.output == .table || Invocation.current.errorTerminal.kind != .none
-        let outlet = Invocation.current.outlet
+        let sink = Invocation.current.sink
         // The journal omits the plan, which the console has already shown.
         var hasBegun = false
         let runner = FailoverRunner(
@@ -100,19 +100,19 @@ struct FailoverCommand: ClientCommand, SessionCommand {
             interruptions: { Interruptions.count },
             tell: { text in
                 if hasBegun { recorder?.says(text) }
-                if showsProgress { outlet.tell(text + "\n") }
+                if showsProgress { sink.writeError(text + "\n") }
             },
             ask: Invocation.current.ask,
             begins: {
                 hasBegun = true
-                Interruptions.catchThem()
+                Interruptions.startCounting()
             })
         let outcome = runner.run(request)
         if hasBegun { Interruptions.release() }
         recorder?.ended(outcome)
         try target.print(report.text(outcome))
         if outcome.kind.exitCode != 0, target.output == .table {
-            Invocation.current.outlet.tell("prodha: \(outcome.message)\n")
+            Invocation.current.sink.writeError("prodha: \(outcome.message)\n")
         }
         throw ExitCode(outcome.kind.exitCode)
     }

@@ -123,7 +123,7 @@ struct LogCommand: ClientCommand, SessionCommand {
         var last: UInt64?
         do {
             guard let kept = try log.bounds() else {
-                Invocation.current.outlet.tell("prodha: \(directory) holds no entries\n")
+                Invocation.current.sink.writeError("prodha: \(directory) holds no entries\n")
                 return
             }
             var first = max(from ?? kept.lowerBound, kept.lowerBound)
@@ -131,7 +131,7 @@ struct LogCommand: ClientCommand, SessionCommand {
             let most = limit ?? (from == nil ? Self.tail : .max)
             if from == nil, end >= most { first = max(first, end - most + 1) }
             if log.commitIndex < end {
-                Invocation.current.outlet.tell(
+                Invocation.current.sink.writeError(
                     "prodha: what is known here to be committed ends at \(log.commitIndex)\n")
             }
             guard first <= end else { return }

@@ -28,7 +28,7 @@ struct Prodha: ParsableCommand {
     static func main() {
         let arguments = ProgramArguments.read() ?? Array(CommandLine.arguments.dropFirst())
         if let word = arguments.first, let mistake = unknownCommand(word) {
-            Invocation.current.outlet.tell("prodha: \(mistake)\n")
+            Invocation.current.sink.writeError("prodha: \(mistake)\n")
             exit(withError: ExitCode.usage)
         }
         main(arguments)

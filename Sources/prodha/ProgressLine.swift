@@ -5,18 +5,18 @@ import Operations
 /// without escape sequences gets one line per message.
 struct ProgressLine {
     private let terminal = Invocation.current.errorTerminal
-    private let outlet = Invocation.current.outlet
+    private let sink = Invocation.current.sink
 
     func show(_ text: String) {
         switch terminal.kind {
         case .none: return
-        case .dumb: outlet.show("... \(text)\n")
+        case .dumb: sink.show("... \(text)\n")
         // A line that wraps could not be erased.
-        case .full: outlet.show("\r\u{1b}[K" + "... \(text)".prefix((terminal.size?.columns ?? 80) - 1))
+        case .full: sink.show("\r\u{1b}[K" + "... \(text)".prefix((terminal.size?.columns ?? 80) - 1))
         }
     }
 
     func clear() {
-        if terminal.kind == .full { outlet.show("\r\u{1b}[K") }
+        if terminal.kind == .full { sink.show("\r\u{1b}[K") }
     }
 }

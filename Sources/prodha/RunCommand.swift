@@ -56,7 +56,7 @@ struct RunCommand: ParsableCommand {
         let result = ConfigurationLoader.load(
             file: file, overrides: .init(selfID: selfID, dataDirectory: dataDir),
             environment: Invocation.current.environment, tlsCheck: TLSFilesCheck.check)
-        for finding in result.diagnostics { Invocation.current.outlet.tell("\(finding)\n") }
+        for finding in result.diagnostics { Invocation.current.sink.writeError("\(finding)\n") }
         return result.configuration
     }
 }

@@ -70,7 +70,7 @@ struct SetupCommand: Command {
             )
         }
         let setup = Setup(plan, nodeosFiles: nodeosConfig)
-        for finding in setup.findings { invocation.outlet.tell("\(finding)\n") }
+        for finding in setup.findings { invocation.sink.writeError("\(finding)\n") }
         guard setup.isUsable else { throw ExitCode.badConfiguration }
         try invocation.print(setup.text, isJSON: false)
         guard !dryRun else { return }
@@ -78,7 +78,7 @@ struct SetupCommand: Command {
             guard let answer = ask("\nMake the folder \(directory) with this? [y/N] "),
                 ["y", "yes"].contains(answer.lowercased())
             else {
-                invocation.outlet.tell("prodha: nothing was written\n")
+                invocation.sink.writeError("prodha: nothing was written\n")
                 throw ExitCode.failure
             }
         }
@@ -127,7 +127,7 @@ struct CertificateCommand: Command {
     var directory = SetupFolder.usualPath
 
     @Option(help: ArgumentHelp("The validity in days, at most 3650.", valueName: "days"))
-    var days = CertificateAuthority.usualDaysOfPeers
+    var days = CertificateAuthority.defaultPeerDays
 
     func validate() throws {
         guard (1...3650).contains(days) else { throw ValidationError("--days \(days) is not from 1 to 3650") }
@@ -137,6 +137,6 @@ struct CertificateCommand: Command {
     func execute() throws {
         let invocation = Invocation.current
         let archive = try SetupFolder(directory).renew(peer, days: days)
-        try? invocation.outlet.write(SetupFolder.renewalSteps(peer, archive))
+        try? invocation.sink.write(SetupFolder.renewalSteps(peer, archive))
     }
 }

@@ -59,7 +59,7 @@ struct StatusCommand: ClientCommand, SessionCommand {
             } else {
                 try target.print(report.streamedText(view))
             }
-            Pause.until(next, clock)
+            Pause.until(next)
         }
     }
 }

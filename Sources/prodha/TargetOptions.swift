@@ -21,19 +21,19 @@ struct TargetOptions: ParsableArguments {
     @OptionGroup var credentials: CredentialOptions
 
     @Option(help: ArgumentHelp("The timeout for each peer: 2, 2s or 500ms, up to 300s.", valueName: "time"))
-    var timeout = Timeout(Invocation.current.usualTimeout)
+    var timeout = Timeout(Invocation.current.defaultTimeout)
 
     @Option(
         name: .shortAndLong,
         help: ArgumentHelp("How to print the result; with json, errors are JSON too.", valueName: "format"))
-    var output = Invocation.current.usualFormat
+    var output = Invocation.current.defaultFormat
 
     @Flag(help: "No colours. (environment: NO_COLOR)")
     var noColor = false
 
     /// The peers to call.
     func source() throws(CommandError) -> PeerSource {
-        if config == nil, peer == nil, let source = Invocation.current.usualSource { return source }
+        if config == nil, peer == nil, let source = Invocation.current.defaultSource { return source }
         return try TargetChoice(config: config, peer: peer).source(environment: Invocation.current.environment)
     }
 
@@ -60,7 +60,7 @@ extension Invocation {
     /// Prints a result. A write error fails the command, silently in the case of a broken pipe.
     func print(_ text: String, isJSON: Bool) throws {
         do throws(StandardOutput.Closed) {
-            try outlet.write(text)
+            try sink.write(text)
         } catch {
             if !error.isBrokenPipe {
                 fail("output_failed", "\(error)", exitCode: 1, isJSON: isJSON)

@@ -53,12 +53,12 @@ struct ValidateCommand: Command, SessionCommand {
 
     @Option(
         help: ArgumentHelp("With --live, the timeout for each peer: 2, 2s or 500ms, up to 300s.", valueName: "time"))
-    var timeout = Timeout(Invocation.current.usualTimeout)
+    var timeout = Timeout(Invocation.current.defaultTimeout)
 
     @OptionGroup var credentials: CredentialOptions
 
     @Option(name: .shortAndLong, help: ArgumentHelp("How to print the findings.", valueName: "format"))
-    var output = ListFormat(rawValue: Invocation.current.usualFormat.rawValue) ?? .table
+    var output = ListFormat(rawValue: Invocation.current.defaultFormat.rawValue) ?? .table
 
     enum ListFormat: String, ExpressibleByArgument, CaseIterable { case table, json }
 
@@ -164,7 +164,7 @@ struct ValidateCommand: Command, SessionCommand {
         if check.findings.isEmpty, check.outdated.isEmpty {
             try print("\(check.region): what runs is what the file says")
         }
-        if let timings = check.timings, !timings.isPressing { try print("\(check.region): \(timings.words)") }
+        if let timings = check.timings, !timings.isUrgent { try print("\(check.region): \(timings.text)") }
     }
 
     private func show(_ findings: [Diagnostic], _ checks: [LiveCheck]) throws {

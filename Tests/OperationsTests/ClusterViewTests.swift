@@ -256,7 +256,7 @@ import Testing
         let view = view([
             extreme.report, PeerFixture(id: 0, commit: 0, quorum: .min, uptime: 1e15).report, missing(.min),
         ])
-        #expect(view.regions[0].total <= 3 + ClusterView.maxHearsay)
+        #expect(view.regions[0].total <= 3 + ClusterView.maxReported)
         for format in OutputFormat.allCases {
             #expect(!Report<ClusterView>(format: format, width: 60).text(view).isEmpty)
         }

@@ -180,7 +180,7 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
 
     @Test func theBlocksThatOnlyOneRegionHasAreListedWithTheirTransactions() async throws {
         let found = try await losses(loss(2, truncated: false), Array("no".utf8))
-        #expect(found.map(\.teller) == [1])
+        #expect(found.map(\.peerID) == [1])
         let text = Report<RegionLoss>(format: .table, width: 100).text(found)
         #expect(
             text.hasPrefix(
@@ -200,9 +200,9 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
 
     @Test func aPeerWithAShorterLogIsNotTheLastWord() async throws {
         let found = try await losses(loss(1, truncated: true), loss(3, truncated: false))
-        #expect(found[0].teller == 2 && found[0].document?.blocks.count == 3)
+        #expect(found[0].peerID == 2 && found[0].document?.blocks.count == 3)
         let cut = try await losses(loss(2, truncated: true), loss(1, truncated: true))
-        #expect(cut[0].teller == 1)
+        #expect(cut[0].peerID == 1)
         #expect(
             Report<RegionLoss>(format: .table, width: 300).text(cut).contains("at least 2 blocks with 2 transactions"))
     }
@@ -212,7 +212,7 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
         var unknown = try LossDocument(json: loss(3, truncated: false))
         unknown.forkKnown = false
         let found = try await losses(unknown.json(), loss(2, truncated: false))
-        #expect(found[0].teller == 2, "who knows is believed")
+        #expect(found[0].peerID == 2, "who knows is believed")
         let none = LossDocument(
             region: "east", superseded: .init(by: "west", epoch: 1_000_000), forkKnown: false)
         for (told, words) in [(unknown, "up to 3 blocks"), (none, "up to 0 blocks")] {

@@ -231,13 +231,10 @@ private enum Scene: String, CaseIterable {
     }
 
     @Test func yamlQuotesWhatAReaderCouldMistake() {
-        let tree = Tree.map([
-            .init("a", .string("yes")), .init("b", .string("1")), .init("c", .string("a: b")), .init("d", .string("")),
-            .init("e", .string("x\ny\u{1}\"\\")), .init("f", .string("plain_word-1")), .init("g", .list([])),
-            .init(
-                "h", .list([.list([.integer(1), .null]), .map([.init("k", .bool(true)), .init("l", .number(0.5))])])),
-            .init("null", .string("-")),
-        ])
+        let tree: Tree = [
+            "a": "yes", "b": "1", "c": "a: b", "d": "", "e": "x\ny\u{1}\"\\", "f": "plain_word-1", "g": Tree.list([]),
+            "h": Tree.list([.list([.integer(1), .null]), ["k": true, "l": Tree.number(0.5)]]), "null": "-",
+        ]
         #expect(
             tree.yaml() == """
                 a: "yes"
@@ -316,7 +313,7 @@ private enum Scene: String, CaseIterable {
     private var histories: [RegionHistory] {
         [
             RegionHistory(
-                region: "east", teller: 2,
+                region: "east", peerID: 2,
                 entries: [
                     .init(index: 2, term: 1, epoch: 1, at: time(0), event: .active, base: 412_345_678),
                     .init(index: 3, term: 1, epoch: 1, at: time(1), event: .leads, peer: 2),
@@ -331,9 +328,9 @@ private enum Scene: String, CaseIterable {
                         index: 130, term: 1, epoch: 2, at: time(70), event: .maintenanceOn, peer: 1,
                         act: act("maintenance-1", 70, "")),
                 ], note: "as peer 2 has it, which does not lead: what is newest may be missing"),
-            RegionHistory(region: "west", teller: nil, entries: [], note: "west is unreachable"),
+            RegionHistory(region: "west", peerID: nil, entries: [], note: "west is unreachable"),
             RegionHistory(
-                region: "north", teller: 1,
+                region: "north", peerID: 1,
                 entries: [
                     .init(
                         index: 7, term: 1, epoch: 1_000_000, at: time(90), event: .active, base: 1030,

@@ -110,7 +110,7 @@ extension ActRunner {
                     return max(0, time / Incident.slot - 1)
                 }
             }
-            Pause.until(clock.now + .milliseconds(Self.pauseMS), clock)
+            Pause.until(clock.now + .milliseconds(Self.pauseMS))
         } while clock.now < deadline && !Invocation.current.isStopped
         return nil
     }

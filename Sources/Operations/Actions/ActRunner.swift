@@ -56,7 +56,7 @@ public final class ActRunner: Sendable {
             progress(
                 run.mayBeApplied ? "finding out whether it was done" : "waiting: \(run.obstacle?.text ?? view.headline)"
             )
-            Pause.until(clock.now + .milliseconds(Self.pauseMS), clock)
+            Pause.until(clock.now + .milliseconds(Self.pauseMS))
         }
     }
 
@@ -117,7 +117,7 @@ public final class ActRunner: Sendable {
             if view.isDenied {
                 return outcome(
                     .denied, reason: "unauthorized",
-                    "nothing was done: \(view.headline); \(CredentialChoice.whatIsShown)")
+                    "nothing was done: \(view.headline); \(CredentialChoice.hint)")
             }
             if region == nil || region?.verdict == .unreachable {
                 return outcome(.unreachable, reason: "unreachable", "nothing was done: \(view.headline)")
@@ -191,7 +191,7 @@ public final class ActRunner: Sendable {
         guard !run.mayBeApplied, run.waits < TurnWait.most, let wait = TurnWait(region) else { return false }
         run.waits += 1
         progress(wait.text)
-        Pause.until(clock.now + .milliseconds(wait.milliseconds), clock)
+        Pause.until(clock.now + .milliseconds(wait.milliseconds))
         run.deadline = clock.now + .milliseconds(patienceMS)
         return true
     }
@@ -283,7 +283,7 @@ public final class ActRunner: Sendable {
             case ErrorKind.unauthorized.name, ErrorKind.forbidden.name:
                 return run.end(
                     .denied, reason: error.error.name,
-                    "\(target.name): \(printable(error.message, limit: 400)); \(CredentialChoice.whatIsShown)")
+                    "\(target.name): \(printable(error.message, limit: 400)); \(CredentialChoice.hint)")
             case ErrorKind.transferFailed.name:
                 return run.end(.failed, reason: error.error.name, printable(error.message, limit: 400))
             default:

@@ -62,7 +62,7 @@ extension ActRunner {
                 return outcome
             }
             progress("waiting: \(text)")
-            Pause.until(min(deadline, clock.now + .milliseconds(Self.lookMS)), clock)
+            Pause.until(min(deadline, clock.now + .milliseconds(Self.lookMS)))
         }
     }
 
@@ -167,7 +167,7 @@ extension ActRunner.Run {
 
 extension ActOutcome {
     fileprivate var hasVote: Bool {
-        get { facts.fields.contains(.init("voter", .bool(true))) }
+        get { facts.fields.contains(.init(key: "voter", value: .bool(true))) }
         set { facts = facts.updated(with: ["voter": newValue]) }
     }
 }

@@ -9,7 +9,7 @@ public struct RegionMembers: Sendable {
 
     public init(_ region: RegionView) {
         self.region = region
-        members = region.tellers.first?.status.map { MembersDocument($0) }
+        members = region.respondents.first?.status.map { MembersDocument($0) }
     }
 }
 

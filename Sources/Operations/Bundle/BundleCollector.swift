@@ -9,7 +9,7 @@ public struct BundleCollector: Sendable {
     /// The possible numbers of log entries from each peer.
     public static let logEntries = 1...20_000
     /// Half an hour of blocks.
-    public static let usualLogEntries = 3600
+    public static let defaultLogEntries = 3600
     /// The deepest nesting of a configuration. Each level is indented further, so a few bytes could become very many.
     private static let maxDepth = 16
 
@@ -22,7 +22,7 @@ public struct BundleCollector: Sendable {
 
     /// - Parameter logEntries: from each peer.
     public init(
-        _ inspector: Inspector, logEntries: Int = usualLogEntries, toolVersion: String,
+        _ inspector: Inspector, logEntries: Int = defaultLogEntries, toolVersion: String,
         limits: SupportBundle.Limits = .usual, progress: @escaping @Sendable (String) -> Void = { _ in }
     ) {
         self.inspector = inspector
@@ -136,7 +136,7 @@ public struct BundleCollector: Sendable {
             let events = region.collectEvents(notes: &notes) {
                 try EventsDocument(json: answers[$0]?.body(.events) ?? []).scrubbed(scrubber)
             }
-            let log = region.tellers.compactMap { answers[$0.report.target]?.log.entries }.first { !$0.isEmpty }
+            let log = region.respondents.compactMap { answers[$0.report.target]?.log.entries }.first { !$0.isEmpty }
             let incident = Incident(region: region.name, events: events, log: log ?? [], notes: notes)
             bundle.add(
                 "\(folder)/incident.txt", "\(region.label): the timeline of log --incident",

@@ -15,9 +15,9 @@ extension Tree {
             return .map(
                 fields.map { field in
                     if case .string = field.value, Scrubber.isSecret(field.key) {
-                        return Field(field.key, .string(Scrubber.mark))
+                        return Field(key: field.key, value: .string(Scrubber.mark))
                     }
-                    return Field(scrubber.scrubbed(field.key), field.value.scrubbed(scrubber))
+                    return Field(key: scrubber.scrubbed(field.key), value: field.value.scrubbed(scrubber))
                 })
         }
     }

@@ -67,7 +67,7 @@ public struct FailoverOutcome: Hashable, Sendable {
     static func tokenRefused(_ why: String) -> FailoverOutcome {
         FailoverOutcome(
             .denied, reason: "unauthorized",
-            "nothing was done: the token was refused: \(why); \(CredentialChoice.whatIsShown)")
+            "nothing was done: the token was refused: \(why); \(CredentialChoice.hint)")
     }
 }
 

@@ -49,7 +49,7 @@ public final class FailoverRunner {
         if view.isDenied {
             return FailoverOutcome(
                 .denied, reason: "unauthorized",
-                "nothing was done: \(view.headline); \(CredentialChoice.whatIsShown)")
+                "nothing was done: \(view.headline); \(CredentialChoice.hint)")
         }
         if view.verdict == .unreachable {
             return FailoverOutcome(
@@ -180,7 +180,7 @@ public final class FailoverRunner {
     {
         let states = view.regions.map { region in
             guard region.isActive != nil else { return "how \(region.label) stands is not known" }
-            return "\(region.label) is \(region.standingWords)"
+            return "\(region.label) is \(region.standingText)"
                 + (region.epoch.map { " (epoch \($0))" } ?? "")
         }
         let silent = view.regions.filter { $0.leaderStatus == nil }.map(\.label)

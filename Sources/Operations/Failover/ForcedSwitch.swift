@@ -113,7 +113,7 @@ extension FailoverRunner {
         let own = new.head?.blockNum ?? 0
         // If the old region still supplies its last block, nothing is lost.
         if let head = old.head, head.blockNum > own, let found = group(old).block(head) { return found }
-        for (head, peer) in new.held(of: old.label).prefix(ClusterView.maxHearsay) where head.blockNum > own {
+        for (head, peer) in new.held(of: old.label).prefix(ClusterView.maxReported) where head.blockNum > own {
             guard let target = new.target(of: peer) else { continue }
             if let found = group(new).block(head, from: [target]) { return found }
             tell("\(target.name) of \(new.label) no longer gives block \(head.blockNum)")

@@ -368,7 +368,7 @@ public struct Preflight: Sendable {
         }
         if let clocks = ClockSpread(answers), clocks.apart > LiveCheck.maxClockOffset {
             let severity: Severity = clocks.apart > Self.maxClockOffset ? .refusal : .warning
-            add(severity, "clocks_differ", nil, clocks.words, "synchronize their clocks")
+            add(severity, "clocks_differ", nil, clocks.text, "synchronize their clocks")
         }
         for region in others where region.name != from?.label && region.up == 0 {
             warn(

@@ -5,12 +5,6 @@ import API
 // What a switch needs to know about a region, derived from the statuses of its own peers and of other regions.
 
 extension RegionView {
-    /// The leader's own status.
-    var leaderStatus: StatusDocument? {
-        guard let leader, leader.isSelfDeclared else { return nil }
-        return peers.first { $0.id == leader.id }?.status
-    }
-
     /// The highest block that is known to be committed.
     var head: BlockReference? {
         peers.compactMap(\.status?.production.head).max { $0.blockNum < $1.blockNum }?.reference
@@ -31,9 +25,6 @@ extension RegionView {
     func isHeard(by other: RegionView) -> Bool {
         other.heard?.contains { $0.name == name && $0.age.map { $0 <= Preflight.recentlyHeard } ?? false } ?? false
     }
-
-    /// True if no peer gave a status, and at least one rejected the token.
-    var isDenied: Bool { up == 0 && peers.contains { $0.report.failure?.isDenial == true } }
 
     /// The region's highest known block, according to its own peers or to what others have `heard` from it.
     func lastKnown(_ heard: [HeardRegion]) -> GivenUpRegion.Known? {
@@ -62,7 +53,7 @@ extension RegionView {
     /// The other regions as each of its peers heard them.
     var heardEverywhere: [HeardRegion] {
         peers.compactMap(\.status).flatMap { status in
-            (status.regions ?? []).prefix(ClusterView.maxHearsay).map { other in
+            (status.regions ?? []).prefix(ClusterView.maxReported).map { other in
                 HeardRegion(other, by: status.peer.id)
             }
         }

@@ -13,7 +13,7 @@ struct Timing {
         let start = clock.now
         return Timing(
             now: { Int64(Milliseconds(clock.now - start).value) },
-            pause: { Pause.until(clock.now + .milliseconds($0), clock) })
+            pause: { Pause.until(clock.now + .milliseconds($0)) })
     }
 }
 

@@ -18,7 +18,7 @@ public struct ClusterView: Hashable, Sendable {
     public static let recentContact = Milliseconds(2_000)
 
     /// The maximum number of peers or regions that are taken from another peer's status.
-    public static let maxHearsay = 64
+    public static let maxReported = 64
 
     public enum Verdict: String, Hashable, Sendable {
         /// Every peer answered, and none has a problem.

@@ -51,8 +51,8 @@ public struct LiveCheck: Hashable, Sendable {
         }
         for answer in answers { compare(answer, directory, configuration) }
         timings = TimingAdvice(answers.map(\.status))
-        if let timings, timings.isPressing {
-            add(.warning, nil, timings.words, "write them into every file, and restart the peers one after the other")
+        if let timings, timings.isUrgent {
+            add(.warning, nil, timings.text, "write them into every file, and restart the peers one after the other")
         }
         compareVersions(answers)
         compareClocks(answers)
@@ -113,7 +113,7 @@ public struct LiveCheck: Hashable, Sendable {
     private mutating func compareClocks(_ answers: [PeerAnswer]) {
         guard let clocks = ClockSpread(answers.map { ("peer \($0.id)", $0) }), clocks.apart > Self.maxClockOffset
         else { return }
-        add(.warning, nil, clocks.words, "synchronize their clocks")
+        add(.warning, nil, clocks.text, "synchronize their clocks")
     }
 
     private mutating func compareState(_ answers: [PeerAnswer], _ configuration: Configuration?) {
@@ -144,7 +144,7 @@ public struct LiveCheck: Hashable, Sendable {
 struct ClockSpread {
     /// A lower bound in milliseconds: the uncertainty of both round trips is subtracted.
     let apart: Double
-    let words: String
+    let text: String
 
     /// Returns nil if no peer reports its time.
     init?(_ answers: [(name: String, answer: PeerAnswer)]) {
@@ -154,6 +154,6 @@ struct ClockSpread {
         .sorted { $0.offset < $1.offset }
         guard let first = offsets.first, let last = offsets.last else { return nil }
         apart = last.offset - first.offset - first.uncertainty - last.uncertainty
-        words = "the clock of \(last.name) is \(span(last.offset - first.offset)) ahead of that of \(first.name)"
+        text = "the clock of \(last.name) is \(span(last.offset - first.offset)) ahead of that of \(first.name)"
     }
 }

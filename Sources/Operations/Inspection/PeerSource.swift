@@ -118,7 +118,7 @@ extension PeerDirectory {
 extension StatusDocument {
     /// The other members of this peer's group.
     public var neighbours: [PeerTarget] {
-        peers.prefix(ClusterView.maxHearsay).map { other in
+        peers.prefix(ClusterView.maxReported).map { other in
             let api = other.api.flatMap { try? ServiceURL(parsing: $0) }
             return PeerTarget(region: peer.region, id: other.id, api: api, origin: .derived)
         }

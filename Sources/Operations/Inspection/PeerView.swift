@@ -12,7 +12,7 @@ public struct PeerView: Hashable, Sendable {
         var from: Int
 
         /// "follower, term 7, commit 120, head 1034, no_quorum".
-        var words: String {
+        var text: String {
             let head = status.production.head.map { ", head \($0.blockNum)" } ?? ""
             let produces = status.production.canProduce ? "may produce" : status.produceText
             return printable(status.raft.role.rawValue, limit: 16)

@@ -69,7 +69,7 @@ public struct RegionView: Hashable, Sendable {
         // Every member is listed, even if it was not asked.
         let members = changedMembers?.members.map(\.id) ?? answers.flatMap(\.members)
         let unlisted = Set(members).subtracting(reports.compactMap(\.target.id)).sorted()
-        let unasked = unlisted.prefix(ClusterView.maxHearsay).map { id in
+        let unasked = unlisted.prefix(ClusterView.maxReported).map { id in
             let target = PeerTarget(region: name, id: id, api: nil, origin: .derived)
             return PeerReport(target: target, outcome: .failure(.notListed))
         }
@@ -82,6 +82,8 @@ public struct RegionView: Hashable, Sendable {
     public var up: Int { answers.count }
     public var total: Int { peers.count }
     public var quorum: Int? { answers.map(\.status.raft.quorumSize).mostFrequent ?? quorumInFile }
+    /// No peer returned a status, and at least one rejected the token.
+    var isDenied: Bool { up == 0 && peers.contains { $0.report.failure?.isDenial == true } }
     var hasQuorum: Bool { quorum.map { up >= $0 } ?? false }
     public var leaseHolders: [Int] { answers.filter(\.status.raft.lease.held).map(\.id) }
     /// The peers that report that they may produce.
@@ -106,7 +108,7 @@ public struct RegionView: Hashable, Sendable {
     }
 
     /// The leader's own status, if it confirms that it leads.
-    private var authoritativeStatus: StatusDocument? {
+    var leaderStatus: StatusDocument? {
         guard let leader, leader.isSelfDeclared else { return nil }
         return answers.first { $0.id == leader.id }?.status
     }
@@ -131,7 +133,7 @@ public struct RegionView: Hashable, Sendable {
     }
 
     /// The peers that answered: the leader first, then by descending commit index.
-    var tellers: [PeerView] {
+    var respondents: [PeerView] {
         func rank(_ peer: PeerView) -> (Int, UInt64) { (peer.isLeader ? 1 : 0, peer.status?.raft.commitIndex ?? 0) }
         return peers.filter { $0.status != nil }.sorted { rank($0) > rank($1) }
     }
@@ -152,10 +154,10 @@ public struct RegionView: Hashable, Sendable {
 
     /// The status of the leader, or else of the peer that has applied the most entries.
     private var latest: StatusDocument? {
-        authoritativeStatus ?? answers.map(\.status).max { $0.raft.appliedIndex < $1.raft.appliedIndex }
+        leaderStatus ?? answers.map(\.status).max { $0.raft.appliedIndex < $1.raft.appliedIndex }
     }
 
-    public var epoch: UInt64? { authoritativeStatus?.production.epoch ?? answers.map(\.status.production.epoch).max() }
+    public var epoch: UInt64? { leaderStatus?.production.epoch ?? answers.map(\.status.production.epoch).max() }
     public var activatedEpoch: UInt64? { latest?.production.activatedEpoch }
     public var openSwitch: OpenSwitch? { latest?.production.switch }
     public var superseded: LossDocument.Superseded? { latest?.production.superseded }
@@ -166,7 +168,7 @@ public struct RegionView: Hashable, Sendable {
     /// Nil if the answers do not decide it.
     public var isActive: Bool? {
         if !producers.isEmpty { return true }
-        if let authoritativeStatus { return authoritativeStatus.production.regionActive }
+        if let leaderStatus { return leaderStatus.production.regionActive }
         guard isCertain || leader != nil else { return nil }
         return followers.contains(where: \.status.production.regionActive)
     }
@@ -181,7 +183,7 @@ public struct RegionView: Hashable, Sendable {
     public var heard: [HeardRegion]? {
         guard answers.contains(where: { $0.status.regions != nil }) else { return nil }
         let all = answers.flatMap { answer in
-            (answer.status.regions ?? []).prefix(ClusterView.maxHearsay).map { HeardRegion($0, by: answer.id) }
+            (answer.status.regions ?? []).prefix(ClusterView.maxReported).map { HeardRegion($0, by: answer.id) }
         }
         return all.grouped(by: \.name).compactMap { _, reports in
             reports.min { $0.age?.value ?? .infinity < $1.age?.value ?? .infinity }
@@ -194,7 +196,7 @@ public struct RegionView: Hashable, Sendable {
         if answers.isEmpty { return .unreachable }
         if producers.count > 1 { return .severalMayProduce(producers) }
         if let producer = producers.first { return .producing(producer) }
-        if let authoritativeStatus { return Self.state(of: authoritativeStatus) }
+        if let leaderStatus { return Self.state(of: leaderStatus) }
         let states = followers.map(\.status.production)
         if leader != nil || isCertain || hasQuorum, !states.isEmpty {
             if states.allSatisfy({ !$0.regionActive && $0.epoch > 0 }) { return .standby }

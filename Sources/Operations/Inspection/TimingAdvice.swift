@@ -24,9 +24,9 @@ public struct TimingAdvice: Hashable, Sendable {
     }
 
     /// The lease is shorter than two round trips, so that a late answer ends it.
-    public var isPressing: Bool { configuredExpiry.value < roundTrip.value * 2 }
+    public var isUrgent: Bool { configuredExpiry.value < roundTrip.value * 2 }
 
-    public var words: String {
+    public var text: String {
         "a round trip to a quorum takes \(span(roundTrip.value)); leadership_expiry_ms \(Int(leadershipExpiry.value)) and "
             + "election_timeout_lower_bound_ms \(Int(electionLower.value)) fit"
     }

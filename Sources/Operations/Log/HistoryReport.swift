@@ -5,14 +5,14 @@ import API
 public struct RegionHistory: TreeValue, Hashable, Sendable {
     public var region: String?
     /// The id of the peer that supplied it.
-    public var teller: Int?
+    public var peerID: Int?
     public var entries: [HistoryEntry]
     /// Why the history is missing or may be incomplete.
     public var note: String?
     /// The peers rejected the token.
     public var isDenied = false
 
-    public var document: Tree { ["name": region, "told_by": teller, "note": note, "entries": Tree(encoding: entries)] }
+    public var document: Tree { ["name": region, "told_by": peerID, "note": note, "entries": Tree(encoding: entries)] }
 }
 
 extension ActRunner {
@@ -20,15 +20,15 @@ extension ActRunner {
     public func histories(region regionName: String?) throws(CommandError) -> [RegionHistory] {
         let view = ClusterView(inspector.inspectAndWait())
         return try view.regions(named: regionName).map { region in
-            for teller in region.tellers {
-                guard let history = history(of: teller) else { continue }
+            for peer in region.respondents {
+                guard let history = history(of: peer) else { continue }
                 let note =
-                    teller.isLeader
-                    ? nil : "as \(teller.name) has it, which does not lead: what is newest may be missing"
-                return RegionHistory(region: region.name, teller: teller.id, entries: history.all, note: note)
+                    peer.isLeader
+                    ? nil : "as \(peer.name) has it, which does not lead: what is newest may be missing"
+                return RegionHistory(region: region.name, peerID: peer.id, entries: history.all, note: note)
             }
             return RegionHistory(
-                region: region.name, teller: nil, entries: [], note: region.headline, isDenied: view.isDenied)
+                region: region.name, peerID: nil, entries: [], note: region.headline, isDenied: view.isDenied)
         }
     }
 }
@@ -50,7 +50,7 @@ extension Report<RegionHistory> {
             rows: history.entries.map { entry in
                 [
                     entry.at?.description ?? "-", String(entry.term), String(entry.epoch), entry.what,
-                    entry.resultWords, entry.durationMS.map { span($0.value) } ?? "", entry.requester,
+                    entry.resultText, entry.durationMS.map { span($0.value) } ?? "", entry.requester,
                     printable(entry.act?.reason ?? ""),
                 ]
             }, width: width)
@@ -98,7 +98,7 @@ extension HistoryEntry {
         }
     }
 
-    public var resultWords: String {
+    public var resultText: String {
         if event == .missedSlots { return printable(outcome ?? "", limit: 512) }
         let detail = outcome.map { ": \(printable($0, limit: 512))" } ?? ""
         switch result {

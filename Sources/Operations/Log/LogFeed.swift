@@ -29,7 +29,6 @@ public final class LogFeed: Sendable {
     private static let pauseMS = 200
 
     private let inspector: Inspector
-    private let clock = ContinuousClock()
 
     public init(_ inspector: Inspector) { self.inspector = inspector }
 
@@ -76,7 +75,7 @@ public final class LogFeed: Sendable {
             if let to = range.to, let next, next > to { return }
             if page.entries.isEmpty || (next ?? 0) > page.commitIndex {
                 guard follows else { return }
-                Pause.until(clock.now + .milliseconds(Self.pauseMS), clock)
+                Pause.until(.now + .milliseconds(Self.pauseMS))
             }
         }
     }
@@ -85,7 +84,7 @@ public final class LogFeed: Sendable {
     private func choose(_ region: String?, _ peer: PeerName?, _ range: LogRange) throws -> (PeerTarget, LogDocument) {
         let view = ClusterView(inspector.inspectAndWait())
         guard let region = view.region(named: region) else { throw view.unknown(region ?? "") }
-        var candidates = region.tellers
+        var candidates = region.respondents
         if let peer {
             guard let id = region.peer(named: peer), let found = region.peers.first(where: { $0.id == id }) else {
                 throw CommandError(
@@ -113,7 +112,7 @@ public final class LogFeed: Sendable {
             do {
                 return try choose(region, peer, LogRange(limit: 1)).0
             } catch let error as CommandError where error.name == "unreachable" {
-                Pause.until(clock.now + .milliseconds(Self.pauseMS), clock)
+                Pause.until(.now + .milliseconds(Self.pauseMS))
             }
         }
     }

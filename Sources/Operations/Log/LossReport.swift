@@ -5,7 +5,7 @@ import API
 public struct RegionLoss: Hashable, Sendable {
     public var region: String?
     /// The id of the peer that supplied `document`.
-    public var teller: Int?
+    public var peerID: Int?
     public var document: LossDocument?
     /// Why `document` is missing.
     public var note: String?
@@ -28,19 +28,19 @@ extension ActRunner {
     public func losses(region regionName: String?) throws(CommandError) -> [RegionLoss] {
         let view = ClusterView(inspector.inspectAndWait())
         return try view.regions(named: regionName).map { region in
-            var best: (teller: Int?, document: LossDocument)?
-            for teller in region.tellers {
-                let target = teller.report.target
+            var best: (peerID: Int?, document: LossDocument)?
+            for peer in region.respondents {
+                let target = peer.report.target
                 guard
                     let loss = try? inspector.document(
                         LossDocument.self, "/v1/prodha/loss", of: target, maxBytes: Inspector.maxLossBytes)
                 else { continue }
                 // A peer with a shorter log lists fewer blocks.
-                if best.map({ loss.isBetter(than: $0.document) }) ?? true { best = (teller.id, loss) }
+                if best.map({ loss.isBetter(than: $0.document) }) ?? true { best = (peer.id, loss) }
                 if loss.forkKnown, !loss.truncated { break }
             }
             return RegionLoss(
-                region: region.name, teller: best?.teller, document: best?.document,
+                region: region.name, peerID: best?.peerID, document: best?.document,
                 note: best == nil ? region.headline : nil, isDenied: region.isDenied,
                 givenUp: best == nil ? givenUp(region, view.regions) : nil)
         }
@@ -48,7 +48,7 @@ extension ActRunner {
 
     private func givenUp(_ region: RegionView, _ regions: [RegionView]) -> RegionLoss.GivenUp? {
         let histories = regions.filter { $0.name != region.name }.map { other in
-            (by: other.label, entries: other.tellers.lazy.compactMap { self.history(of: $0) }.first?.entries ?? [])
+            (by: other.label, entries: other.respondents.lazy.compactMap { self.history(of: $0) }.first?.entries ?? [])
         }
         return RegionLoss.GivenUp(region, histories, regions)
     }
@@ -120,7 +120,7 @@ extension Report<RegionLoss> {
     private func document(_ losses: [RegionLoss]) -> Tree {
         let regions: [Tree] = losses.map {
             [
-                "name": $0.region, "told_by": $0.teller, "note": $0.note, "loss": Tree(encoding: $0.document),
+                "name": $0.region, "told_by": $0.peerID, "note": $0.note, "loss": Tree(encoding: $0.document),
                 "given_up": $0.givenUp?.document,
             ]
         }

@@ -51,7 +51,7 @@ extension CommandError {
     /// Writes the error to standard error, and returns the exit code.
     package func report(isJSON: Bool) -> Int32 {
         let lines = isJSON ? [document.json()] : (findings ?? []).map(\.description) + ["prodha: \(self)"]
-        if !description.isEmpty { Invocation.current.outlet.tell(lines.joinedLines) }
+        if !description.isEmpty { Invocation.current.sink.writeError(lines.joinedLines) }
         return exitCode
     }
 }

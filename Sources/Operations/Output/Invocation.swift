@@ -5,11 +5,11 @@ import Glibc
 import NIOPosix
 
 /// Receives a command's output.
-public protocol Outlet: Sendable {
+public protocol OutputSink: Sendable {
     /// Writes a part of the result.
     func write(_ text: String) throws(StandardOutput.Closed)
     /// Writes a diagnostic, such as an error.
-    func tell(_ text: String)
+    func writeError(_ text: String)
     /// Writes transient output: progress and escape sequences.
     func show(_ text: String)
     /// Writes a final diagnostic, even if the operator has stopped the command.
@@ -31,14 +31,14 @@ public struct Invocation: Sendable {
     public let errorTerminal: Terminal
     public let jsonLayout: Tree.JSONLayout
     /// The default for `--output`.
-    public let usualFormat: OutputFormat
+    public let defaultFormat: OutputFormat
     /// The default for `--timeout`.
-    public let usualTimeout: Duration
+    public let defaultTimeout: Duration
     /// False in the console, which handles signals itself.
     public private(set) var ownsProcess = false
     /// The peers to call if neither `--config` nor `--peer` is given.
-    public let usualSource: PeerSource?
-    public private(set) var outlet: any Outlet
+    public let defaultSource: PeerSource?
+    public private(set) var sink: any OutputSink
     /// Prompts the operator and returns the answer. Nil if the command is not interactive.
     public let ask: (@Sendable (String) -> String?)?
     private let stop: @Sendable () -> Bool
@@ -49,8 +49,8 @@ public struct Invocation: Sendable {
     ///   - inspector: creates the API client, or returns one that the console has cached.
     public init(
         environment: [String: String], terminal: Terminal, errorTerminal: Terminal,
-        jsonLayout: Tree.JSONLayout, usualFormat: OutputFormat, usualTimeout: Duration, usualSource: PeerSource?,
-        outlet: any Outlet,
+        jsonLayout: Tree.JSONLayout, defaultFormat: OutputFormat, defaultTimeout: Duration, defaultSource: PeerSource?,
+        sink: any OutputSink,
         ask: (@Sendable (String) -> String?)?, isStopped: @escaping @Sendable () -> Bool,
         inspector: @escaping MakeInspector
     ) {
@@ -58,10 +58,10 @@ public struct Invocation: Sendable {
         self.terminal = terminal
         self.errorTerminal = errorTerminal
         self.jsonLayout = jsonLayout
-        self.usualFormat = usualFormat
-        self.usualTimeout = usualTimeout
-        self.usualSource = usualSource
-        self.outlet = outlet
+        self.defaultFormat = defaultFormat
+        self.defaultTimeout = defaultTimeout
+        self.defaultSource = defaultSource
+        self.sink = sink
         self.ask = ask
         stop = isStopped
         makeInspector = inspector
@@ -73,8 +73,8 @@ public struct Invocation: Sendable {
         var invocation = Invocation(
             environment: environment, terminal: .of(STDOUT_FILENO, environment: environment),
             errorTerminal: errorTerminal,
-            jsonLayout: .lines, usualFormat: .table, usualTimeout: .seconds(2), usualSource: nil,
-            outlet: StandardOutlet(),
+            jsonLayout: .lines, defaultFormat: .table, defaultTimeout: .seconds(2), defaultSource: nil,
+            sink: StandardStreams(),
             ask: isatty(STDIN_FILENO) == 1 && errorTerminal.kind != .none ? askOnTerminal : nil,
             isStopped: { Interruptions.isStop },
             inspector: { (source, timeout, choice, environment) throws(CommandError) in
@@ -89,9 +89,9 @@ public struct Invocation: Sendable {
 
     public var isStopped: Bool { stop() }
 
-    public func writing(to outlet: any Outlet) -> Invocation {
+    public func writing(to sink: any OutputSink) -> Invocation {
         var copy = self
-        copy.outlet = outlet
+        copy.sink = sink
         return copy
     }
 
@@ -114,30 +114,30 @@ public struct Invocation: Sendable {
     /// Writes a remark to standard error.
     public func note(_ text: String, isJSON: Bool) {
         let document: Tree = ["schema_version": 1, "note": text]
-        outlet.tell(isJSON ? document.json(.oneLine) + "\n" : "\(text)\n")
+        sink.writeError(isJSON ? document.json(.oneLine) + "\n" : "\(text)\n")
     }
 
     /// Writes an error to standard error.
     public func fail(_ name: String, _ message: String, exitCode: Int32, isJSON: Bool) {
         let document = CommandError(name: name, exitCode: exitCode, description: message).document
-        outlet.tell(isJSON ? document.json(jsonLayout) + "\n" : "prodha: \(message)\n")
+        sink.writeError(isJSON ? document.json(jsonLayout) + "\n" : "prodha: \(message)\n")
     }
 
     private static let askOnTerminal: @Sendable (String) -> String? = { question in
-        StandardOutlet().tell(question)
+        StandardStreams().writeError(question)
         return readLine()
     }
 }
 
 /// Standard output and standard error of the process.
-private struct StandardOutlet: Outlet {
+private struct StandardStreams: OutputSink {
     func write(_ text: String) throws(StandardOutput.Closed) { try StandardOutput.write(text) }
 
-    func tell(_ text: String) {
+    func writeError(_ text: String) {
         // A failure to write to standard error cannot be reported anywhere.
         try? StandardOutput.write(text, to: STDERR_FILENO)
     }
 
-    func show(_ text: String) { tell(text) }
-    func conclude(_ text: String) { tell(text) }
+    func show(_ text: String) { writeError(text) }
+    func conclude(_ text: String) { writeError(text) }
 }

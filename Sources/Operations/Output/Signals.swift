@@ -7,9 +7,9 @@ import Glibc
 public enum Pause {
     static let pollInterval = Duration.milliseconds(50)
 
-    public static func until(_ instant: ContinuousClock.Instant, _ clock: ContinuousClock) {
+    public static func until(_ instant: ContinuousClock.Instant) {
         // A signal may end a sleep early.
-        while case let rest = clock.now.duration(to: instant), rest > .zero, !Invocation.current.isStopped {
+        while case let rest = instant - .now, rest > .zero, !Invocation.current.isStopped {
             let (_, attoseconds) = min(rest, pollInterval).components
             var time = timespec(tv_sec: 0, tv_nsec: Int(attoseconds / 1_000_000_000))
             _ = nanosleep(&time, nil)
@@ -29,11 +29,11 @@ public enum Interruptions {
 
     static func endWaiting() {
         endsWaiting = true
-        catchThem()
+        startCounting()
     }
 
     /// Starts counting. Also ignores SIGPIPE, so that a closed output does not end the command either.
-    public static func catchThem() {
+    public static func startCounting() {
         counter = 0
         for number in [SIGINT, SIGTERM, SIGHUP] { signal(number, increment) }
         signal(SIGPIPE, SIG_IGN)

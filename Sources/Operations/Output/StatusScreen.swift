@@ -50,7 +50,7 @@ public struct StatusScreen: Sendable {
     }
 
     private static func title(_ region: RegionView) -> String {
-        var parts = [region.isActive == nil ? "state unknown" : region.standingWords]
+        var parts = [region.isActive == nil ? "state unknown" : region.standingText]
         if let epoch = region.epoch { parts.append("epoch \(epoch)") }
         if let term = region.leader?.term { parts.append("term \(term)") }
         if let quorum = region.quorum { parts.append("quorum \(quorum) of \(region.total)") }
@@ -86,7 +86,7 @@ extension RegionView {
     }
 
     /// "active", "standby" or "activating".
-    public var standingWords: String {
+    public var standingText: String {
         standing.map { printable($0.rawValue, limit: 20) } ?? (isActive == true ? "active" : "standby")
     }
 }

@@ -16,19 +16,12 @@ public indirect enum Tree: Hashable, Sendable {
     public struct Field: Hashable, Sendable {
         public var key: String
         public var value: Tree
-
-        public init(_ key: String, _ value: Tree) {
-            self.key = key
-            self.value = value
-        }
     }
 
     public enum JSONLayout: Sendable { case lines, oneLine }
 
     public func json(_ layout: JSONLayout = Invocation.current.jsonLayout) -> String { json(layout, margin: "") }
     public func yaml() -> String { (yamlBlock ?? [yamlInline]).joinedLines }
-
-    init(_ document: some Document) { self.init(encoding: document) }
 
     /// Converts an API document, or a part of one, to its wire form, with the members in alphabetical order.
     init(encoding part: some Encodable) {
@@ -39,7 +32,7 @@ public indirect enum Tree: Hashable, Sendable {
         }
     }
 
-    init(_ value: JSONValue) {
+    private init(_ value: JSONValue) {
         switch value {
         case .null: self = .null
         case .bool(let value): self = .bool(value)
@@ -48,16 +41,8 @@ public indirect enum Tree: Hashable, Sendable {
         case .string(let value): self = .string(value)
         case .array(let items): self = .list(items.map { Tree($0) })
         case .object(let members):
-            self = .map(members.sorted { $0.key < $1.key }.map { Field($0.key, Tree($0.value)) })
+            self = .map(members.sorted { $0.key < $1.key }.map { Field(key: $0.key, value: Tree($0.value)) })
         }
-    }
-
-    init(_ value: Int?) { self = value.map { .integer(Int64($0)) } ?? .null }
-    init(_ value: UInt64?) { self = value.map { .integer(Int64(clamping: $0)) } ?? .null }
-    init(_ value: String?) { self = value.map { .string($0) } ?? .null }
-    init(_ value: Bool?) { self = value.map { .bool($0) } ?? .null }
-    init(_ value: Milliseconds?) {
-        self = value.map { Int64(exactly: $0.value).map { .integer($0) } ?? .number($0.value) } ?? .null
     }
 
     private func json(_ layout: JSONLayout, margin: String) -> String {

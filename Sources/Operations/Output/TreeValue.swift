@@ -10,7 +10,7 @@ public protocol TreeValue {
 /// becomes null; `JSONEncoder` does neither.
 extension Tree: TreeValue, ExpressibleByDictionaryLiteral {
     public init(dictionaryLiteral members: (String, (any TreeValue)?)...) {
-        self = .map(members.map { Field($0, $1?.document ?? .null) })
+        self = .map(members.map { Field(key: $0, value: $1?.document ?? .null) })
     }
 
     public var document: Tree { self }

@@ -8,7 +8,7 @@ import Glibc
 public struct CertificateAuthority: Sendable {
     static let days = 3650
     /// The longest validity that browsers and libraries accept.
-    public static let usualDaysOfPeers = 825
+    public static let defaultPeerDays = 825
 
     let folder: String
 

@@ -38,7 +38,7 @@ public struct SetupFolder: Sendable {
                 .init(name: "tls/", bytes: [], access: .folder),
                 .init(name: "tls/ca.pem", bytes: root, access: .everybody),
             ]
-            items += try authority.issue(machine.name, days: CertificateAuthority.usualDaysOfPeers)
+            items += try authority.issue(machine.name, days: CertificateAuthority.defaultPeerDays)
             if let nodeos {
                 items.append(.init(name: "nodeos.ini", bytes: Array(nodeos.text.utf8), access: .everybody))
                 items += nodeos.keyFiles.map { .init(name: $0.name, bytes: Array("\($0.key)\n".utf8), access: .daemon) }
