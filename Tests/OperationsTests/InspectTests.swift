@@ -384,6 +384,12 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
 }
 
 @Suite struct NeighbourTests {
+    @Test func anUnlistedMemberIsNotAMembershipChange() {
+        let region = RegionView(name: "east", reports: [PeerFixture.leader(1).report], quorumInFile: 2)
+        #expect(region.peers.map(\.report.failure) == [nil, .notListed, .notListed])
+        #expect(!region.notices.contains { $0.contains("have changed") })
+    }
+
     @Test func anAPIThatIsNoneIsNotAsked() throws {
         var status = PeerFixture.leader(1).status
         status.peers[0].api = nil

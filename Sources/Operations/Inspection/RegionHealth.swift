@@ -142,7 +142,8 @@ extension RegionView {
                 "no nodeos is attached to \(peerNames(uncontrolled)), so any with the producer's key makes blocks of its "
                     + "own: give nodeos in the files, or external_producer_control if another program asks can_produce")
         }
-        let origins = Set(peers.map(\.report.target.origin))
+        // A member without an API address was not discovered after a change; the file may simply be wrong.
+        let origins = peers.map(\.report.target).filter { $0.api != nil }.map(\.origin)
         if origins.contains(.file), origins.contains(.derived) {
             notices.append(
                 "the members of \(label) have changed since the configuration file was written: prodha validate --live prints the "
