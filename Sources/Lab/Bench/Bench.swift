@@ -190,7 +190,7 @@ public struct Bench {
         let pids = group.pids
         let before = pids.map(processorTicks)
         let start = ContinuousClock.now
-        Pause.until(start + time, .continuous)
+        Pause.until(start + time)
         try checkInterruption()
         let ticks = zip(pids, before).map { processorTicks($0) - $1 }.max() ?? 0
         let seconds = Double(ticks) / Double(sysconf(Int32(_SC_CLK_TCK)))

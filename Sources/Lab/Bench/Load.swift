@@ -63,7 +63,7 @@ final class Load {
         func sendNext(_ client: inout Client) throws {
             client.sentAt = nil
             guard .now < start + duration, begun < limit else { return }
-            Pause.until(start + pace * begun, .continuous)
+            Pause.until(start + pace * begun)
             client.request = try group.nextRequest(bytes: bytes)
             client.sentAt = .now
             try client.send()
