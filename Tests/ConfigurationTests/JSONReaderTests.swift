@@ -133,6 +133,8 @@ private func failure(_ bytes: [UInt8]) -> SyntaxError? {
         ("{\"a\": 010}", 1, 7, "remove the 0"),
         ("{\"a\": 1} {", 1, 10, "expected the end of the file, found '{'"),
         ("{\"a\": \"\\ud83d\"}", 1, 8, "half of a surrogate pair"),
+        (#"{1 "a: b"}"#, 1, 2, "is not a key"),
+        (#"{"a": [1 "b: c"]}"#, 1, 8, "is not a key"),
     ])
     func theFirstErrorIsNamedWithItsPlaceAndWhatWasExpected(_ text: String, line: Int, column: Int, part: String) {
         // Nothing else is said of a text that cannot be read; some slips are passed over, with the same words.

@@ -100,6 +100,8 @@ struct YAMLReader {
         switch event {
         case .scalar("<<", _) where format == .yaml:
             throw SyntaxError(position, "merge keys (<<) are not read", "write the keys out")
+        case .scalar(let text, true) where format == .json:
+            throw SyntaxError(position, "\(text.quoted) is not a key", "check the quotes and commas here")
         case .scalar(let text, _):
             return (text, position)
         case .start, .listStart, .objectStart:
