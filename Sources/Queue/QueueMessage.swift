@@ -13,6 +13,9 @@ import Transactions
 struct QueueMessage {
     /// Longest message in bytes. nodeos accepts 2 MiB over HTTP, where each byte takes two digits.
     static let longest = 1_000_000
+    /// The limit for all WebAuthn signatures of a message, which usually have a few hundred bytes each. Converting a
+    /// signature to text takes quadratic time, and blocks the event loop.
+    static let maxWebAuthnBytes = 8192
 
     let transaction: UnpackedTransaction
     /// The body of `send_transaction`.
@@ -25,12 +28,14 @@ struct QueueMessage {
         case bytes(MalformedBlock)
         case unreadableTransaction
         case tooLong
+        case signaturesTooLong
 
         var description: String {
             switch self {
             case .bytes(let error): "\(error)"
             case .unreadableTransaction: "the transaction in it cannot be read"
             case .tooLong: "it has more than \(QueueMessage.longest) bytes"
+            case .signaturesTooLong: "its WebAuthn signatures have more than \(QueueMessage.maxWebAuthnBytes) bytes"
             }
         }
     }
@@ -40,6 +45,8 @@ struct QueueMessage {
         guard let bytes, bytes.count <= Self.longest else { throw .tooLong }
         var message: TransactionMessage
         do { message = try TransactionMessage(parsing: bytes) } catch { throw .bytes(error) }
+        let webAuthn = message.signatures.filter { $0.kind == .webAuthn }.flatMap(\.bytes)
+        guard webAuthn.count <= Self.maxWebAuthnBytes else { throw .signaturesTooLong }
         let data: [UInt8]
         switch message.contextFreeData {
         case .packed(let bytes): data = bytes
@@ -50,7 +57,7 @@ struct QueueMessage {
                 message.compression = .none
                 message.transaction = inflated
             }
-            data = segments.reduce([UInt8].varuint32(segments.count)) { $0 + .counted($1) }
+            data = .varuint32(segments.count) + segments.flatMap { [UInt8].counted($0) }
         }
         guard let transaction = UnpackedTransaction(message.transaction[...], message.compression) else {
             throw .unreadableTransaction
@@ -58,13 +65,10 @@ struct QueueMessage {
         self.transaction = transaction
         packed = message.packedDigest
         let signatures = message.signatures.map { "\"\($0.text)\"" }.joined(separator: ",")
-        let head =
-            #"{"signatures":[\#(signatures)],"compression":"\#(message.compression)","packed_context_free_data":""#
-        var body = Array(head.utf8)
-        body.append(hex: data)
-        body += #"","packed_trx":""#.utf8
-        body.append(hex: message.transaction)
-        body += #""}"#.utf8
-        self.body = body
+        let json = """
+            {"signatures":[\(signatures)],"compression":"\(message.compression)",\
+            "packed_context_free_data":"\(data.hexDigits)","packed_trx":"\(message.transaction.hexDigits)"}
+            """
+        body = Array(json.utf8)
     }
 }

@@ -47,6 +47,23 @@ import Transactions
         0x00, 0x7c,
     ]
 
+    @Test func webAuthnSignaturesAreBounded() throws {
+        func message(dataBytes: Int) -> [UInt8] {
+            let data = [UInt8].counted([UInt8](repeating: 7, count: dataBytes))
+            let parts: [[UInt8]] = [[0, 1, 2], Array(signature.dropFirst()), data, [0, 0, 0], .counted(packed)]
+            return Array(parts.joined())
+        }
+        #expect(try body(message(dataBytes: 300)).contains("SIG_WA_"))
+        #expect(throws: QueueMessage.Malformed.signaturesTooLong) {
+            try QueueMessage(message(dataBytes: QueueMessage.maxWebAuthnBytes))
+        }
+    }
+
+    @Test func manySegmentsAreConverted() throws {
+        let segments = [UInt8].counted([UInt8](repeating: 0, count: 200_000))
+        #expect(try body([1, 0, 3, 0] + segments + .counted(packed)).contains(segments.hexDigits))
+    }
+
     @Test func aCompressedOneStaysSo() throws {
         let bytes = [0, 0, 1, 0, UInt8(compressed.count)] + compressed
         #expect(try body(bytes).contains(#""compression":"zlib""#))
