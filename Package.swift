@@ -19,12 +19,13 @@ func product(_ name: String, _ package: String) -> Target.Dependency { .product(
 // The layers, bottom to top. A layer depends on layers above it in this list only; Tests/LayersTests checks that.
 let layers: [Target] = [
     .target(name: "Vocabulary"),
+    .target(name: "API", dependencies: ["Vocabulary"]),
     .target(name: "Raft", dependencies: [product("DequeModule", "swift-collections")]),
     .target(name: "Antelope", dependencies: ["Vocabulary", product("Crypto", "swift-crypto")]),
     .systemLibrary(name: "CSecp256k1", providers: [.apt(["libsecp256k1-dev"])]),
     .target(name: "Keys", dependencies: ["Antelope", "CSecp256k1", product("Crypto", "swift-crypto")]),
     .systemLibrary(name: "CYAML", providers: [.apt(["libyaml-dev"])]),
-    .target(name: "Configuration", dependencies: ["CYAML", "Keys", "Vocabulary"]),
+    .target(name: "Configuration", dependencies: ["API", "Antelope", "CYAML", "Keys", "Vocabulary"]),
     .target(name: "ProducerHA", dependencies: ["Antelope", "Raft", "Vocabulary"]),
     .systemLibrary(name: "CSQLite", providers: [.apt(["libsqlite3-dev"])]),
     .target(
@@ -43,7 +44,6 @@ let layers: [Target] = [
             product("Logging", "swift-log"), product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"),
             product("NIOHTTP1", "swift-nio"), product("NIOTLS", "swift-nio"),
         ]),
-    .target(name: "API", dependencies: ["Vocabulary"]),
     .target(
         name: "Gate",
         dependencies: [

@@ -31,7 +31,7 @@ let package = Package(
         .systemLibrary(name: "CSecp256k1", path: "Layers/CSecp256k1", providers: [.apt(["libsecp256k1-dev"])]),
         layer("Keys", ["Antelope", "CSecp256k1"]),
         .systemLibrary(name: "CYAML", path: "Layers/CYAML", providers: [.apt(["libyaml-dev"])]),
-        layer("Configuration", ["CYAML", "Keys", "Vocabulary"]),
+        layer("Configuration", ["API", "Antelope", "CYAML", "Keys", "Vocabulary"]),
         layer("ProducerHA", ["Antelope", "Raft", "Vocabulary"]),
         // What reads bytes, without the links themselves: those would bring TLS, and double the time to build.
         layer(

@@ -63,14 +63,14 @@ import Testing
         return try #require(result.configuration, "\(result.diagnostics)")
     }
 
-    private func text(_ shown: [String: ShownValue]) -> String {
+    private func text(_ shown: [String: JSONValue]) -> String {
         let document = ConfigurationDocument(
-            region: "east", peer: 2, file: "x", configuration: shown.mapValues(JSONValue.init))
+            region: "east", peer: 2, file: "x", configuration: shown)
         return String(decoding: document.json(), as: UTF8.self)
     }
 
-    private func reloaded(_ shown: [String: ShownValue]) throws -> Configuration {
-        try load(String(decoding: try JSONEncoder().encode(shown.mapValues(JSONValue.init)), as: UTF8.self))
+    private func reloaded(_ shown: [String: JSONValue]) throws -> Configuration {
+        try load(String(decoding: try JSONEncoder().encode(shown), as: UTF8.self))
     }
 
     @Test(arguments: ["keosd", "key file", "defaults", "taurus"])
@@ -117,12 +117,12 @@ import Testing
         let signer = try load(
             Self.file.replacing("\"keosd_url\": \"http://127.0.0.1:9900/v1\"", with: "\"key_file\": \"%/key\"")
         ).shown
-        func keys(_ value: ShownValue, _ path: String) -> Set<String> {
+        func keys(_ value: JSONValue, _ path: String) -> Set<String> {
             switch value {
             case .object(let members):
                 Set(members.keys.map { path + $0 }).union(members.flatMap { keys($0.value, path + $0.key + ".") })
-            case .list(let items): Set(items.flatMap { keys($0, path.dropLast() + "[].") })
-            case .flag, .integer, .fraction, .text: []
+            case .array(let items): Set(items.flatMap { keys($0, path.dropLast() + "[].") })
+            case .null, .bool, .integer, .number, .string: []
             }
         }
         let all = keys(.object(shown), "").union(keys(.object(signer), ""))

@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import API
+
 /// Checks that the files of several peers are consistent. Timings, ports and nodeos settings may differ.
 public enum CrossCheck {
     /// Each difference is reported once, in the file that differs from the first one of its region.
@@ -84,7 +86,7 @@ public enum CrossCheck {
         }
         let (values, others) = (mine.shown, theirs.shown)
         for (key, usual, suggestion) in common where values[key] != others[key] {
-            let text = { (value: ShownValue?) in value?.description ?? "not given" }
+            let text = { (value: JSONValue?) in value?.plainText ?? "not given" }
             differs(
                 key, "it is \(text(values[key])), and \(text(others[key])) in \(reference.name)", suggestion,
                 severity: key == "leader_election_quorum_size" ? severity : usual)

@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import API
+
 /// An object of the configuration file, whose keys fill the properties of a value.
 protocol FileObject: Hashable, Sendable {
     /// Creates the object with all defaults.
@@ -26,7 +28,7 @@ struct FileKey<Object: FileObject>: Sendable {
     /// Fills the property from the file's value, if there is one.
     let read: @Sendable (_ given: [String: Field], _ object: Field, inout Object) -> Void
     /// Returns nil if the key is to be omitted.
-    let show: @Sendable (Object) -> ShownValue?
+    let show: @Sendable (Object) -> JSONValue?
     let secrets: @Sendable (Object) -> [String]
     /// Copies the value from `new` if the key is reloadable.
     let reload: @Sendable (inout Object, _ new: Object) -> Void
@@ -42,7 +44,7 @@ struct FileKey<Object: FileObject>: Sendable {
         is traits: KeyTraits = [], required: String? = nil, defaultText: String? = nil,
         from: (@Sendable (Object) -> Value)? = nil, _ help: String
     ) {
-        let initial = kind.show(Object()[keyPath: path])?.description ?? "none"
+        let initial = kind.show(Object()[keyPath: path])?.plainText ?? "none"
         let summary =
             required != nil
             ? "required" : defaultText.map { $0.hasPrefix("required") ? $0 : "default: \($0)" } ?? "default \(initial)"
@@ -78,7 +80,7 @@ struct FileKey<Object: FileObject>: Sendable {
 }
 
 extension FileObject {
-    func shown(_ keys: [FileKey<Self>]) -> [String: ShownValue] {
+    func shown(_ keys: [FileKey<Self>]) -> [String: JSONValue] {
         Dictionary(uniqueKeysWithValues: keys.compactMap { key in key.show(self).map { (key.known.name, $0) } })
     }
 }
@@ -91,23 +93,16 @@ extension Optional {
     }
 }
 
-/// A configuration value for display and comparison.
-public enum ShownValue: Hashable, Sendable, CustomStringConvertible {
-    case flag(Bool)
-    case integer(Int)
-    case fraction(Double)
-    case text(String)
-    case list([ShownValue])
-    case object([String: ShownValue])
-
-    public var description: String {
+extension JSONValue {
+    /// The value as the manual and messages quote it.
+    var plainText: String {
         switch self {
-        case .flag(let flag): "\(flag)"
+        case .bool(let flag): "\(flag)"
         case .integer(let number): "\(number)"
-        case .fraction(let number): "\(number)"
-        case .text(let text): text
-        case .list(let items): items.isEmpty ? "none" : "\(items)"
-        case .object: "none"
+        case .number(let number): "\(number)"
+        case .string(let text): text
+        case .null, .object, .array([]): "none"
+        case .array(let items): items.map(\.plainText).enumeration
         }
     }
 }

@@ -1,5 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import API
+import Antelope
+
 /// The type of a key's value: how it is parsed and displayed.
 struct Kind<Value: Sendable>: Sendable {
     /// The type's name in the manual.
@@ -8,7 +11,7 @@ struct Kind<Value: Sendable>: Sendable {
     /// The keys of an object, or of each object in a list.
     var members: [KnownKey] = []
     /// Returns nil if the key is to be omitted.
-    var show: @Sendable (Value) -> ShownValue?
+    var show: @Sendable (Value) -> JSONValue?
     var parse: @Sendable (_ field: Field, _ default: Value?) throws(Malformed) -> Value
     /// The parts of a value that must never appear in a log or leave the machine.
     var secrets: @Sendable (Value) -> [String] = { _ in [] }
@@ -55,7 +58,7 @@ struct Kind<Value: Sendable>: Sendable {
 let largestNumber = Int(Int32.max)
 
 extension Kind<Bool> {
-    static let flag = Kind(name: "boolean", show: ShownValue.flag) { field, _ throws(Malformed) in
+    static let flag = Kind(name: "boolean", show: JSONValue.bool) { field, _ throws(Malformed) in
         let message = "found \(field.node.summary), wanted true or false"
         return switch field.node.value {
         case .bool(let flag): flag
@@ -67,13 +70,15 @@ extension Kind<Bool> {
 }
 
 extension Kind<Int> {
-    static let integer = Kind(name: "integer", show: ShownValue.integer) { field, _ throws(Malformed) in
+    private static func json(_ number: Int) -> JSONValue { .integer(Int64(number)) }
+
+    static let integer = Kind(name: "integer", show: json) { field, _ throws(Malformed) in
         try field.integer()
     }
 
     /// In a Taurus file the default replaces a value that is out of range, unless Taurus has the same limit.
     static func integer(_ range: ClosedRange<Int>, unit: String = "integer", isLimitOfTaurus: Bool = false) -> Kind {
-        Kind(name: unit, show: ShownValue.integer) { field, fallback throws(Malformed) in
+        Kind(name: unit, show: json) { field, fallback throws(Malformed) in
             let number = try field.integer()
             if range.contains(number) { return number }
             let message = "\(number) is not from \(range.lowerBound) to \(range.upperBound)"
@@ -84,14 +89,14 @@ extension Kind<Int> {
         }
     }
 
-    static let peerID = Kind(name: "integer", show: ShownValue.integer) { field, _ throws(Malformed) in
+    static let peerID = Kind(name: "integer", show: json) { field, _ throws(Malformed) in
         let id = try field.integer()
         if (0...largestNumber).contains(id) { return id }
         throw Malformed("\(id) is not from 0 to \(largestNumber)", "write a small number that no other peer has")
     }
 
     /// As in Taurus, a port may be written as text, and 0 selects the default.
-    static let port = Kind(name: "integer, or text with one", show: ShownValue.integer) {
+    static let port = Kind(name: "integer, or text with one", show: json) {
         field, fallback throws(Malformed) in
         let port = try field.integer(orText: true)
         if port == 0, let fallback { return fallback }
@@ -116,7 +121,7 @@ extension Duration {
 }
 
 extension Kind<Double> {
-    static let fraction = Kind(name: "fraction", show: ShownValue.fraction) { field, _ throws(Malformed) in
+    static let fraction = Kind(name: "fraction", show: JSONValue.number) { field, _ throws(Malformed) in
         guard case .number(let literal) = field.node.value, let number = Double(literal), number.isFinite else {
             throw Malformed("found \(field.node.summary), wanted a number", "write it like 0.01, without quotes")
         }
@@ -146,7 +151,7 @@ extension Kind {
         parse: @escaping @Sendable (String) throws(Malformed) -> Value
     ) -> Kind {
         Kind(
-            name: name, show: { .text(show($0)) },
+            name: name, show: { .string(show($0)) },
             parse: { field, _ throws(Malformed) in try parse(field.text(like: example)) })
     }
 }
@@ -158,7 +163,7 @@ extension Kind<String> {
 
     /// The path of a file that can be read.
     static func file(_ privacy: FilePrivacy = .notNeeded) -> Kind {
-        Kind(name: "path", show: ShownValue.text) { field, _ throws(Malformed) in
+        Kind(name: "path", show: JSONValue.string) { field, _ throws(Malformed) in
             let file = try field.text(like: "/etc/prodha/...")
             field.findings.checkFile(file, of: field.path, privacy)
             return file
@@ -166,20 +171,13 @@ extension Kind<String> {
     }
 
     /// The path of a file that is only used together with another key. Taurus treats an empty path as not given.
-    static let conditionalFile = Kind(name: "path", show: ShownValue.text) { field, _ throws(Malformed) in
+    static let conditionalFile = Kind(name: "path", show: JSONValue.string) { field, _ throws(Malformed) in
         field.node.value == .string("") ? "" : try field.text(like: "/etc/prodha/...pem")
     }
 
     /// The chain's rule for names; a 13th character, from a smaller alphabet, is allowed.
     static let account = Kind.text("account name", like: "myproducer1") { name throws(Malformed) in
-        let isValid = name.unicodeScalars.enumerated().allSatisfy { index, letter in
-            switch letter {
-            case "1"..."5", ".", "a"..."j": index < 13
-            case "k"..."z": index < 12
-            default: false
-            }
-        }
-        if isValid, name.last != "." { return name }
+        if (try? Name(name)) != nil { return name }
         throw Malformed(
             "\(name.quoted) is not an account name",
             "those have up to 12 of a-z, 1-5 and '.', and do not end in '.'")
@@ -230,7 +228,7 @@ extension Kind {
     static func list<Element>(of kind: Kind<Element>, isShownEmpty: Bool = false) -> Kind where Value == [Element] {
         Kind(
             name: "list of \(kind.name)\(kind.name.hasSuffix("s") ? "es" : "s")", isList: true, members: kind.members,
-            show: { $0.isEmpty && !isShownEmpty ? nil : .list($0.compactMap(kind.show)) },
+            show: { $0.isEmpty && !isShownEmpty ? .none : .array($0.compactMap(kind.show)) },
             parse: { field, _ throws(Malformed) in try field.list().compactMap { kind.read($0) } })
     }
 
@@ -242,7 +240,7 @@ extension Kind {
             return try field.list().compactMap { item in
                 guard let value = kind.read(item) else { return nil }
                 guard let first = positions.add(item.node.position, for: value) else { return value }
-                item.error("\(kind.show(value)?.description ?? "it") is listed twice, first at \(first)", "keep one")
+                item.error("\(kind.show(value)?.plainText ?? "it") is listed twice, first at \(first)", "keep one")
                 return nil
             }
         }

@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import API
+
 /// The validated settings of a peer. The table `keys` describes each of them.
 public struct Configuration: FileObject, Hashable, Sendable {
     /// The path of the file as it was given to the loader.
@@ -63,7 +65,7 @@ public struct Configuration: FileObject, Hashable, Sendable {
     }
 
     /// The settings by key, with defaults filled in and secrets masked.
-    public var shown: [String: ShownValue] { shown(Self.keys) }
+    public var shown: [String: JSONValue] { shown(Self.keys) }
 
     /// Strings that must be redacted from any text that leaves this machine.
     public var secrets: [String] { Self.keys.flatMap { $0.secrets(self) } }
@@ -298,7 +300,7 @@ extension Kind<[String]> {
             return command
         }
         program.show = { command in
-            command.first.map { .list([.text($0)] + command.dropFirst().map { _ in .text(String.hidden) }) }
+            command.first.map { .array([.string($0)] + command.dropFirst().map { _ in .string(String.hidden) }) }
         }
         // Short lower-case arguments, such as `production`, are not treated as secrets.
         program.secrets = { command in

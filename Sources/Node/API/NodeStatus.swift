@@ -35,7 +35,7 @@ extension Node {
     var configurationDocument: ConfigurationDocument {
         ConfigurationDocument(
             region: settings.region, peer: id.value, file: configuration.file,
-            configuration: configuration.shown.mapValues(JSONValue.init))
+            configuration: configuration.shown)
     }
 
     func getInfo() -> GetInfoDocument {
@@ -130,18 +130,5 @@ extension Node {
             rttMS: (link?.roundTrip ?? progress?.roundTrip).map { Milliseconds($0) }, state: state,
             site: configured.site,
             witness: configured.isWitness, joining: replica.raft.members.learners.contains(peer))
-    }
-}
-
-extension JSONValue {
-    init(_ value: ShownValue) {
-        switch value {
-        case .flag(let flag): self = .bool(flag)
-        case .integer(let number): self = .integer(Int64(number))
-        case .fraction(let number): self = .number(number)
-        case .text(let text): self = .string(text)
-        case .list(let items): self = .array(items.map(JSONValue.init))
-        case .object(let members): self = .object(members.mapValues(JSONValue.init))
-        }
     }
 }
