@@ -30,7 +30,7 @@ final class Node {
     var attachment: NodeosAttachment?
     /// What the other peers last reported of their nodeos.
     private(set) var nodeosReports: [PeerID: PeerReport.Nodeos] = [:] {
-        didSet { replica.peersWithWellNodeos = Set(nodeosReports.filter { $0.value.isWell }.keys) }
+        didSet { replica.peersWithHealthyNodeos = Set(nodeosReports.filter { $0.value.isHealthy }.keys) }
     }
     var groupStatus = GroupStatus()
     /// nil when no other region is configured.
@@ -55,7 +55,7 @@ final class Node {
     private(set) var lastContact: [PeerID: Instant] = [:]
 
     /// Blocks submitted in this iteration of the event loop.
-    private var submitted: [Replica.HandIn] = []
+    private var submitted: [Replica.Submission] = []
     /// Their outcome is true if the block was committed in time.
     let blockWaiters = Waiters<Bool>()
     let leadershipWaiters = Waiters<LeadershipOutcome>()
@@ -146,7 +146,7 @@ final class Node {
     /// Proposes a packed block. Blocks that arrive in the same iteration of the event loop are proposed as one batch.
     func commit(_ block: BlockRef, bytes: [UInt8]) -> EventLoopFuture<CommitAnswer> {
         let promise = eventLoop.makePromise(of: CommitAnswer.self)
-        submitted.append(Replica.HandIn(block, bytes: bytes) { promise.succeed($0) })
+        submitted.append(Replica.Submission(block, bytes: bytes) { promise.succeed($0) })
         if submitted.count == 1 { eventLoop.assumeIsolated().execute(proposeSubmitted) }
         return promise.futureResult
     }
@@ -181,10 +181,10 @@ final class Node {
     }
 
     /// A peer of another region reported that region's state, `age` ago.
-    func hear(_ report: RegionReport, from teller: PeerID, age: Duration = .zero) {
+    func hear(_ report: RegionReport, from sourcePeer: PeerID, age: Duration = .zero) {
         let before = replica.regions.heard[report.name]?.report
-        perform { $0.hear(report, from: teller, age: age, at: $1) }
-        tellConflict()
+        perform { $0.hear(report, from: sourcePeer, age: age, at: $1) }
+        announceConflict()
         guard let now = replica.regions.heard[report.name]?.report, now.epoch != before?.epoch else { return }
         announce(
             .region, "region \(now.name) is \(now.activity)", ["of": .string(now.name), "epoch": JSONValue(now.epoch)])
@@ -289,14 +289,14 @@ final class Node {
         let report = PeerReport(
             edit: replica.flagReport, nodeos: attachment.flatMap(PeerReport.Nodeos.init),
             // Only first-hand reports: each peer hears the others itself.
-            regions: beacon?.watch.heard.values.map { PeerReport.Hearsay($0, at: beginning) } ?? []
+            regions: beacon?.watch.heard.values.map { PeerReport.SecondHandReport($0, at: beginning) } ?? []
         ).encoded()
         for peer in others { links?.send(report: report, to: peer) }
         pollPeerStatuses()
         links?.flush()
         takeInFlag()
         followEditedFlags()
-        tellConflict()
+        announceConflict()
         for warning in certificates.warnings(atUnixSeconds: Clock.unixMilliseconds() / 1000) {
             logger.warning("\(warning)")
         }
@@ -305,9 +305,9 @@ final class Node {
         logStandstill(at: now)
         returnToPreferredSite(at: now)
         if let attachment {
-            attachment.agreedClock.look(wall: Clock.unixMilliseconds(), isOff: attachment.isClockOff, at: now)
+            attachment.agreedClock.update(wall: Clock.unixMilliseconds(), isOff: attachment.isClockOff, at: now)
             attachment.bootstrapGroup(now)
-            if !attachment.isWell { announceNodeos(attachment.driver.status) }
+            if !attachment.isHealthy { announceNodeos(attachment.driver.status) }
         }
         transactions.follow()
     }
@@ -352,7 +352,7 @@ extension Node: PeerLinksOwner {
         }
         nodeosReports[peer] = report.nodeos
         for heard in report.regions {
-            hear(heard.report, from: heard.teller, age: .milliseconds(heard.ageMS))
+            hear(heard.report, from: heard.sourcePeer, age: .milliseconds(heard.ageMS))
         }
         attachment?.bootstrapGroup(Clock.now())
     }

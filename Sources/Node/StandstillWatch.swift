@@ -6,7 +6,7 @@ import Vocabulary
 
 /// Decides when to log that no peer of this group can produce: after ten seconds, then once a minute.
 struct StandstillWatch {
-    static let patience = Duration.seconds(10)
+    static let gracePeriod = Duration.seconds(10)
 
     private var since: Instant?
     private var lines = OnceAMinute()
@@ -25,7 +25,7 @@ struct StandstillWatch {
         }
         let beginning = since ?? now
         since = beginning
-        guard now - beginning >= Self.patience, lines.isDue(now) else { return nil }
+        guard now - beginning >= Self.gracePeriod, lines.isDue(now) else { return nil }
         wasLogged = true
         return .continues(now - beginning)
     }

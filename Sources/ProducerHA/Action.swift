@@ -9,17 +9,16 @@ public enum Action: Sendable {
     case write(StoreWrite)
     case send(Message, to: PeerID)
     case load(from: LogIndex, through: LogIndex, for: PeerID)
-    /// Tell a caller what became of its block or change.
+    /// Reports the result of a block or change to its caller.
     case answer(@Sendable () -> Void)
-    /// Applied, in order. The block is the one that the entry made the head; nil for entries of other kinds, and
-    /// refused ones.
+    /// An entry was applied. The block is the new head; it is nil for refused entries and other kinds of entry.
     case applied(Entry, Applied, BlockRef?)
     /// The state was replaced by a leader's snapshot.
     case restored
     case notice(Notice)
 }
 
-/// One thing for the store to write.
+/// A write to the store.
 public enum StoreWrite: Sendable {
     case persist(Persist)
     /// A snapshot of this peer's own, and up to where entries may be dropped.
@@ -30,10 +29,10 @@ public enum StoreWrite: Sendable {
     case commit(LogIndex)
 }
 
-/// Called once, with what became of a block or a change.
+/// Called once, with the result of a block or a change.
 public typealias Reply<Answer> = @Sendable (Answer) -> Void
 
-/// What became of a block that was handed in.
+/// The result of submitting a block.
 public enum CommitAnswer: Hashable, Sendable {
     case committed(index: LogIndex, term: Term, BlockRef)
     case refused(CommitBlockReason)
@@ -60,7 +59,7 @@ public enum Change: Hashable, Sendable {
     case member(MemberRequest, OperatorAct)
 }
 
-/// What became of a change that was handed in.
+/// The result of submitting a change.
 public enum ChangeAnswer: Hashable, Sendable {
     case applied(index: LogIndex, term: Term)
     /// It was never appended.

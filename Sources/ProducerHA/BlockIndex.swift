@@ -64,7 +64,7 @@ public struct BlockIndex: Sendable {
         }
     }
 
-    /// The same for an index without ids.
+    /// Like `follow(_:)`, for an index without ids.
     /// - Parameter entry: reads an entry of the log.
     public mutating func follow<Failure: Error>(
         _ turn: ChainTurn, entry: (LogIndex) throws(Failure) -> Entry?

@@ -21,8 +21,8 @@ public struct Branch: Sendable {
         _ turn: ChainTurn, id: (UInt32) throws(Failure) -> BlockID?
     ) throws(Failure) -> UInt32? {
         lostFrom = turn.lostFrom ?? lostFrom
-        let lost = turn.settlesWhatWasLost ? lostFrom : nil
-        if turn.settlesWhatWasLost { lostFrom = nil }
+        let lost = turn.discardsOrphans ? lostFrom : nil
+        if turn.discardsOrphans { lostFrom = nil }
         guard let base = turn.base, let block = try? BlockHeader(parsingPrefixOf: base) else { return lost }
         let below = block.previous.blockNumber
         defer { head = block.number }

@@ -123,10 +123,10 @@ public struct RegionChange: BinaryCodable, Hashable, Sendable {
     }
 
     /// True if the log rejoins the chain with this change, so that its orphaned blocks no longer count.
-    public var settlesWhatWasLost: Bool { superseder == nil && (activity == .active || base != nil) }
+    public var discardsOrphans: Bool { superseder == nil && (activity == .active || base != nil) }
 
     public var turn: ChainTurn {
-        ChainTurn(lostFrom: superseder == nil ? nil : lostFrom, settlesWhatWasLost: settlesWhatWasLost, base: base)
+        ChainTurn(lostFrom: superseder == nil ? nil : lostFrom, discardsOrphans: discardsOrphans, base: base)
     }
 
     /// The oldest format that can hold this change. Version 2 added the operator, and version 3 other regions.
@@ -179,7 +179,7 @@ public struct ChainTurn: Hashable, Sendable {
     /// Another region may have continued without the blocks from this height on.
     public var lostFrom: UInt32?
     /// The orphaned blocks no longer count as part of the log's chain.
-    public var settlesWhatWasLost: Bool
+    public var discardsOrphans: Bool
     /// A packed signed_block from which the log continues. It need not follow the head.
     public var base: [UInt8]?
 }
@@ -196,7 +196,7 @@ extension Entry {
         case .region: return RegionChange(encoded: payload)?.turn
         case .operation:
             guard case .leftBehind(_, let first, _) = Record(encoded: payload) else { return nil }
-            return ChainTurn(lostFrom: first, settlesWhatWasLost: false)
+            return ChainTurn(lostFrom: first, discardsOrphans: false)
         default: return nil
         }
     }

@@ -104,7 +104,7 @@ public struct GroupMembers: Hashable, Sendable {
 extension GroupState {
     /// Whether the peer leads only if no other can: it is in maintenance, or has no nodeos.
     /// - Parameter first: the members that the group began with.
-    public func standsAside(_ peer: PeerID, first: GroupMembers) -> Bool {
+    public func hasLowPriority(_ peer: PeerID, first: GroupMembers) -> Bool {
         maintenance[peer] != nil || (members ?? first).isWitness(peer)
     }
 }

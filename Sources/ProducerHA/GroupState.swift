@@ -88,11 +88,11 @@ public struct GroupState: Hashable, Sendable {
 
     /// Applies the next entry. One that does not fit is recorded as refused and changes nothing else.
     /// - Parameter block: the entry's block, if it was decoded before.
-    public mutating func apply(_ entry: Entry, saying block: BlockRef? = nil) -> Applied {
+    public mutating func apply(_ entry: Entry, decoded block: BlockRef? = nil) -> Applied {
         invariant(entry.index == index + 1, "entry \(entry.index) applied after \(index)")
         index = entry.index
         term = entry.term
-        let applied = change(by: entry, saying: block)
+        let applied = change(by: entry, decoded: block)
         if case .refused = applied {
             refused.append(entry.index)
             if refused.count > Self.refusedKept { refused.removeFirst() }
@@ -100,7 +100,7 @@ public struct GroupState: Hashable, Sendable {
         return applied
     }
 
-    private mutating func change(by entry: Entry, saying known: BlockRef?) -> Applied {
+    private mutating func change(by entry: Entry, decoded known: BlockRef?) -> Applied {
         switch entry.kind {
         case .noop: return .accepted
         case .block:
@@ -179,7 +179,7 @@ public struct GroupState: Hashable, Sendable {
             region.superseded = .init(
                 by: superseder, lostFrom: change.lostFrom, head: ownHead, at: change.act?.at.unixMilliseconds ?? 0)
         }
-        if change.settlesWhatWasLost { region.superseded = nil }
+        if change.discardsOrphans { region.superseded = nil }
         region.epoch = change.epoch
         region.activity = change.activity
         region.isPaused = change.isPaused
@@ -193,7 +193,7 @@ public struct GroupState: Hashable, Sendable {
 
     /// Whether the reporting region continued without blocks that this stopped region produced: it was activated later,
     /// and forked below this region's head or at a different block of that height. False once that is recorded.
-    public func isLeftBehind(by report: RegionReport) -> Bool {
+    public func isOrphaned(by report: RegionReport) -> Bool {
         guard region.activity != .active, region.activatedEpoch > 0, report.activatedEpoch > region.activatedEpoch,
             report.activatedEpoch > region.superseded?.by.activatedEpoch ?? 0,
             let head, let fork = report.inherited,

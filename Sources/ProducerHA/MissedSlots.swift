@@ -14,7 +14,7 @@ public struct MissedSlots: Hashable, Sendable {
         /// The same peer led all the time.
         case production
 
-        public var words: String {
+        public var text: String {
             switch self {
             case .failover: "the leader was lost, and another peer took over"
             case .transfer: "leadership was handed over"

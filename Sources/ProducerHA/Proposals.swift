@@ -10,7 +10,7 @@ extension Replica {
     // MARK: - Blocks
 
     /// A packed block, which was checked to be well formed, and the caller who waits for it.
-    public struct HandIn: Sendable {
+    public struct Submission: Sendable {
         public var block: BlockRef
         public var bytes: [UInt8]
         public var reply: Reply<CommitAnswer>
@@ -22,11 +22,11 @@ extension Replica {
         }
     }
 
-    /// Hands in blocks that came at the same time, in any order. All that fit become one write and one message to each
+    /// Proposes blocks that arrived together, in any order. All that fit become one write and one message to each
     /// follower.
-    public mutating func commitBlocks(_ handIns: [HandIn], at now: Instant) -> [Action] {
-        for handIn in handIns.sorted(by: { $0.block.number < $1.block.number }) {
-            if let answer = proposeBlock(handIn, at: now) { actions.append(.answer { handIn.reply(answer) }) }
+    public mutating func commitBlocks(_ submissions: [Submission], at now: Instant) -> [Action] {
+        for submission in submissions.sorted(by: { $0.block.number < $1.block.number }) {
+            if let answer = proposeBlock(submission, at: now) { actions.append(.answer { submission.reply(answer) }) }
         }
         if !gathered.isEmpty {
             let proposals = gathered.map { Proposal(kind: $0.kind, payload: $0.payload) }
@@ -37,9 +37,9 @@ extension Replica {
         return takeActions()
     }
 
-    /// - Returns: nil when the block is on its way; its caller then waits.
-    private mutating func proposeBlock(_ handIn: HandIn, at now: Instant) -> CommitAnswer? {
-        let block = handIn.block
+    /// - Returns: nil if the block is proposed; its caller then waits for the commit.
+    private mutating func proposeBlock(_ submission: Submission, at now: Instant) -> CommitAnswer? {
+        let block = submission.block
         guard raft.role == .leader else { return .refused(.init(obstacle(at: now) ?? .noLeader)) }
         // A committed block stays committed, whatever may prevent new ones.
         if let head = state.head, block.number <= head.block.number {
@@ -50,14 +50,14 @@ extension Replica {
         }
         if let obstacle = obstacle(at: now) { return .refused(.init(obstacle)) }
         guard let next = proposed else { return .refused(.init(.termNotApplied)) }
-        // A change of the region that is on its way already counts: no block comes after it.
+        // An uncommitted change of the region already counts: no block may follow it.
         switch next.region.activity {
         case .standby, .activating, .unknown: return .refused(.init(.regionStandby))
         case .active: if next.region.isPaused { return .refused(.init(.regionPaused)) }
         }
-        if let coming = blockOnItsWay(number: block.number) {
+        if let coming = pendingBlock(number: block.number) {
             guard coming.block == block else { return .refused(.conflictsWithHead) }
-            wait(handIn, for: coming.index)
+            wait(submission, for: coming.index)
             return nil
         }
         switch next.refusal(of: block) {
@@ -70,25 +70,25 @@ extension Replica {
         guard raft.acceptsProposals(beyond: gathered.count, bytes: gatheredBytes) else {
             return .refused(.overloaded)
         }
-        let entry = entry(of: Proposal(kind: .block, payload: handIn.bytes))
-        guard proposed?.apply(entry, saying: block) == .accepted else {
+        let entry = entry(of: Proposal(kind: .block, payload: submission.bytes))
+        guard proposed?.apply(entry, decoded: block) == .accepted else {
             impossible("block \(block.number) fits and is refused")
         }
-        wait(handIn, for: entry.index)
+        wait(submission, for: entry.index)
         gathered.append(entry)
         gatheredBytes += entry.payload.count
         return nil
     }
 
-    private mutating func wait(_ handIn: HandIn, for index: LogIndex) {
-        let (block, reply) = (handIn.block, handIn.reply)
+    private mutating func wait(_ submission: Submission, for index: LogIndex) {
+        let (block, reply) = (submission.block, submission.reply)
         waiting[index, default: []].append { term in
             reply(term.map { .committed(index: index, term: $0, block) } ?? .refused(.leadershipLost))
         }
     }
 
     /// A block that is appended and not applied yet.
-    private func blockOnItsWay(number: UInt32) -> (index: LogIndex, block: BlockRef)? {
+    private func pendingBlock(number: UInt32) -> (index: LogIndex, block: BlockRef)? {
         guard let top = proposed?.head?.block.number, number <= top else { return nil }
         let appended = raft.entriesInMemory(from: state.index + 1, through: raft.lastIndex)
         for entry in appended + gathered where entry.kind == .block {

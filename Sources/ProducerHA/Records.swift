@@ -85,7 +85,7 @@ extension GroupState {
             // The history may have dropped the switch's item by now.
             _ = history.end(open.act.operation, with: ending)
         case .leftBehind(let report, let first, let at):
-            guard isLeftBehind(by: report), let fork = report.inherited else { return .refused(.changesNothing) }
+            guard isOrphaned(by: report), let fork = report.inherited else { return .refused(.changesNothing) }
             region.superseded = .init(by: report, lostFrom: first, head: head?.block.id, at: at)
             let event = History.Event.leftBehind(
                 by: report.name, epoch: report.activatedEpoch, fork: fork.blockNumber)

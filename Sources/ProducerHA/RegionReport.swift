@@ -13,7 +13,7 @@ public struct RegionReport: Hashable, Sendable {
     /// The report is up to date: its peer holds the lease, or has heard its leader recently and has caught up.
     public var isCurrent: Bool
     public var head: BlockID?
-    /// The last block that the region has of others; nil where that is not known.
+    /// The last block that the region inherited from another one; nil if unknown.
     public var inherited: BlockID?
 
     public init(
@@ -30,7 +30,7 @@ public struct RegionReport: Hashable, Sendable {
     }
 
     /// The report as a peer passes it on within its group. It does not count as an answer of the other region.
-    public var asHearsay: RegionReport {
+    public var asSecondHand: RegionReport {
         var report = self
         report.isCurrent = false
         return report

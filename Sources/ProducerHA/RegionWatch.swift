@@ -9,7 +9,7 @@ public struct RegionWatch: Sendable {
     public struct Heard: Hashable, Sendable {
         public var report: RegionReport
         /// The peer of that region that reported the head.
-        public var teller: PeerID
+        public var sourcePeer: PeerID
         /// When the region was heard last, here or by another peer of this group.
         public var at: Instant
         /// When the last report with `isCurrent` arrived.
@@ -37,11 +37,11 @@ public struct RegionWatch: Sendable {
     }
 
     /// Records a report that was made at the given instant. Epochs only grow, so a report with a lower one is stale.
-    public mutating func hear(_ report: RegionReport, from teller: PeerID, at now: Instant) {
+    public mutating func hear(_ report: RegionReport, from sourcePeer: PeerID, at now: Instant) {
         guard others.contains(report.name), report.epoch <= RegionState.largestEpoch,
             report.activatedEpoch <= report.epoch
         else { return }
-        var new = Heard(report: report, teller: teller, at: now, currentAt: report.isCurrent ? now : nil)
+        var new = Heard(report: report, sourcePeer: sourcePeer, at: now, currentAt: report.isCurrent ? now : nil)
         if let known = heard[report.name] {
             new.at = max(known.at, now)
             if known.report.epoch > report.epoch {
@@ -54,7 +54,7 @@ public struct RegionWatch: Sendable {
                 new.report.inherited = report.inherited ?? known.report.inherited
                 if let head = known.report.head, head.blockNumber > report.head?.blockNumber ?? 0 {
                     new.report.head = head
-                    new.teller = known.teller
+                    new.sourcePeer = known.sourcePeer
                 }
             }
         }
@@ -74,12 +74,12 @@ public struct RegionWatch: Sendable {
 
     /// The most recently activated region that took over without some of our blocks. nil while this region is active,
     /// and once its log records the loss.
-    func leaver(of state: GroupState) -> RegionReport? {
-        activatedLast(where: state.isLeftBehind)
+    func orphaningRegion(of state: GroupState) -> RegionReport? {
+        activatedLast(where: state.isOrphaned)
     }
 
-    private func activatedLast(where isMeant: (RegionReport) -> Bool) -> RegionReport? {
-        heard.values.map(\.report).filter(isMeant)
+    private func activatedLast(where isIncluded: (RegionReport) -> Bool) -> RegionReport? {
+        heard.values.map(\.report).filter(isIncluded)
             .max { ($0.activatedEpoch, $1.name) < ($1.activatedEpoch, $0.name) }
     }
 
@@ -93,7 +93,7 @@ public struct RegionWatch: Sendable {
         return GivenUpRegion(
             region: name, epoch: epoch,
             known: .init(
-                block: BlockReference(head), toldBy: heard.teller.value, source: .beacon,
+                block: BlockReference(head), toldBy: heard.sourcePeer.value, source: .beacon,
                 ageMS: Milliseconds(Double(max(0, age)))))
     }
 
@@ -163,7 +163,7 @@ public struct RegionWatch: Sendable {
 
     mutating func beginLeading(_ term: Term, at now: Instant) { leads = (term, now) }
 
-    /// Why an active region's leader may not produce, as far as other regions go.
+    /// Why the other regions keep this active region's leader from producing.
     func obstacle(_ region: RegionState, term: Term) -> CanProduceReason? {
         guard !others.isEmpty else { return nil }
         if isContested(region) { return .regionsInConflict }
@@ -172,7 +172,7 @@ public struct RegionWatch: Sendable {
 
     /// Checks whether the leader can be sure that no other region took over while this one was silent. The result holds
     /// for the rest of the term: from then on the regions hear each other, or an operator forces the switch.
-    mutating func look(_ state: GroupState, term: Term, at now: Instant) {
+    mutating func updateConfirmation(_ state: GroupState, term: Term, at now: Instant) {
         let region = state.region
         guard !others.isEmpty, let returnGate, let leads, leads.term == term, state.term == term,
             region.activity == .active
@@ -187,12 +187,12 @@ public struct RegionWatch: Sendable {
         }
         let haveAllAnswered = others.allSatisfy { heard[$0]?.currentAt.map { $0 >= since } ?? false }
         // An operator's confirmation is used up by the next block.
-        let hasWord = region.confirmedAt > 0 && region.confirmedAt >= state.head?.index ?? 0
+        let isConfirmedByOperator = region.confirmedAt > 0 && region.confirmedAt >= state.head?.index ?? 0
         // Only a block that the region made since its activation proves that it was producing; a base does not.
         let isAlive =
             state.head.map { $0.index > region.activatedAt && $0.block.id != region.base } ?? false
             && isFresh(state.head, returnGate, at: now)
-        if haveAllAnswered || hasWord || isAlive { confirmed = (term, region.activatedEpoch) }
+        if haveAllAnswered || isConfirmedByOperator || isAlive { confirmed = (term, region.activatedEpoch) }
     }
 
     private func isConfirmed(_ region: RegionState, _ term: Term) -> Bool {

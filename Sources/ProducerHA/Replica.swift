@@ -43,7 +43,7 @@ public struct Replica: Sendable {
     var proposed: GroupState?
     public internal(set) var flags: FileFlags
     /// The peers that report a healthy nodeos. They are preferred as successors.
-    public var peersWithWellNodeos: Set<PeerID> = []
+    public var peersWithHealthyNodeos: Set<PeerID> = []
     /// The activation since which this process has seen its region produce.
     private(set) var producesSince: UInt64?
     /// When this peer last had current knowledge of its region.
@@ -57,7 +57,7 @@ public struct Replica: Sendable {
     var waiting: [LogIndex: [@Sendable (Term?) -> Void]] = [:]
     var actions: [Action] = []
     /// The entry of the last change of members that was passed to the core.
-    private var membersTold: LogIndex
+    private var membersInCore: LogIndex
 
     /// - Parameters:
     ///   - state: the state after the last applied entry, which `raft` was started with.
@@ -73,7 +73,7 @@ public struct Replica: Sendable {
         self.state = state
         self.blocks = blocks
         self.snapshotIndex = lastSnapshot
-        membersTold = state.membersAt
+        membersInCore = state.membersAt
         self.options = options
         regions = RegionWatch(others: options.otherRegions, returnGate: options.returnGate)
         flags = FileFlags(flag)
@@ -122,13 +122,13 @@ public struct Replica: Sendable {
     /// The state here is the group's present state, or was a moment ago.
     public func isCurrent(at now: Instant) -> Bool {
         guard hasCaughtUp else { return false }
-        return raft.role == .leader ? raft.lease(at: now).isHeld : raft.isAbreast(at: now)
+        return raft.role == .leader ? raft.lease(at: now).isHeld : raft.isInSyncWithLeader(at: now)
     }
 
     /// A peer in maintenance leads only if no other peer can.
     public func isInMaintenance(_ peer: PeerID) -> Bool { state.maintenance[peer] != nil }
 
-    private func standsAside(_ peer: PeerID) -> Bool { state.standsAside(peer, first: options.members) }
+    private func hasLowPriority(_ peer: PeerID) -> Bool { state.hasLowPriority(peer, first: options.members) }
 
     /// This peer has no nodeos.
     public var isWitness: Bool { groupMembers.isWitness(raft.id) }
@@ -145,19 +145,19 @@ public struct Replica: Sendable {
     /// The best successor. A recent answer counts most, since a peer that hangs may keep its link; then a healthy
     /// nodeos; then the length of the log.
     public func bestSuccessor(among peers: Set<PeerID>? = nil, at now: Instant) -> PeerID? {
-        bestSuccessor(at: now) { !standsAside($0) && peers?.contains($0) ?? true }
+        bestSuccessor(at: now) { !hasLowPriority($0) && peers?.contains($0) ?? true }
     }
 
-    private func bestSuccessor(at now: Instant, _ isMeant: (PeerID) -> Bool) -> PeerID? {
+    private func bestSuccessor(at now: Instant, _ isIncluded: (PeerID) -> Bool) -> PeerID? {
         let recent = raft.settings.heartbeatInterval * 3 + raft.electionTook
         func merits(_ peer: PeerID, _ follower: Progress) -> (Int, Int, LogIndex, Int) {
             (
-                follower.hasAnswered(within: recent, at: now) ? 1 : 0, peersWithWellNodeos.contains(peer) ? 1 : 0,
+                follower.hasAnswered(within: recent, at: now) ? 1 : 0, peersWithHealthyNodeos.contains(peer) ? 1 : 0,
                 follower.match, -peer.value
             )
         }
         return raft.progress.filter { peer, follower in
-            follower.isLinked && follower.isVoter && raft.members.voters.contains(peer) && isMeant(peer)
+            follower.isLinked && follower.isVoter && raft.members.voters.contains(peer) && isIncluded(peer)
         }.max { merits($0.key, $0.value) < merits($1.key, $1.value) }?.key
     }
 
@@ -169,8 +169,8 @@ public struct Replica: Sendable {
             actions.append(.notice(.transferEnded(to: peer, .targetInMaintenance)))
         case .transfer(let peer) where groupMembers.isWitness(peer):
             actions.append(.notice(.transferEnded(to: peer, .targetIsWitness)))
-        case .received(.transferRequest, let peer) where standsAside(peer): break
-        case .requestLeadership where standsAside(raft.id): break
+        case .received(.transferRequest, let peer) where hasLowPriority(peer): break
+        case .requestLeadership where hasLowPriority(raft.id): break
         case .linkUp(let peer, _, _, _), .linkDown(let peer):
             // Its process may be a new one, which has read its file again.
             flags.forget(peer)
@@ -199,9 +199,9 @@ public struct Replica: Sendable {
 
     /// A peer of another region reported that region's state, `age` ago.
     public mutating func hear(
-        _ report: RegionReport, from teller: PeerID, age: Duration = .zero, at now: Instant
+        _ report: RegionReport, from sourcePeer: PeerID, age: Duration = .zero, at now: Instant
     ) -> [Action] {
-        regions.hear(report, from: teller, at: now + (.zero - age))
+        regions.hear(report, from: sourcePeer, at: now + (.zero - age))
         followOtherRegions(at: now)
         return takeActions()
     }
@@ -241,11 +241,11 @@ public struct Replica: Sendable {
                 actions.append(.notice(notice))
             }
         }
-        if state.membersAt != membersTold, let members = state.members {
-            membersTold = state.membersAt
+        if state.membersAt != membersInCore, let members = state.members {
+            membersInCore = state.membersAt
             drive(.members(members.raft), at: now)
         }
-        noticeAbsence(at: now)
+        detectAbsence(at: now)
         bootstrapIfNew(at: now)
         followOtherRegions(at: now)
         if raft.newcomerAwaitsEntry { propose(Proposal(kind: .noop), at: now) }
@@ -275,11 +275,11 @@ public struct Replica: Sendable {
         waiting = [:]
     }
 
-    private mutating func setPriority() { raft.hasLowPriority = standsAside(raft.id) }
+    private mutating func setPriority() { raft.hasLowPriority = hasLowPriority(raft.id) }
 
     /// A region that had no leader for longer than several elections take may have been replaced by another one
     /// meanwhile.
-    private mutating func noticeAbsence(at now: Instant) {
+    private mutating func detectAbsence(at now: Instant) {
         if let currentAt {
             let absence = now.passed(since: currentAt)
             if absence > raft.settings.electionTimeout.upperBound * 4 + raft.settings.grant { producesSince = nil }
@@ -291,12 +291,12 @@ public struct Replica: Sendable {
     /// became of the last blocks.
     private mutating func followOtherRegions(at now: Instant) {
         if now.wallAhead != 0 { regions.wallClockOffset = now.wallAhead / 1_000_000 }
-        regions.look(state, term: raft.term, at: now)
+        regions.updateConfirmation(state, term: raft.term, at: now)
         guard !regions.others.isEmpty, raft.role == .leader, let proposed else { return }
         let region = proposed.region
         let wall = regions.wall(at: now)
-        if let leaver = regions.leaver(of: proposed) {
-            let record = Record.leftBehind(by: leaver, lostFrom: region.lostFrom(after: leaver), at: wall)
+        if let successor = regions.orphaningRegion(of: proposed) {
+            let record = Record.leftBehind(by: successor, lostFrom: region.lostFrom(after: successor), at: wall)
             propose(Proposal(kind: .operation, payload: record.encoded()), at: now)
         }
         guard let superseder = regions.superseder(of: region) else { return }

@@ -192,7 +192,7 @@ extension RaftCore {
     }
 
     /// A follower that heard its leader a moment ago, and has everything that was committed by then.
-    public func isAbreast(at now: Instant) -> Bool {
+    public func isInSyncWithLeader(at now: Instant) -> Bool {
         guard role == .follower, hearsALeader(at: now), let leadersCommit, leadersCommit.term == term else {
             return false
         }
@@ -205,12 +205,12 @@ extension RaftCore {
         var response = PreVoteResponse(term: granted ? request.term : term, granted: granted)
         response.committed = commitHint(through: request.lastIndex)
         send(.preVoteResponse(response), to: peer)
-        standInstead(of: request, at: now)
+        campaignInstead(of: request, at: now)
     }
 
     /// The candidate lacks entries that this peer has, and they may be committed: so this peer stands for election
     /// itself, and does not wait until its timer ends. Not while an election that it voted in may still be won.
-    private mutating func standInstead(of request: VoteRequest, at now: Instant) {
+    private mutating func campaignInstead(of request: VoteRequest, at now: Instant) {
         guard role == .follower, !isUpToDate(request), !hearsALeader(at: now) else { return }
         if let votedAt, now - votedAt < settings.electionTimeout.upperBound { return }
         startPreElection(at: now)

@@ -76,11 +76,11 @@ extension RaftCore {
     var leaseGrant: Duration { leaseLength.stretched(byDrift: settings.maxClockDrift) }
 
     /// How long the leader keeps the long lease after the short one has expired once.
-    private static let caution = Duration.seconds(600)
+    private static let longLeasePeriod = Duration.seconds(600)
 
-    /// Switches to the long lease when answers are too slow for the short one, and back after `caution`.
+    /// Switches to the long lease when answers are too slow for the short one, and back after `longLeasePeriod`.
     mutating func fitLease(at now: Instant) {
-        if let shorter = shorterLease, now - shorter.until > Self.caution {
+        if let shorter = shorterLease, now - shorter.until > Self.longLeasePeriod {
             (leaseLength, shorterLease) = (shorter.length, nil)
         }
         guard leaseLength < settings.leaseLength, leaseAnnounced, lease(at: now) == .expired else { return }

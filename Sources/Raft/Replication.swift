@@ -181,9 +181,9 @@ extension RaftCore {
 
     /// The highest index that this peer and the selected followers could commit: it is durable on a quorum, and of this
     /// term (3.6.2). nil if there is nothing new.
-    private func committableIndex(among isMeant: (Progress) -> Bool) -> LogIndex? {
+    private func committableIndex(among isIncluded: (Progress) -> Bool) -> LogIndex? {
         var matches = [persistedIndex]
-        for follower in votingFollowers where isMeant(follower) { matches.append(follower.match) }
+        for follower in votingFollowers where isIncluded(follower) { matches.append(follower.match) }
         guard matches.count >= members.quorum else { return nil }
         matches.sort(by: >)
         let index = matches[members.quorum - 1]

@@ -39,7 +39,7 @@ public struct Recovery: Sendable {
             tail: tail, members: state.members?.raft)
         let raft = RaftCore(
             settings: settings, recovered: recovered, randomSeed: randomSeed,
-            hasLowPriority: state.standsAside(settings.id, first: options.members), at: now)
+            hasLowPriority: state.hasLowPriority(settings.id, first: options.members), at: now)
         replica = Replica(
             raft: raft, state: state, blocks: blocks, lastSnapshot: contents.snapshot?.index ?? 0, options: options,
             flag: contents.flag)

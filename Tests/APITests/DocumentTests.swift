@@ -1,8 +1,9 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
 import Foundation
 import Testing
 import Vocabulary
 
-// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 @testable import API
 
 /// Equal as JSON, whatever the order of keys: both are read by a reader that knows nothing of our documents.

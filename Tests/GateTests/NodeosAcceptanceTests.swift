@@ -76,7 +76,7 @@ final class Guarded: NodeosDriverOwner, @unchecked Sendable {
         try await nodeos.loop.submit { self.driver?.status ?? NodeosStatus(condition: .unreachable("none")) }.get()
     }
 
-    func isWell() async throws -> Bool { try await nodeos.loop.submit { self.driver?.isWell ?? false }.get() }
+    func isHealthy() async throws -> Bool { try await nodeos.loop.submit { self.driver?.isHealthy ?? false }.get() }
 
     func until(
         _ what: String, within bound: Duration = .seconds(30), _ test: (NodeosStatus) -> Bool
@@ -176,7 +176,7 @@ struct NodeosAcceptanceTests {
             try await first.until("it says so") {
                 $0.condition == .diverged(own) && $0.production == .paused && $0.distance == 0
             }
-            try await eventually("not well any more") { try await !first.isWell() }
+            try await eventually("not well any more") { try await !first.isHealthy() }
             #expect(try await a.info().head == own)
             try await first.commit(Array(others.dropFirst()))
             try await first.until("a took the group's blocks") { $0.condition == .well }
@@ -184,7 +184,7 @@ struct NodeosAcceptanceTests {
                 let id = try BlockHeader(parsingPrefixOf: packed).id
                 #expect(try await a.id(at: id.blockNumber) == id)
             }
-            #expect(try await first.isWell())
+            #expect(try await first.isHealthy())
             await first.stop()
         }
     }
@@ -231,7 +231,7 @@ struct NodeosAcceptanceTests {
             }
             try await guarded.confirm(1)
             try await eventually("no head") { try await guarded.answer(to: 1) == .some(nil) }
-            try await eventually("not well") { try await !guarded.isWell() }
+            try await eventually("not well") { try await !guarded.isHealthy() }
             nodeos.process.send(SIGCONT)
             try await guarded.until("well again") {
                 $0.condition == .well && $0.production == .paused
@@ -260,7 +260,7 @@ struct NodeosAcceptanceTests {
             try await guarded.commit(Array(RecordedBlocks.packed.prefix(3)))
             let chain = try await nodes[0].info().chainID
             try await guarded.until("it is the wrong chain") { $0.condition == .wrongChain(chain) }
-            try await eventually("not well") { try await !guarded.isWell() }
+            try await eventually("not well") { try await !guarded.isHealthy() }
             #expect(try await nodes[0].call(.isPaused) == .isPaused(false))
             await guarded.stop()
         }

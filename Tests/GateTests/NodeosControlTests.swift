@@ -28,10 +28,10 @@ import Testing
             #expect(most < 400, "\(most) calls and wakes in a second; \(facts)")
             let lag = world.committed.count - world.chain.count
             #expect((-1...1).contains(lag), "\(facts)")
-            let isWell = world.control.isWell(at: world.now)
-            #expect(isWell, "\(facts)")
+            let isHealthy = world.control.isHealthy(at: world.now)
+            #expect(isHealthy, "\(facts)")
             #expect(world.isPaused != world.orders.mayProduce, "\(facts)")
-            if !world.failures.isEmpty || !isWell { break }
+            if !world.failures.isEmpty || !isHealthy { break }
             counts.merge(world.counts, uniquingKeysWith: +)
         }
         // What does not happen tests nothing.

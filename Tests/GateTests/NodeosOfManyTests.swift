@@ -33,7 +33,7 @@ private struct NodeosOfMany {
         for block in chain { known[block.id] = block }
     }
 
-    var isWell: Bool { control.isWell(at: now) }
+    var isHealthy: Bool { control.isHealthy(at: now) }
     var given: [FeedBlock] { asked.compactMap { if case .push(let block) = $0 { block } else { nil } } }
 
     mutating func commit(_ blocks: [FeedBlock]) {
@@ -117,7 +117,7 @@ private func block(_ number: UInt32, _ branch: UInt8, on previous: FeedBlock? = 
         var nodeos = try NodeosOfMany(chain: [head])
         nodeos.commit([head])
         nodeos.run(for: .seconds(10))
-        #expect(nodeos.isWell && !nodeos.isPaused && nodeos.control.status.isReadyToProduce)
+        #expect(nodeos.isHealthy && !nodeos.isPaused && nodeos.control.status.isReadyToProduce)
         return nodeos
     }
 
@@ -126,11 +126,11 @@ private func block(_ number: UInt32, _ branch: UInt8, on previous: FeedBlock? = 
         var nodeos = try producing()
         nodeos.mainThreadHangs = true
         nodeos.run(for: .seconds(6))
-        #expect(!nodeos.isWell, "\(nodeos.control.status)")
+        #expect(!nodeos.isHealthy, "\(nodeos.control.status)")
         #expect(nodeos.control.status.problem?.contains("its main thread does not answer") == true)
         nodeos.mainThreadHangs = false
         nodeos.run(for: .seconds(6))
-        #expect(nodeos.isWell && nodeos.control.status.problem == nil, "\(nodeos.control.status)")
+        #expect(nodeos.isHealthy && nodeos.control.status.problem == nil, "\(nodeos.control.status)")
     }
 
     /// Spring stops producing by itself when no votes come: it may be cut off from the chain.

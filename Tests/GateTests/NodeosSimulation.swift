@@ -340,8 +340,8 @@ extension NodeosSimulation {
     private mutating func moveGroup() {
         // A leader whose nodeos is not well leaves leadership to another. Only a child brings up a block that was committed
         // beside nodeos's own, and a leader in this state makes none.
-        if isFaulty && chance(0.06) || orders.mayProduce && !control.isWell(at: now) {
-            counts["handed over", default: 0] += control.isWell(at: now) ? 0 : 1
+        if isFaulty && chance(0.06) || orders.mayProduce && !control.isHealthy(at: now) {
+            counts["handed over", default: 0] += control.isHealthy(at: now) ? 0 : 1
             orders.mayProduce.toggle()
             feedControl(.orders(orders))
         }

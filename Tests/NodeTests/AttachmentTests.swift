@@ -18,14 +18,14 @@ private func id(_ number: UInt32, _ fill: UInt8 = 1) -> BlockID {
 
 @Suite struct PeerReportTests {
     private var nodeos: PeerReport.Nodeos {
-        .init(isWell: true, chainID: id(7).checksum, irreversible: 0xfedc_ba98, places: [id(9), id(8, 2)])
+        .init(isHealthy: true, chainID: id(7).checksum, irreversible: 0xfedc_ba98, recentBlocks: [id(9), id(8, 2)])
     }
 
-    private let region = PeerReport.Hearsay(
+    private let region = PeerReport.SecondHandReport(
         report: RegionReport(
             name: "west", epoch: 1 << 40, activity: .activating, activatedEpoch: 7, isCurrent: false,
             head: .zero),
-        teller: PeerID(1 << 40), ageMS: 0xfedc_ba98)
+        sourcePeer: PeerID(1 << 40), ageMS: 0xfedc_ba98)
 
     @Test func everyReportIsReadAsItWasWritten() {
         for edit in [nil, FlagRecord.Edit(isActive: true, epoch: 1 << 40), FlagRecord.Edit(isActive: false, epoch: 2)] {
@@ -45,7 +45,7 @@ private func id(_ number: UInt32, _ fill: UInt8 = 1) -> BlockID {
     }
 
     /// What a peer of this group tells of another region answers no question of this peer.
-    @Test func whatAPeerTellsOfOtherRegionsIsHearsay() throws {
+    @Test func aPeersReportOfOtherRegionsIsSecondHand() throws {
         var told = region
         told.report.isCurrent = true
         let read = try #require(PeerReport(encoded: PeerReport(edit: nil, regions: [told]).encoded()))
@@ -87,12 +87,12 @@ private func id(_ number: UInt32, _ fill: UInt8 = 1) -> BlockID {
     }
 
     @Test func thePlacesOfANodeosAreTheLatest() {
-        var places = RecentPlaces()
+        var recentBlocks = RecentBlocks()
         for number in 1...40 as ClosedRange<UInt32> {
-            places.insert(id(number))
-            places.insert(id(number))
+            recentBlocks.insert(id(number))
+            recentBlocks.insert(id(number))
         }
-        #expect(places.ids == (25...40).reversed().map { id($0) })
+        #expect(recentBlocks.ids == (25...40).reversed().map { id($0) })
     }
 }
 
@@ -222,21 +222,21 @@ private func id(_ number: UInt32, _ fill: UInt8 = 1) -> BlockID {
     @Test func aJumpIsBelievedOnlyAfterATimeOfAgreement() {
         var clock = AgreedClock()
         #expect(clock.time(at: at(1)) == nil)
-        clock.look(wall: 1_000_000, isOff: false, at: at(1))
+        clock.update(wall: 1_000_000, isOff: false, at: at(1))
         #expect(clock.time(at: at(3)) == 1_002_000)
         // It is set by a little, as clocks are.
-        clock.look(wall: 1_002_500, isOff: false, at: at(3))
+        clock.update(wall: 1_002_500, isOff: false, at: at(3))
         #expect(clock.time(at: at(3)) == 1_002_500)
         // It jumps, and nobody has said anything of it yet; then the others disagree.
-        clock.look(wall: 1_304_500, isOff: false, at: at(5))
-        clock.look(wall: 1_306_500, isOff: true, at: at(7))
-        clock.look(wall: 1_318_500, isOff: true, at: at(19))
+        clock.update(wall: 1_304_500, isOff: false, at: at(5))
+        clock.update(wall: 1_306_500, isOff: true, at: at(7))
+        clock.update(wall: 1_318_500, isOff: true, at: at(19))
         #expect(clock.time(at: at(19)) == 1_018_500)
         // They agree, for long enough: it was wrong before.
-        clock.look(wall: 1_319_500, isOff: false, at: at(20))
-        clock.look(wall: 1_328_500, isOff: false, at: at(29))
+        clock.update(wall: 1_319_500, isOff: false, at: at(20))
+        clock.update(wall: 1_328_500, isOff: false, at: at(29))
         #expect(clock.time(at: at(29)) == 1_028_500)
-        clock.look(wall: 1_329_500, isOff: false, at: at(30))
+        clock.update(wall: 1_329_500, isOff: false, at: at(30))
         #expect(clock.time(at: at(30)) == 1_329_500)
     }
 }

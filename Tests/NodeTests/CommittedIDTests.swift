@@ -126,14 +126,14 @@ import Vocabulary
     @Test func otherRegionsAreToldOfTheLastBlocksUntilItGivesWay() throws {
         let log = try Log(from: 100, making: 120)
         for (number, isTold) in [(220, true), (120, true), (119, false)] as [(UInt32, Bool)] {
-            #expect(log.state.mayTellOthers(try log.own(number)) == isTold, "height \(number)")
+            #expect(log.state.mayShare(try log.own(number)) == isTold, "height \(number)")
         }
-        #expect(!log.state.mayTellOthers(try other(221)))
-        #expect(!GroupState().mayTellOthers(try other(1)))
+        #expect(!log.state.mayShare(try other(221)))
+        #expect(!GroupState().mayShare(try other(1)))
         try log.isOvertaken(fork: try log.own(150))
-        for number in [150, 151, 220] as [UInt32] { #expect(!log.state.mayTellOthers(try log.own(number))) }
+        for number in [150, 151, 220] as [UInt32] { #expect(!log.state.mayShare(try log.own(number))) }
         try log.change(.active, base: .other(230))
-        #expect(log.state.mayTellOthers(try other(230)))
+        #expect(log.state.mayShare(try other(230)))
     }
 
     /// What a region is read to say of where it went on.

@@ -76,7 +76,7 @@ import Testing
     @Test func whoEndsHandsOverToAPeerWhoseNodeosIsWell() throws {
         for preferred in 1...2 {
             let trio = try Trio.serving()
-            trio.replicas[0].peersWithWellNodeos = [PeerID(preferred)]
+            trio.replicas[0].peersWithHealthyNodeos = [PeerID(preferred)]
             trio.shutDown(0)
             trio.deliver()
             #expect(trio.replicas[preferred].raft.role == .leader)

@@ -14,9 +14,9 @@ import Vocabulary
         return trio
     }
 
-    private func tell(_ trio: Trio, from teller: Int) {
-        for id in 0..<3 where id != teller {
-            trio.replicas[id].hear(trio.replicas[teller].flagReport, from: PeerID(teller))
+    private func tell(_ trio: Trio, from sourcePeer: Int) {
+        for id in 0..<3 where id != sourcePeer {
+            trio.replicas[id].hear(trio.replicas[sourcePeer].flagReport, from: PeerID(sourcePeer))
         }
     }
 

@@ -42,7 +42,7 @@ import Vocabulary
             for (one, region) in regions.enumerated() {
                 for (two, another) in regions.enumerated() where one != two {
                     let report = another.report(activated: activated[two])
-                    #expect(!region.state.isLeftBehind(by: report), "\(region.name) by \(another.name), \(what)")
+                    #expect(!region.state.isOrphaned(by: report), "\(region.name) by \(another.name), \(what)")
                 }
             }
         }
@@ -80,9 +80,9 @@ import Vocabulary
             (region.lastBlock, false), (try other(101), false), (nil, false),
         ] {
             let number = try fork.map { try Chain.ref($0).number }
-            #expect(try region.state.isLeftBehind(by: forced(from: fork)) == isLeft, "\(number ?? 0)")
+            #expect(try region.state.isOrphaned(by: forced(from: fork)) == isLeft, "\(number ?? 0)")
             // One that was active before it went on from there.
-            #expect(try !region.state.isLeftBehind(by: forced(from: fork, activated: 2)), "\(number ?? 0)")
+            #expect(try !region.state.isOrphaned(by: forced(from: fork, activated: 2)), "\(number ?? 0)")
         }
     }
 
@@ -90,24 +90,24 @@ import Vocabulary
         let report = try forced(from: other(80))
         // It was never active.
         let region = try Region("east")
-        #expect(!region.state.isLeftBehind(by: report))
+        #expect(!region.state.isOrphaned(by: report))
         try region.change(.standby, base: other(100))
-        #expect(!region.state.isLeftBehind(by: report))
+        #expect(!region.state.isOrphaned(by: report))
         // Of a version that knew nothing of what it has of others.
         var old = region.state.snapshot()
         old.state.removeLast(8 + 32)
         old.state[old.state.count - 1] = 0
         let state = try #require(GroupState(old))
-        #expect(state.region.inherited == nil && !state.isLeftBehind(by: report))
+        #expect(state.region.inherited == nil && !state.isOrphaned(by: report))
         // It was, and stands on another one's block.
         try region.change(.active)
         try region.change(.standby)
-        #expect(!region.state.isLeftBehind(by: report))
+        #expect(!region.state.isOrphaned(by: report))
         try region.change(.active)
         try region.make(through: 101)
-        #expect(!region.state.isLeftBehind(by: report), "an active one gives way")
+        #expect(!region.state.isOrphaned(by: report), "an active one gives way")
         try region.change(.standby)
-        #expect(region.state.isLeftBehind(by: report))
+        #expect(region.state.isOrphaned(by: report))
     }
 
     /// It went back to this one's last block, forced, and says of others only what it had before.
@@ -115,9 +115,9 @@ import Vocabulary
         let region = try stopped()
         var report = try forced(from: other(95))
         report.head = region.head
-        #expect(!region.state.isLeftBehind(by: report))
+        #expect(!region.state.isOrphaned(by: report))
         report.head = try Chain.ref(other(100)).id
-        #expect(region.state.isLeftBehind(by: report))
+        #expect(region.state.isOrphaned(by: report))
     }
 
     /// A region that knows where it was left, and is given a block above that: it made none of those below.
@@ -141,7 +141,7 @@ import Vocabulary
         let region = try stopped()
         try region.change(.active, base: isNamed ? region.lastBlock : nil)
         try region.change(.standby)
-        #expect(try region.state.isLeftBehind(by: forced(from: other(95))))
+        #expect(try region.state.isOrphaned(by: forced(from: other(95))))
     }
 
     /// A region's first block of all stands on one that others made.
@@ -153,7 +153,7 @@ import Vocabulary
         #expect(region.state.region.inherited == (try Chain.ref(other(98)).id))
         try region.make(through: 105)
         #expect(region.inherited == 98)
-        #expect(try stopped().state.isLeftBehind(by: region.report(activated: 50)))
+        #expect(try stopped().state.isOrphaned(by: region.report(activated: 50)))
     }
 
     // MARK: - What follows
@@ -206,18 +206,18 @@ import Vocabulary
         #expect(region.state.region.superseded == nil)
         for number in UInt32(91)...100 { #expect(!region.has(number), "height \(number)") }
         #expect(region.has(90) && region.has(200))
-        #expect(!region.state.isLeftBehind(by: report))
+        #expect(!region.state.isOrphaned(by: report))
     }
 
     /// An operator gave it a block of the chain: what it had above the fork is gone, and that is not said again.
     @Test(arguments: [93, 95, 100, 150] as [UInt32]) func aBlockThatItWasGivenSinceIsTheChains(number: UInt32) throws {
         let region = try stopped()
         try region.change(.standby, base: other(number))
-        #expect(try !region.state.isLeftBehind(by: forced(from: other(92))))
+        #expect(try !region.state.isOrphaned(by: forced(from: other(92))))
         try region.change(.active)
         try region.make(through: number + 3)
         try region.change(.standby)
-        #expect(try region.state.isLeftBehind(by: forced(from: other(92))))
+        #expect(try region.state.isOrphaned(by: forced(from: other(92))))
     }
 
     @Test func historiesAreReadInOneWayOnly() throws {
@@ -304,13 +304,13 @@ import Vocabulary
         north.name = "north"
         for report in [west, north] { watch.hear(report, from: PeerID(4), at: Instant(nanoseconds: 1)) }
         // North goes on from blocks above, which may be west's.
-        #expect(watch.leaver(of: region.state)?.name == "west")
+        #expect(watch.orphaningRegion(of: region.state)?.name == "west")
         north = try forced(from: other(98), activated: 70)
         north.name = "north"
         watch.hear(north, from: PeerID(7), at: Instant(nanoseconds: 2))
-        #expect(watch.leaver(of: region.state)?.name == "north")
+        #expect(watch.orphaningRegion(of: region.state)?.name == "north")
         _ = try region.isLeft(by: north)
-        #expect(watch.leaver(of: region.state) == nil)
+        #expect(watch.orphaningRegion(of: region.state) == nil)
     }
 
     /// A peer that has not applied its region's first block yet.

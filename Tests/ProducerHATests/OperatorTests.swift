@@ -261,7 +261,7 @@ import Testing
     }
 
     /// After a restart of the whole group it stands aside from the beginning.
-    @Test func aRestartedPeerInMaintenanceStandsAside() throws {
+    @Test func aRestartedPeerInMaintenanceHasLowPriority() throws {
         let settings = Settings(
             id: PeerID(1), peers: [0, 1, 2].map { PeerID($0) }, quorum: 2, leaseLength: .seconds(1),
             electionTimeout: .seconds(2)..<(.seconds(4)))

@@ -229,14 +229,14 @@ import Vocabulary
         watch.hear(report(7), from: PeerID(2), at: at(1000))
         for time in stride(from: Int64(2000), through: 9000, by: 1000) {
             // Another peer of this group tells what it heard then.
-            watch.hear(report(7).asHearsay, from: PeerID(2), at: at(1000))
+            watch.hear(report(7).asSecondHand, from: PeerID(2), at: at(1000))
             #expect(watch.heard["west"]?.at == at(1000))
             #expect(watch.givenUp(nil, at: at(time)).known?.ageMS == Milliseconds(Double(time - 1000)))
         }
         // One that is behind says so of the head alone, and the block stays the word of whoever told it.
         watch.hear(report(5), from: PeerID(3), at: at(10_000))
         // Nor does it make old what was heard here since.
-        watch.hear(report(7).asHearsay, from: PeerID(2), at: at(1000))
+        watch.hear(report(7).asSecondHand, from: PeerID(2), at: at(1000))
         let known = watch.givenUp("west", at: at(10_500))
         #expect(
             known.known == .init(block: BlockReference(report(7).head ?? .zero), toldBy: 2, source: .beacon, ageMS: 500)
@@ -368,7 +368,7 @@ import Vocabulary
         #expect(trio.obstacle(0) == .regionUnconfirmed)
         // One that does not know how its region stands, and what a peer heard of one, are no answers.
         trio.hear(Self.report(.standby, epoch: 1, activated: 0, isCurrent: false), at: 0)
-        trio.hear(Self.report(.standby, epoch: 1, activated: 0).asHearsay, at: 0)
+        trio.hear(Self.report(.standby, epoch: 1, activated: 0).asSecondHand, at: 0)
         #expect(trio.obstacle(0) == .regionUnconfirmed)
         trio.hear(Self.report(.standby, epoch: 1, activated: 0), at: 0)
         #expect(trio.obstacle(0) == nil)

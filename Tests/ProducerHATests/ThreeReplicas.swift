@@ -144,9 +144,9 @@ final class Trio {
         return ticket
     }
 
-    private func handIn(_ bytes: [UInt8], _ ticket: Ticket) throws -> Replica.HandIn {
+    private func handIn(_ bytes: [UInt8], _ ticket: Ticket) throws -> Replica.Submission {
         nonisolated(unsafe) let trio = self
-        return Replica.HandIn(try Chain.ref(bytes), bytes: bytes) { trio.answers[ticket] = $0 }
+        return Replica.Submission(try Chain.ref(bytes), bytes: bytes) { trio.answers[ticket] = $0 }
     }
 
     /// The tickets of blocks that are handed in at the same time.

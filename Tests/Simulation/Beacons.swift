@@ -72,9 +72,9 @@ extension TwoRegions {
                     + " \(report.activatedEpoch)\(report.isCurrent ? "" : ", as hearsay")"
             }
         }
-        let teller = PeerID(asker.asks + 1)
+        let sourcePeer = PeerID(asker.asks + 1)
         let now = host.clock.reading(at: time)
-        if let actions = world.hosts[asker.host].replica?.hear(report, from: teller, at: now) {
+        if let actions = world.hosts[asker.host].replica?.hear(report, from: sourcePeer, at: now) {
             world.perform(actions, asker.host)
         }
         let heard = world.hosts[asker.host].replica?.regions.heard[report.name]?.report.epoch ?? 0

@@ -188,7 +188,7 @@ extension World {
         let now = hosts[host].clock.reading(at: time)
         nonisolated(unsafe) unowned let world = self
         let ticket = tickets
-        let handIn = Replica.HandIn(BlockRef(header), bytes: bytes) { world.answered(ticket, $0, host) }
+        let handIn = Replica.Submission(BlockRef(header), bytes: bytes) { world.answered(ticket, $0, host) }
         perform(hosts[host].replica?.commitBlocks([handIn], at: now) ?? [], host)
     }
 

@@ -189,7 +189,7 @@ final class RegionCheckers {
                 !isPlanned, "one region", "\(name) had to stand back, and nobody forced anything")
         }
         let wasOvertaken = isOvertaken[region]
-        if change.superseder != nil || change.settlesWhatWasLost { isOvertaken[region] = change.superseder != nil }
+        if change.superseder != nil || change.discardsOrphans { isOvertaken[region] = change.superseder != nil }
         if let id = change.switchID {
             check(!settled.contains(id), "settled", "a change of \(id) comes after it was said to be over: \(change)")
         }

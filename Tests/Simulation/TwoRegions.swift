@@ -210,7 +210,7 @@ public final class TwoRegions {
         case .ask(let region, let host): ask(region, host)
         case .question(let asker): question(asker)
         case .report(let report, let asker): hear(report, asker)
-        case .hearsay(let report, let asker): hear(report.asHearsay, asker)
+        case .hearsay(let report, let asker): hear(report.asSecondHand, asker)
         case .fault: nextFault()
         case .heal(let from, let to): heal(from, to)
         case .crashLeader(let region): crashLeader(region)

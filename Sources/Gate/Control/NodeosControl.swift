@@ -138,27 +138,27 @@ public struct NodeosControl: Sendable {
     var confirmDue: Instant
 
     var nextCall: CallID = 1
-    private var unwellSince: Instant?
+    private var unhealthySince: Instant?
     var actions: [Action] = []
 
     init(producers: GuardedProducers = .all, at now: Instant) {
         self.producers = producers
         (nextWake, headAskedAt, nextCallDue, lastFailure) = (now, now, now, now)
         (checkDue, infoDue, confirmDue, progressAt) = (now, now, now, now)
-        unwellSince = now
+        unhealthySince = now
     }
 
     var isKnownPaused: Bool { production == .paused }
 
     /// False if nodeos has been down, hung, behind or on another chain for so long that another peer should lead.
-    func isWell(at now: Instant) -> Bool {
+    func isHealthy(at now: Instant) -> Bool {
         // nodeos should produce all blocks of the chain, but there is no new one, whatever the reason.
         if producers == .all, production == .resumed, orders.mayProduce, now - progressAt > NodeosTiming.idleTime {
             return false
         }
-        if let hungSince, now - hungSince > NodeosTiming.unwellTime { return false }
+        if let hungSince, now - hungSince > NodeosTiming.unhealthyTime { return false }
         if silentSince?.isDead == true { return false }
-        return unwellSince.map { now - $0 <= NodeosTiming.unwellTime } ?? true
+        return unhealthySince.map { now - $0 <= NodeosTiming.unhealthyTime } ?? true
     }
 
     mutating func step(_ event: Event, at now: Instant) -> [Action] {
@@ -237,8 +237,8 @@ public struct NodeosControl: Sendable {
         let isSound = new.condition == .well && clock.offset == nil
         if production == .paused, knownBy > pausedBy, isInStep { new.pausedAt = orders.committed }
         new.isReadyToProduce = isSound && production == .resumed && orders.mayProduce && !isWithoutVotes
-        let isWell = isSound && (!orders.mayProduce || production == .resumed || orders.committed == nil)
-        unwellSince = isWell ? nil : unwellSince ?? silentSince?.at ?? now
+        let isHealthy = isSound && (!orders.mayProduce || production == .resumed || orders.committed == nil)
+        unhealthySince = isHealthy ? nil : unhealthySince ?? silentSince?.at ?? now
         guard new != status else { return }
         status = new
         actions.append(.statusChanged(new))

@@ -47,7 +47,7 @@ public final class NodeosDriver {
     public var status: NodeosStatus { control.status }
     /// False as soon as a resume has been sent.
     public var isKnownPaused: Bool { control.isKnownPaused }
-    public var isWell: Bool { control.isWell(at: now()) }
+    public var isHealthy: Bool { control.isHealthy(at: now()) }
 
     public func start() { handle(.tick) }
 

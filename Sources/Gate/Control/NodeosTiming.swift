@@ -30,7 +30,7 @@ public enum NodeosTiming {
     static let firstBackoff = Duration.milliseconds(20)
     static let maxBackoff = Duration.seconds(1)
     /// How long nodeos may have a problem before this peer should hand over leadership. A closed port counts at once.
-    static let unwellTime = Duration.seconds(2)
+    static let unhealthyTime = Duration.seconds(2)
     /// The same for a nodeos that reports no problem but produces no block: six slots.
     static let idleTime = Duration.seconds(3)
     /// A killed nodeos closes its HTTP port up to 100 ms after its links. So after the links are lost, it is polled at

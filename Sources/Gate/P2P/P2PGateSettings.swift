@@ -1,6 +1,6 @@
-import Antelope
-
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
 
 /// The size and time limits of the p2p gate. Only tests change them.
 public struct P2PLimits: Sendable {

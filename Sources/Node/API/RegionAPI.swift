@@ -47,7 +47,7 @@ extension NodeAPI {
         guard let id = request.query["id"].flatMap({ BlockID(hex: $0) }) else {
             throw Rejection.malformed("give id=, 64 hex digits")
         }
-        guard node.replica.state.mayTellOthers(id) else { return answer(.error(.blockNotFound)) }
+        guard node.replica.state.mayShare(id) else { return answer(.error(.blockNotFound)) }
         return node.committedBlock(id.blockNumber).map { found in
             guard let found, found.block.id == id else { return .error(.blockNotFound) }
             return Response(status: .ok, headers: ["content-type": "application/octet-stream"], body: found.bytes)
@@ -217,7 +217,7 @@ extension NodeAPI {
                 "\(block), is not on top of this region's last block, \(head.number), \(head.id.hex): "
                     + "see which of the two is the chain's; only a forced switch or a rebase goes back")
         }
-        if let attachment = node.attachment, !attachment.places.ids.contains(base.id) {
+        if let attachment = node.attachment, !attachment.recentBlocks.ids.contains(base.id) {
             throw rejection(.baseRefused, "the nodeos of peer \(node.replica.raft.id) has not come to \(block)")
         }
     }
@@ -269,7 +269,7 @@ extension GroupState {
     static let lateBlocks: UInt32 = 100
 
     /// Whether other regions may fetch the block. A superseded region's last blocks are orphaned, so it serves none.
-    func mayTellOthers(_ id: BlockID) -> Bool {
+    func mayShare(_ id: BlockID) -> Bool {
         guard region.superseded == nil, let head = head?.block.number, id.blockNumber <= head else { return false }
         return head - id.blockNumber <= Self.lateBlocks
     }

@@ -55,13 +55,13 @@ extension NodeosAttachment {
     }
 
     /// Hands over if this peer's nodeos is unhealthy or makes no block, and another peer's nodeos is healthy.
-    func leaveLeadershipIfUnwell(_ now: Instant) {
+    func leaveLeadershipIfUnhealthy(_ now: Instant) {
         let replica = node.replica
         guard node.isLeader, !node.isHandingOver, !replica.isShuttingDown,
             replica.state.region.activity == .active || replica.state.region.epoch == 0, handOvers.isOver(now),
-            case let isOverdue = isBlockOverdue(now), isOverdue || !isWell
+            case let isOverdue = isBlockOverdue(now), isOverdue || !isHealthy
         else { return }
-        guard let best = replica.bestSuccessor(among: replica.peersWithWellNodeos, at: now) else { return }
+        guard let best = replica.bestSuccessor(among: replica.peersWithHealthyNodeos, at: now) else { return }
         handOvers.start(now)
         node.logger.warning(
             "hands leadership to peer \(best), whose nodeos is well: \(obstacle?.rawValue ?? (isOverdue ? "this one's makes no block" : "this one's is not"))"

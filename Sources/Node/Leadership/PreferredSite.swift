@@ -13,7 +13,7 @@ struct PreferredSite {
 
     let site: String
     let delay: Duration
-    private var wellSince: [PeerID: Instant] = [:]
+    private var ableSince: [PeerID: Instant] = [:]
 
     /// Returns nil if no site is preferred, or if this peer is in that site.
     init?(_ configuration: Configuration) {
@@ -31,9 +31,9 @@ struct PreferredSite {
     /// - Parameter able: the peers that could take over now.
     /// - Returns: the peers that have been able to for the whole delay.
     mutating func settled(among able: Set<PeerID>, at now: Instant) -> Set<PeerID> {
-        wellSince = wellSince.filter { able.contains($0.key) }
-        for peer in able where wellSince[peer] == nil { wellSince[peer] = now }
-        return Set(wellSince.filter { now - $0.value >= delay }.keys)
+        ableSince = ableSince.filter { able.contains($0.key) }
+        for peer in able where ableSince[peer] == nil { ableSince[peer] = now }
+        return Set(ableSince.filter { now - $0.value >= delay }.keys)
     }
 
     /// Whether the last return is long enough ago. The history is replicated, so it includes returns by other leaders.

@@ -30,7 +30,7 @@ extension Node {
         }
         let behind = replica.raft.lastIndex - min(progress.match, replica.raft.lastIndex)
         if behind > Self.maxLag { return "it is \(behind) entries behind" }
-        if attachment != nil, replica.state.region.activity == .active, !replica.peersWithWellNodeos.contains(peer) {
+        if attachment != nil, replica.state.region.activity == .active, !replica.peersWithHealthyNodeos.contains(peer) {
             return "its nodeos is not well"
         }
         return nil

@@ -72,7 +72,7 @@ extension Node {
         all += group(
             \.attachment,
             Metric("prodha_nodeos_reachable", "1 if nodeos answers.", \.driver.status.isReachable),
-            Metric("prodha_nodeos_well", "1 if nodeos could produce or follow.", \.isWell),
+            Metric("prodha_nodeos_well", "1 if nodeos could produce or follow.", \.isHealthy),
             Metric("prodha_nodeos_producing", "1 if nodeos was resumed.") { $0.driver.status.production == .resumed },
             Metric("prodha_nodeos_head_block_num", "The head block of nodeos.") {
                 $0.driver.status.head?.blockNumber ?? 0

@@ -14,7 +14,7 @@ struct AgreedClock {
     private var jumpedAt: Instant?
 
     /// Call this about once a second. `isOff`: this machine's clock differs from those of most peers.
-    mutating func look(wall: Int64, isOff: Bool, at now: Instant) {
+    mutating func update(wall: Int64, isOff: Bool, at now: Instant) {
         let new = wall - now.nanoseconds / 1_000_000
         guard let base, abs(new - base) > NodeosTiming.maxClockOffset else {
             if !isOff { self.base = new }

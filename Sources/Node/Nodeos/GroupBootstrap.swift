@@ -69,7 +69,7 @@ extension NodeosAttachment {
         if node.replica.need == .chain { return node.bootstrap(.init(chainID: chainID, base: nil)) }
         let others = node.nodeosReports.values.filter { $0.chainID == chainID }
         let irreversible = (others.map(\.irreversible) + [driver.status.irreversible?.blockNumber ?? 0]).max() ?? 0
-        let heads = others.compactMap(\.places.first) + [driver.status.head].compactMap { $0 }
+        let heads = others.compactMap(\.recentBlocks.first) + [driver.status.head].compactMap { $0 }
         bootstrap.observe(Set(heads), at: now)
         guard driver.isKnownPaused else { return }
         // All nodeos of the group are paused. If heads still move, somebody else makes blocks.
@@ -83,9 +83,9 @@ extension NodeosAttachment {
         guard others.count >= node.linkedPeers || activation?.isForced == true || bootstrap.isReportWaitOver(now),
             others.count + 1 >= node.quorum
         else { return }
-        let base = places.ids.filter { id in
+        let base = recentBlocks.ids.filter { id in
             id.blockNumber >= irreversible
-                && others.count { $0.places.contains(id) } + 1 >= node.quorum
+                && others.count { $0.recentBlocks.contains(id) } + 1 >= node.quorum
         }.max { $0.blockNumber < $1.blockNumber }
         guard let base else { return }
         // The group never abandons its own committed blocks.
@@ -157,7 +157,7 @@ struct BootstrapProgress {
 }
 
 /// The latest blocks that a nodeos reported as its head or irreversible block.
-struct RecentPlaces {
+struct RecentBlocks {
     static let most = 16
 
     private(set) var ids: [BlockID] = []

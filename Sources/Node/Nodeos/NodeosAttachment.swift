@@ -44,7 +44,7 @@ final class NodeosAttachment: NodeosDriverOwner {
     /// Ids of committed blocks by height, as far as the log has them.
     var committedIDs = CommittedIDs()
     /// The latest blocks that nodeos reported, latest first.
-    private(set) var places = RecentPlaces()
+    private(set) var recentBlocks = RecentBlocks()
     var handOvers = Backoff(first: .seconds(3), last: .seconds(60))
     private(set) lazy var publicBlocks = PublicBlockSearch(self)
     var bootstrap = BootstrapProgress()
@@ -193,7 +193,7 @@ final class NodeosAttachment: NodeosDriverOwner {
         }
         publicBlocks.follow()
         checkWhenLeaseEnds(now)
-        leaveLeadershipIfUnwell(now)
+        leaveLeadershipIfUnhealthy(now)
         finalizerActivation?.follow()
     }
 
@@ -302,8 +302,8 @@ final class NodeosAttachment: NodeosDriverOwner {
     func statusChanged(_ status: NodeosStatus) {
         // The block was replaced, or the clock was set.
         if let head = status.head, head != stampedAhead { stampedAhead = nil }
-        if let head = status.head { places.insert(head) }
-        if let irreversible = status.irreversible { places.insert(irreversible) }
+        if let head = status.head { recentBlocks.insert(head) }
+        if let irreversible = status.irreversible { recentBlocks.insert(irreversible) }
         if let head = status.pausedAt, head == node.replica.state.head?.block.id {
             signatures?.confirmedPaused()
         }
@@ -311,7 +311,7 @@ final class NodeosAttachment: NodeosDriverOwner {
         readSchedule()
         if status.isReadyToProduce { overdue.start(at: Clock.now()) }
         node.nodeosChanged(to: status)
-        leaveLeadershipIfUnwell(Clock.now())
+        leaveLeadershipIfUnhealthy(Clock.now())
     }
 
     /// Most peers' clocks differ from this machine's, whose time nodeos writes into blocks.
@@ -329,13 +329,13 @@ final class NodeosAttachment: NodeosDriverOwner {
     /// problem is solved. The failure expires after a while.
     func hasSignerTrouble(_ now: Instant) -> Bool {
         guard let trouble = signatures?.trouble, let seen = troubleSeen else { return false }
-        let patience: Duration = trouble == .wrongKey ? .zero : .seconds(1)
-        return seen.last - seen.first >= patience && now - seen.last < .seconds(30)
+        let gracePeriod: Duration = trouble == .wrongKey ? .zero : .seconds(1)
+        return seen.last - seen.first >= gracePeriod && now - seen.last < .seconds(30)
     }
 
     /// nodeos could produce or follow at once.
-    var isWell: Bool {
-        !hasClockTrouble && !hasSignerTrouble(Clock.now()) && !isOrphaned && !lacksVotes && driver.isWell
+    var isHealthy: Bool {
+        !hasClockTrouble && !hasSignerTrouble(Clock.now()) && !isOrphaned && !lacksVotes && driver.isHealthy
     }
 
     /// Why this peer may not produce although the group would let it.

@@ -34,7 +34,7 @@ extension NodeosAttachment {
 extension Node {
     /// How long it takes until leadership can be handed over without an empty slot. Nil: there is nothing to wait for.
     var turnEndsIn: Duration? {
-        guard let attachment, replica.raft.role == .leader, obstacle(at: Clock.now()) == nil, attachment.isWell,
+        guard let attachment, replica.raft.role == .leader, obstacle(at: Clock.now()) == nil, attachment.isHealthy,
             let schedule = attachment.turns.schedule
         else { return nil }
         return schedule.wait(

@@ -7,7 +7,7 @@ import NIOCore
 /// stops producing after 6 s (`production-pause-vote-timeout-ms`), because it may be cut off from the chain.
 struct VoteWatch {
     /// Shorter than nodeos's limit, so that the reason is known when nodeos stops.
-    static let patience = TimeAmount.seconds(5)
+    static let gracePeriod = TimeAmount.seconds(5)
 
     /// The first block after the last vote.
     private var firstBlock: NIODeadline?
@@ -21,7 +21,7 @@ struct VoteWatch {
     /// Votes arrived before, but do not any more. A chain that never had votes lacks none.
     func isSilent(lastVote: NIODeadline?, now: NIODeadline) -> Bool {
         guard let lastVote, let firstBlock, lastVote < firstBlock else { return false }
-        return now - firstBlock > Self.patience
+        return now - firstBlock > Self.gracePeriod
     }
 }
 

@@ -65,7 +65,7 @@ extension Node {
             return
         }
         flagObjection = nil
-        // Beside nodeos a region begins where the chain is now, not where its own head was.
+        // With a nodeos, the region starts at the chain's head, not at its own.
         if change.activity == .active, let attachment {
             _ = attachment.begin(with: change, isForced: false, within: nil)
             return

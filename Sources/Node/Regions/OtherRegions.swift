@@ -62,15 +62,15 @@ extension Node {
     }
 
     /// Announces the beginning and the end of a conflict between two active regions.
-    func tellConflict() {
+    func announceConflict() {
         let isContested = replica.regions.isContested(replica.state.region)
         guard isContested != isInConflict else { return }
         isInConflict = isContested
-        let words =
+        let message =
             isContested
             ? "ALARM: another region is active too; this one stops"
             : "no other region is active any more, or this one is not"
-        announce(.region, words, ["conflict": .bool(isContested)], level: isContested ? .critical : .notice)
+        announce(.region, message, ["conflict": .bool(isContested)], level: isContested ? .critical : .notice)
     }
 
     var otherRegionDocuments: [StatusDocument.OtherRegion] {
@@ -79,7 +79,7 @@ extension Node {
             let heard = replica.regions.heard[name]
             return .init(
                 name: name, ageMS: heard.map { Milliseconds(now - $0.at) },
-                report: heard.map { RegionReportDocument($0.report, peer: $0.teller) },
+                report: heard.map { RegionReportDocument($0.report, peer: $0.sourcePeer) },
                 held: beacon?.held(of: name).map { BlockReference($0) },
                 peers: beacon?.contacts(with: name).map { contact in
                     .init(

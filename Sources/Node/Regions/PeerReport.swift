@@ -10,22 +10,22 @@ struct PeerReport {
     var edit: FlagRecord.Edit?
     /// nil without an attached nodeos, and from older versions.
     var nodeos: Nodeos?
-    var regions: [Hearsay] = []
+    var regions: [SecondHandReport] = []
 
     struct Nodeos: Hashable, Sendable {
-        /// It could take over at once.
-        var isWell: Bool
+        /// The nodeos could take over at once.
+        var isHealthy: Bool
         var chainID: Checksum256
         /// The number of its last irreversible block.
         var irreversible: UInt32
-        /// Its recent heads.
-        var places: [BlockID]
+        /// Its recent heads and irreversible blocks, latest first.
+        var recentBlocks: [BlockID]
     }
 
     /// A second-hand report of another region. It carries its age, so that passing it on does not make it fresh again.
-    struct Hearsay: Hashable, Sendable {
+    struct SecondHandReport: Hashable, Sendable {
         var report: RegionReport
-        var teller: PeerID
+        var sourcePeer: PeerID
         var ageMS: UInt32
     }
 
@@ -36,16 +36,16 @@ struct PeerReport {
     func encoded() -> [UInt8] {
         var out = ByteBuffer(bytes: [Self.version, edit.map { $0.isActive ? 2 : 1 } ?? 0])
         if let edit { out.writeInteger(edit.epoch, endianness: .little) }
-        out.writeInteger(nodeos.map { $0.isWell ? 2 : 1 } ?? 0, as: UInt8.self)
+        out.writeInteger(nodeos.map { $0.isHealthy ? 2 : 1 } ?? 0, as: UInt8.self)
         if let nodeos {
             out.writeBytes(nodeos.chainID.bytes)
-            out.writeMultipleIntegers(nodeos.irreversible, UInt8(nodeos.places.count), endianness: .little)
-            for place in nodeos.places { out.writeBytes(place.checksum.bytes) }
+            out.writeMultipleIntegers(nodeos.irreversible, UInt8(nodeos.recentBlocks.count), endianness: .little)
+            for id in nodeos.recentBlocks { out.writeBytes(id.checksum.bytes) }
         }
         out.writeInteger(UInt8(min(regions.count, Self.mostRegions)))
         for region in regions.prefix(Self.mostRegions) {
             let report = region.report.encoded()
-            out.writeMultipleIntegers(Int64(region.teller.value), region.ageMS, endianness: .little)
+            out.writeMultipleIntegers(Int64(region.sourcePeer.value), region.ageMS, endianness: .little)
             out.writeInteger(UInt16(report.count), endianness: .big)
             out.writeBytes(report)
         }
@@ -67,18 +67,19 @@ extension PeerReport {
         }
         if let health = input.readInteger(as: UInt8.self), health > 0 {
             guard let chain = checksum(), let irreversible = input.readInteger(endianness: .little, as: UInt32.self),
-                let count = input.readInteger(as: UInt8.self), count <= RecentPlaces.most
+                let count = input.readInteger(as: UInt8.self), count <= RecentBlocks.most
             else { return nil }
-            let places = (0..<count).compactMap { _ in checksum().map { BlockID($0) } }
-            guard places.count == count else { return nil }
-            nodeos = Nodeos(isWell: health == 2, chainID: chain, irreversible: irreversible, places: places)
+            let recentBlocks = (0..<count).compactMap { _ in checksum().map { BlockID($0) } }
+            guard recentBlocks.count == count else { return nil }
+            nodeos = Nodeos(
+                isHealthy: health == 2, chainID: chain, irreversible: irreversible, recentBlocks: recentBlocks)
         }
         for _ in 0..<min(Int(input.readInteger(as: UInt8.self) ?? 0), Self.mostRegions) {
             guard let (peer, age) = input.readMultipleIntegers(endianness: .little, as: (Int64, UInt32).self),
                 let bytes = input.readLengthPrefixedSlice(endianness: .big, as: UInt16.self)
             else { break }
             guard peer >= 0, let report = RegionReport(encoded: Array(buffer: bytes)) else { continue }
-            regions.append(Hearsay(report: report.asHearsay, teller: PeerID(Int(peer)), ageMS: age))
+            regions.append(SecondHandReport(report: report.asSecondHand, sourcePeer: PeerID(Int(peer)), ageMS: age))
         }
     }
 }
@@ -90,16 +91,16 @@ extension PeerReport.Nodeos {
         guard let chainID = status.chainID else { return nil }
         self.init(
             // A peer whose file forbids it to produce must not be chosen as a successor.
-            isWell: attachment.isWell && status.isReachable && !attachment.node.replica.isForbidden(),
+            isHealthy: attachment.isHealthy && status.isReachable && !attachment.node.replica.isForbidden(),
             chainID: chainID,
-            irreversible: status.irreversible?.blockNumber ?? 0, places: attachment.places.ids)
+            irreversible: status.irreversible?.blockNumber ?? 0, recentBlocks: attachment.recentBlocks.ids)
     }
 }
 
-extension PeerReport.Hearsay {
+extension PeerReport.SecondHandReport {
     init(_ heard: RegionWatch.Heard, at now: Instant) {
         self.init(
-            report: heard.report, teller: heard.teller,
+            report: heard.report, sourcePeer: heard.sourcePeer,
             ageMS: UInt32(clamping: ((now - heard.at).inNanoseconds + 999_999) / 1_000_000))
     }
 }

@@ -16,7 +16,7 @@ import Transport
 final class RegionBeacon {
     static let interval = TimeAmount.seconds(1)
     /// The timeout of a request. Each peer has at most one outstanding.
-    static let patience = TimeAmount.milliseconds(900)
+    static let timeout = TimeAmount.milliseconds(900)
     static let maxReportBytes = 64 << 10
 
     private struct Member: Hashable {
@@ -29,7 +29,7 @@ final class RegionBeacon {
     private let eventLoop: any EventLoop
     private var client: HTTPClient
     private var isStopped = false
-    private var asked: Set<Member> = []
+    private var pending: Set<Member> = []
     /// Why the last request to each peer failed.
     private var trouble: [Member: String] = [:]
     /// When each peer last answered.
@@ -52,7 +52,7 @@ final class RegionBeacon {
         let beacon = NIOLoopBound(self, eventLoop: eventLoop)
         eventLoop.scheduleRepeatedTask(initialDelay: .zero, delay: Self.interval) { task in
             guard !beacon.value.isStopped else { return task.cancel() }
-            beacon.value.ask()
+            beacon.value.poll()
         }
     }
 
@@ -85,15 +85,15 @@ final class RegionBeacon {
         }
     }
 
-    private func ask() {
+    private func poll() {
         for region in regions {
             for peer in region.peers {
                 let member = Member(region: region.name, id: peer.id)
-                guard asked.insert(member).inserted else { continue }
+                guard pending.insert(member).inserted else { continue }
                 client.send(call(peer.api, "/v1/prodha/region", maxBytes: Self.maxReportBytes))
                     .assumeIsolated().whenComplete { [weak self] result in
                         guard let self else { return }
-                        asked.remove(member)
+                        pending.remove(member)
                         take(result, from: member, at: peer.api)
                     }
             }
@@ -105,7 +105,7 @@ final class RegionBeacon {
     ) -> HTTPCall {
         HTTPCall(
             .GET, HTTPURL(api).appending(path),
-            headers: ["accept": accept], timeout: Self.patience, maxAnswerBytes: maxBytes)
+            headers: ["accept": accept], timeout: Self.timeout, maxAnswerBytes: maxBytes)
     }
 
     private func take(_ result: Result<HTTPAnswer, any Error>, from member: Member, at api: ServiceURL) {
