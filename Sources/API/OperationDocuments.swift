@@ -1,7 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import Vocabulary
-
 /// Optional fields of every mutating request: who is asking, and why.
 public struct RequestMetadata: Codable, Hashable, Sendable {
     /// The idempotency key. If null, the peer generates one.

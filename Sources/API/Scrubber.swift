@@ -1,6 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import FoundationEssentials
-import Vocabulary
 
 /// Removes secrets from text: passwords in URLs, bearer tokens, private keys, the values of names like `password` and
 /// `token`, and a given list of known secrets.

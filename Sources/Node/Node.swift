@@ -3,7 +3,6 @@
 import API
 import Antelope
 import Configuration
-import DequeModule
 import Gate
 import Glibc
 import Logging
@@ -78,8 +77,7 @@ final class Node {
     /// A commit index to store. It is written last in its batch, which may include the entries up to it.
     var commitToRemember: LogIndex?
     /// Work that was requested while actions were carried out.
-    private var queue: Deque<(inout Replica, Instant) -> [Action]> = []
-    private var isBusy = false
+    private let queue = EventQueue<(inout Replica, Instant) -> [Action]>()
 
     init(
         eventLoop: any EventLoop, settings: NodeSettings, access: Access, replica: Replica,
@@ -125,11 +123,8 @@ final class Node {
     /// new work is queued until the current actions are done.
     func perform(_ work: @escaping (inout Replica, Instant) -> [Action]) {
         eventLoop.preconditionInEventLoop()
-        queue.append(work)
-        guard !isBusy else { return }
-        isBusy = true
-        while let next = queue.popFirst() { carryOut(next(&replica, Clock.now())) }
-        isBusy = false
+        let isDone = queue.process(work) { carryOut($0(&replica, Clock.now())) }
+        guard isDone else { return }
         if let index = commitToRemember { writes.append(.commit(index)) }
         commitToRemember = nil
         // Send before writing, so that the followers' disks work at the same time as this one.
@@ -148,6 +143,14 @@ final class Node {
         let promise = eventLoop.makePromise(of: CommitAnswer.self)
         submitted.append(Replica.Submission(block, bytes: bytes) { promise.succeed($0) })
         if submitted.count == 1 { eventLoop.assumeIsolated().execute(proposeSubmitted) }
+        let started = Clock.now()
+        let lastIndex = replica.raft.lastIndex
+        promise.futureResult.assumeIsolated().whenSuccess { [self] answer in
+            if case .refused = answer { counters.commitsRefused += 1 }
+            // A repeated block is not timed.
+            guard case .committed(let index, _, _) = answer, index > lastIndex else { return }
+            counters.commitTime.note((Clock.now() - started).inSeconds)
+        }
         return promise.futureResult
     }
 
@@ -294,7 +297,7 @@ final class Node {
         for peer in others { links?.send(report: report, to: peer) }
         pollPeerStatuses()
         links?.flush()
-        takeInFlag()
+        readFlag()
         followEditedFlags()
         announceConflict()
         for warning in certificates.warnings(atUnixSeconds: Clock.unixMilliseconds() / 1000) {

@@ -2,7 +2,6 @@
 
 import API
 import Raft
-import Vocabulary
 
 /// Decides when to log that no peer of this group can produce: after ten seconds, then once a minute.
 struct StandstillWatch {

@@ -2,7 +2,6 @@
 
 import Antelope
 import Raft
-import Vocabulary
 
 /// What a replica wants done, in this order.
 public enum Action: Sendable {

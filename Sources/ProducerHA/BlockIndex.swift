@@ -85,8 +85,6 @@ public struct BlockIndex: Sendable {
         runs[0] = Run(number: first.number + cut, index: first.index + LogIndex(cut), count: first.count - cut)
     }
 
-    public mutating func removeAll() { self = BlockIndex() }
-
     /// The entries of the highest blocks, in order of height.
     public func highest(_ count: Int) -> [LogIndex] {
         var found: [LogIndex] = []

@@ -20,6 +20,9 @@ extension EntryKind {
     /// A membership change: `MemberChange`.
     public static let members = EntryKind(rawValue: 5)
 
+    /// Whether entries of this kind can have a `turn`. Such entries are rare.
+    public var mayTurn: Bool { self == .region || self == .operation }
+
     public var name: String {
         switch self {
         case .noop: "noop"
@@ -182,11 +185,6 @@ public struct ChainTurn: Hashable, Sendable {
     public var discardsOrphans: Bool
     /// A packed signed_block from which the log continues. It need not follow the head.
     public var base: [UInt8]?
-}
-
-extension EntryKind {
-    /// Whether entries of this kind can have a `turn`. Such entries are rare.
-    public var mayTurn: Bool { self == .region || self == .operation }
 }
 
 extension Entry {

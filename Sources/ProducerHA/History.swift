@@ -1,7 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Raft
-import Vocabulary
 
 /// The most recent operator actions and leaders of a group. It is part of the state, so it survives log compaction.
 public struct History: Hashable, Sendable {
@@ -42,6 +41,8 @@ public struct History: Hashable, Sendable {
         public var ending: Ending?
         /// Set for a forced activation.
         public var givenUp: GivenUpRegion?
+
+        var isLeaderChange: Bool { if case .leads = event { true } else { false } }
     }
 
     /// The history keeps this many leader changes, and as many other events.
@@ -57,21 +58,17 @@ public struct History: Hashable, Sendable {
 
     mutating func add(_ item: Item) {
         if case .leads(let peer) = item.event, let at = item.at {
-            end(
-                before: item.term,
-                with: { .init(isDone: $0 == peer, summary: "peer \(peer) leads", at: at, term: item.term) })
+            // A transfer of an earlier term ends with the next leader, whoever it is.
+            for index in items.indices where items[index].ending == nil && items[index].term < item.term {
+                guard case .transfer(let target) = items[index].event else { continue }
+                items[index].ending = Ending(
+                    isDone: target == peer, summary: "peer \(peer) leads", at: at, term: item.term)
+            }
         }
         items.append(item)
         let same = items.count { $0.isLeaderChange == item.isLeaderChange }
         if same > Self.kept, let oldest = items.firstIndex(where: { $0.isLeaderChange == item.isLeaderChange }) {
             items.remove(at: oldest)
-        }
-    }
-
-    /// A transfer of an earlier term ends with the next leader, whoever it is.
-    private mutating func end(before term: Term, with ending: (PeerID) -> Ending) {
-        for at in items.indices where items[at].ending == nil && items[at].term < term {
-            if case .transfer(let target) = items[at].event { items[at].ending = ending(target) }
         }
     }
 
@@ -88,10 +85,6 @@ public struct History: Hashable, Sendable {
         items[at].ending = ending
         return true
     }
-}
-
-extension History.Item {
-    var isLeaderChange: Bool { if case .leads = event { true } else { false } }
 }
 
 // MARK: - In snapshots

@@ -1,8 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
-import Raft
-import Vocabulary
 
 /// A peer's report about its region, for the peers of other regions.
 public struct RegionReport: Hashable, Sendable {

@@ -2,7 +2,6 @@
 
 import Antelope
 import Raft
-import Vocabulary
 
 /// One peer: the consensus core, the replicated state, and the callers that wait for it. A value without I/O; the
 /// daemon and the simulator drive it alike.
@@ -320,7 +319,7 @@ public struct Replica: Sendable {
         flags.follow(state)
         setPriority()
         snapshotIndex = snapshot.index
-        blocks.removeAll()
+        blocks = BlockIndex()
         actions.append(.restored)
     }
 

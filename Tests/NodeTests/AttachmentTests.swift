@@ -161,7 +161,7 @@ private func id(_ number: UInt32, _ fill: UInt8 = 1) -> BlockID {
         do {
             let first = try NodeosLock(url)
             // Another name of the same place.
-            #expect(throws: AttachmentError.self) { _ = try NodeosLock(HTTPURL(host: "localhost", port: port)) }
+            #expect(throws: DaemonError.self) { _ = try NodeosLock(HTTPURL(host: "localhost", port: port)) }
             let other = try NodeosLock(HTTPURL(host: "127.0.0.1", port: port + 1))
             _ = consume other
             _ = consume first

@@ -33,7 +33,7 @@ import Vocabulary
                 #expect(blocks.index(ofHeight: height) == model[height], "height \(height)")
             }
         }
-        blocks.removeAll()
+        blocks = BlockIndex()
         #expect(model.keys.allSatisfy { blocks.index(ofHeight: $0) == nil })
     }
 

@@ -221,11 +221,8 @@ extension NodeosControl {
 
     /// A call failed, so nodeos may have been restarted and its production state is in doubt.
     private mutating func lostContact() {
-        switch production {
-        case .paused: production = .unchecked
-        case .resumed: production = .unknown
-        case .unknown, .settling, .unchecked: break
-        }
+        doubtPause()
+        if production == .resumed { production = .unknown }
     }
 
     mutating func becomeUnknown() {

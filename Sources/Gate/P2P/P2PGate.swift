@@ -106,7 +106,10 @@ public final class P2PGate {
                 channel.eventLoop.makeCompletedFuture { try gate.value.accept(channel, side) }
             }
             .bind(host: address.host, port: address.port)
-            .flatMapErrorThrowing { throw P2PGateError.cannotListen(address: address.description, reason: "\($0)") }
+            .flatMapErrorThrowing {
+                let remedy = "give nodeos.p2p another port, or end what holds it"
+                throw P2PGateError(description: "the p2p gate cannot listen on \(address): \($0); \(remedy)")
+            }
             .assumeIsolated().flatMap { server in
                 guard self.state == .starting else { return server.close() }
                 self.listeners[side] = server
@@ -172,7 +175,7 @@ public final class P2PGate {
     private func turnAway(_ reason: String, _ host: String) throws {
         turnedAway += 1
         warn(kind: reason, "p2p: refused a connection from \(host): \(reason)")
-        throw P2PGateError.turnedAway(reason)
+        throw P2PGateError(description: "turned away: \(reason)")
     }
 
     @discardableResult
@@ -296,17 +299,8 @@ public final class P2PGate {
 }
 
 /// Why the gate is not running, or refused a connection.
-public enum P2PGateError: Error, Hashable, CustomStringConvertible {
-    case cannotListen(address: String, reason: String)
-    case turnedAway(String)
-    case stopped
+struct P2PGateError: Error, CustomStringConvertible {
+    let description: String
 
-    public var description: String {
-        switch self {
-        case .cannotListen(let address, let reason):
-            "the p2p gate cannot listen on \(address): \(reason); give nodeos.p2p another port, or end what holds it"
-        case .turnedAway(let reason): "turned away: \(reason)"
-        case .stopped: "the p2p gate was stopped"
-        }
-    }
+    static let stopped = Self(description: "the p2p gate was stopped")
 }

@@ -75,11 +75,7 @@ final class P2PLink {
         let limits = gate.limits
         known = RecentIDs(limit: limits.maxRememberedBlocks)
         swallowed = RecentIDs(limit: limits.maxRememberedBlocks)
-        switch end.side {
-        case .outside: outside = end
-        case .local: local = end
-        }
-        end.join(self)
+        attach(end)
         if phase == .hello {
             end.reader.maxEarlyFrameBytes = min(limits.maxHandshakeBytes, limits.maxFrameBytes)
             end.resume()
@@ -100,16 +96,17 @@ final class P2PLink {
 
     // MARK: - Joining
 
+    private func attach(_ end: P2PLinkEnd) {
+        if end.side == .outside { outside = end } else { local = end }
+        end.link = self
+    }
+
     /// Connects the second end. `opening`: the gate's handshake for the local nodeos, if the gate connected to both
     /// ends.
     func join(_ end: P2PLinkEnd, opening: ByteBuffer?) {
         precondition(phase == .joining, "link \(number) is joined while it is \(phase)")
-        switch end.side {
-        case .outside: outside = end
-        case .local: local = end
-        }
+        attach(end)
         guard let outside, let local else { preconditionFailure("link \(number) has two ends of one side") }
-        end.join(self)
         phase = .joined
         joinedAt = .now()
         if let opening {

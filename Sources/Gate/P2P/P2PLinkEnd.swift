@@ -14,7 +14,8 @@ final class P2PLinkEnd: ChannelInboundHandler {
     let side: Side
     private let limits: P2PLimits
     private weak var gate: P2PGate?
-    private weak var link: P2PLink?
+    /// Receives the events of this connection.
+    weak var link: P2PLink?
     private var context: ChannelHandlerContext?
     private var isReading = false
     private var isEnding = false
@@ -38,9 +39,6 @@ final class P2PLinkEnd: ChannelInboundHandler {
         self.gate = gate
         reader = P2PFrameReader(maxFrameBytes: limits.maxFrameBytes)
     }
-
-    /// From now on events go to this link. Reading has not started yet.
-    func join(_ link: P2PLink) { self.link = link }
 
     var isOpen: Bool { context != nil && !isEnding }
     var isWritable: Bool { context?.channel.isWritable ?? true }

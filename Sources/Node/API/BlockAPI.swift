@@ -6,7 +6,6 @@ import HTTP
 import NIOCore
 import ProducerHA
 import Raft
-import Vocabulary
 
 // The routes that commit, check, read and wait for blocks.
 
@@ -22,10 +21,7 @@ extension NodeAPI {
         if let ahead = node.attachment?.secondsAhead(block.slot) {
             throw Rejection(.malformedBlock, "the block is stamped \(ahead) s ahead of this machine's clock")
         }
-        let started = Clock.now()
-        let lastIndex = node.replica.raft.lastIndex
         return node.commit(block, bytes: bytes).assumeIsolated().flatMap { result in
-            node.counters.note(result, above: lastIndex, took: Clock.now() - started)
             guard case .compareWithEntry(let index, _) = result else {
                 return node.eventLoop.makeSucceededFuture(result)
             }
@@ -58,9 +54,8 @@ extension NodeAPI {
     private func response(to result: CommitAnswer) -> Response {
         switch result {
         case .committed(let index, let term, let block):
-            // `.document` would use the general encoder instead of this document's fast one.
-            let document = CommitBlockDocument(index: index, term: term, blockNum: block.number, blockID: block.id.hex)
-            return .json(.ok, document.json())
+            return .document(
+                CommitBlockDocument(index: index, term: term, blockNum: block.number, blockID: block.id.hex))
         case .refused(let reason): return refused(reason)
         case .compareWithEntry: return refused(.stale)
         }

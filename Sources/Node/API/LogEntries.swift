@@ -14,8 +14,6 @@ extension LogEntryDocument {
     /// The part of a payload that is read at first. It holds a block's header, and most other entries completely.
     static let prefixBytes = 1024
 
-    init(_ outline: EntryOutline) { self.init(outline.entry, size: outline.size) }
-
     /// - Parameter entry: its payload may be cut to `prefixBytes`, except that of a region's change or a record.
     init(_ entry: Entry, size: Int) {
         self.init(index: entry.index, term: entry.term, kind: LogEntryKind(rawValue: entry.kind.name), size: size)
@@ -148,7 +146,7 @@ extension HistoryEntry {
                 entry.peer = peer.value
             case .leftBehind(let name, let epoch, let fork):
                 entry.event = .leftBehind
-                entry.about = History.Event.forkText(name, from: fork, epoch: epoch)
+                entry.about = RegionReport.forkText(name, from: fork, epoch: epoch)
             }
             return entry
         }
@@ -190,11 +188,10 @@ extension Node {
     func fill(_ page: LogDocument, with outlines: [EntryOutline]) -> EventLoopFuture<Response> {
         guard let outline = outlines.first, let at = page.entries.firstIndex(where: { $0.index == outline.entry.index })
         else { return eventLoop.makeSucceededFuture(.document(page)) }
-        let node = NIOLoopBound(self, eventLoop: eventLoop)
-        return readEntry(outline.entry.index).flatMap { entry in
+        return readEntry(outline.entry.index).assumeIsolated().flatMap { entry in
             var page = page
             if let entry { page.entries[at] = LogEntryDocument(entry, size: entry.payload.count) }
-            return node.value.fill(page, with: Array(outlines.dropFirst()))
-        }
+            return self.fill(page, with: Array(outlines.dropFirst()))
+        }.nonisolated()
     }
 }

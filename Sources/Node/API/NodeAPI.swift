@@ -126,7 +126,7 @@ struct NodeAPI {
         guard first <= last else { return answer(.document(document)) }
         let outlines = node.outlines(from: first, through: last, prefix: LogEntryDocument.prefixBytes)
         return outlines.assumeIsolated().flatMap { outlines in
-            document.entries = outlines.map { LogEntryDocument($0) }
+            document.entries = outlines.map { LogEntryDocument($0.entry, size: $0.size) }
             return node.fill(document, with: outlines.filter(LogEntryDocument.needsWhole))
         }.nonisolated()
     }

@@ -5,7 +5,6 @@ import Antelope
 import Configuration
 import ProducerHA
 import Raft
-import Vocabulary
 
 // Builds the documents that describe this peer's state.
 
@@ -59,7 +58,7 @@ extension Node {
         return CanProduceDocument(
             canProduce: obstacle == nil, reason: obstacle,
             leaseRemainingMS: Milliseconds(remaining),
-            head: replica.state.head.map { BlockReference(blockNum: $0.block.number, blockID: $0.block.id.hex) })
+            head: replica.state.head.map { BlockReference($0.block.id) })
     }
 
     func status() -> StatusDocument {

@@ -9,19 +9,15 @@ public struct OfflineLog {
     public struct Failure: Error, Sendable {
         public var message: String
         /// 75 if the peer is running, otherwise 1.
-        public var exitCode: Int32
+        public var exitCode: Int32 = 1
 
         init(_ error: StoreError) {
             switch error {
             case .inUse(let directory):
                 message = "\(directory) is in use: the peer runs, so ask its API, with --config or --peer"
-                exitCode = 75
-            case .damaged(let path, let reason):
-                message = "\(path) is damaged: \(reason)"
-                exitCode = 1
-            default:
-                message = "\(error)"
-                exitCode = 1
+                exitCode = Daemon.Exit.inUse
+            case .damaged(let path, let reason): message = "\(path) is damaged: \(reason)"
+            default: message = "\(error)"
             }
         }
     }
@@ -46,7 +42,7 @@ public struct OfflineLog {
             var failure: StoreError?
             do {
                 try store.outlines(
-                    from: next, through: min(last, next.addingReportingOverflow(999).partialValue),
+                    from: next, through: min(last, next &+ 999),
                     prefix: LogEntryDocument.prefixBytes
                 ) { outline in
                     let index = outline.entry.index

@@ -57,7 +57,7 @@ extension NodeAPI {
         }
         let target = try transferTarget(body)
         func done() -> Response { .document(TransferDocument(leaderID: target.value, term: node.replica.raft.term)) }
-        if target == node.replica.raft.id { return answer(done()) }
+        if target == node.id { return answer(done()) }
         if let obstacle = node.obstacleToLeading(target) {
             throw rejection(.transferRefused, "peer \(target) could not take over: \(obstacle)")
         }

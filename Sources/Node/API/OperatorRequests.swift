@@ -46,7 +46,7 @@ extension NodeAPI {
 
     /// Throws unless this peer leads and has applied everything that was committed before its term.
     func requireLeadership() throws {
-        guard node.replica.raft.role == .leader else { throw rejection(for: .notLeader) }
+        guard node.isLeader else { throw rejection(for: .notLeader) }
         guard node.replica.hasCaughtUp else { throw rejection(for: .termNotApplied) }
     }
 

@@ -6,7 +6,6 @@ import HTTP
 import NIOCore
 import ProducerHA
 import Raft
-import Vocabulary
 
 // The routes below /v1/prodha/region: what other regions read, and the changes that operators and switches request.
 
@@ -33,9 +32,15 @@ extension NodeAPI {
     private var region: RegionState { node.replica.state.region }
 
     private func regionReport() -> Response {
-        guard var report = node.regionReportDocument() else {
+        guard let state = node.replica.regionReport(named: node.settings.region, at: Clock.now()) else {
             return .error(.busy, message: "the group has not begun yet")
         }
+        var report = RegionReportDocument(state, peer: node.id)
+        report.paused = region.isPaused
+        report.base = region.base.map { BlockReference($0) }
+        report.leaderID = Int(node.leaderID)
+        report.term = node.replica.raft.term
+        report.switch = region.openSwitch
         // This route needs no token, so it must not reveal who began the switch, or why.
         report.switch?.act.who = ""
         report.switch?.act.from = ""
@@ -93,9 +98,8 @@ extension NodeAPI {
             // With a nodeos, the region starts at the chain's head. Only a rollback continues from the region's own.
             return answer(to: act, attachment.begin(with: change, isForced: isForced))
         } else if body.switch == nil {
-            switch node.baseWithoutNodeos() {
-            case .success(let base): change.base = base
-            case .failure(let missing): if !isForced { throw rejection(.baseRefused, "\(missing)") }
+            do { change.base = try node.baseWithoutNodeos() } catch {
+                if !isForced { throw rejection(.baseRefused, "\(error)") }
             }
         }
         return answer(to: act, node.changeRegion(change))
@@ -218,7 +222,7 @@ extension NodeAPI {
                     + "see which of the two is the chain's; only a forced switch or a rebase goes back")
         }
         if let attachment = node.attachment, !attachment.recentBlocks.ids.contains(base.id) {
-            throw rejection(.baseRefused, "the nodeos of peer \(node.replica.raft.id) has not come to \(block)")
+            throw rejection(.baseRefused, "the nodeos of peer \(node.id) has not come to \(block)")
         }
     }
 
@@ -280,16 +284,4 @@ extension Node {
         replica.state.region.openSwitch.map { "the switch \($0.id), \($0.summary), has begun and not ended" }
     }
 
-    func regionReportDocument() -> RegionReportDocument? {
-        replica.regionReport(named: settings.region, at: Clock.now()).map { report in
-            var document = RegionReportDocument(report, peer: settings.raft.id)
-            let region = replica.state.region
-            document.paused = region.isPaused
-            document.base = region.base.map { BlockReference($0) }
-            document.leaderID = Int(leaderID)
-            document.term = replica.raft.term
-            document.switch = region.openSwitch
-            return document
-        }
-    }
 }

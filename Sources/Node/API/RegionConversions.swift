@@ -4,7 +4,6 @@ import API
 import Antelope
 import ProducerHA
 import Raft
-import Vocabulary
 
 // Converts between the replicated state of regions and the API's documents.
 
@@ -15,12 +14,8 @@ extension OpenSwitch {
 
 extension RegionReport {
     /// Describes where the region continued.
-    var forkText: String {
-        History.Event.forkText(name, from: inherited?.blockNumber, epoch: activatedEpoch)
-    }
-}
+    var forkText: String { Self.forkText(name, from: inherited?.blockNumber, epoch: activatedEpoch) }
 
-extension History.Event {
     static func forkText(_ region: String, from fork: UInt32?, epoch: UInt64) -> String {
         "\(region) went on\(fork.map { " from block \($0)" } ?? ""), epoch \(epoch)"
     }

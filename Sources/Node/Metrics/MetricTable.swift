@@ -156,9 +156,4 @@ struct Counters {
     var signingTime = Histogram(bounds: [0.00005, 0.0001, 0.0002, 0.0005, 0.001, 0.002, 0.005, 0.01, 0.05, 0.25])
     var commitTime = Histogram(bounds: [0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1])
 
-    /// - Parameter lastIndex: the end of the log at the submission. A repeated block is not above it, and is not timed.
-    mutating func note(_ answer: CommitAnswer, above lastIndex: LogIndex, took: Duration) {
-        if case .committed(let index, _, _) = answer, index > lastIndex { commitTime.note(took.inSeconds) }
-        if case .refused = answer { commitsRefused += 1 }
-    }
 }

@@ -20,7 +20,7 @@ struct AttachmentSettings {
     var p2pAddress: HostPort { p2p?.node ?? HostPort(host: http.host, port: 9876) }
 
     /// Nil if no nodeos is configured.
-    init?(_ configuration: Configuration) throws(AttachmentError) {
+    init?(_ configuration: Configuration) throws {
         let nodeos = configuration.nodeos
         guard let url = nodeos.http else { return nil }
         http = HTTPURL(url)
@@ -33,16 +33,16 @@ struct AttachmentSettings {
 }
 
 extension SigningKey {
-    fileprivate init(_ key: NodeosSettings.Signer.Key) throws(AttachmentError) {
+    fileprivate init(_ key: NodeosSettings.Signer.Key) throws {
         switch key.source {
         case .keosd(let url):
             var url = HTTPURL(url)
             if url.target == "/" { url.target = "/v1/wallet/sign_digest" }
             self = .keosd(url, key.publicKey)
         case .file(let path):
-            let found = try PrivateKey(file: path)
+            let found = try KeyFile.read(path)
             guard found.publicKey == key.publicKey else {
-                throw .key(
+                throw DaemonError(
                     "the key in \(path) is that of \(found.publicKey), not of nodeos.signer's \(key.publicKey): give the file "
                         + "of the right key, or the key that nodeos's signature-provider names")
             }
@@ -52,39 +52,16 @@ extension SigningKey {
 }
 
 extension FinalizerSettings {
-    fileprivate init(_ finalizer: NodeosSettings.Finalizer) throws(AttachmentError) {
+    fileprivate init(_ finalizer: NodeosSettings.Finalizer) throws {
         finalizerKey = finalizer.finalizerKey
         do {
             account = try Name(finalizer.account)
             permission = try Name(finalizer.permission)
         } catch {
-            throw .key("nodeos.finalizer: \(error)")
+            throw DaemonError("nodeos.finalizer: \(error)")
         }
-        key = try PrivateKey(file: finalizer.keyFile)
+        key = try KeyFile.read(finalizer.keyFile)
         delay = .seconds(finalizer.delay)
-    }
-}
-
-extension PrivateKey {
-    fileprivate init(file path: String) throws(AttachmentError) {
-        do { self = try KeyFile.read(path) } catch { throw .key("\(error)") }
-    }
-}
-
-/// Why this peer cannot work with its nodeos.
-enum AttachmentError: Error, CustomStringConvertible {
-    case key(String)
-    case guardedAlready(String)
-    case cannotLock(String)
-
-    var description: String {
-        switch self {
-        case .key(let text): text
-        case .cannotLock(let reason): "cannot check whether another prodha guards this nodeos: \(reason)"
-        case .guardedAlready(let url):
-            "another prodha of this machine guards the nodeos at \(url); two would give it two signatures. End that one, "
-                + "or give this peer its own nodeos.http"
-        }
     }
 }
 

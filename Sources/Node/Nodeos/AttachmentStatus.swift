@@ -2,7 +2,6 @@
 
 import API
 import Gate
-import Vocabulary
 
 // The local nodeos in status, log and metrics.
 

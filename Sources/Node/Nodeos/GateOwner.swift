@@ -94,7 +94,7 @@ extension NodeosAttachment: P2PGateOwner {
     func held(block: SignedBlockView) {
         halt?.at(.held)
         // Blocks signed before this process started, or elsewhere, are proposed by the driver if they fit.
-        guard node.replica.raft.role == .leader, let signature = block.signature, signatures?.gave(signature) ?? true
+        guard node.isLeader, let signature = block.signature, signatures?.gave(signature) ?? true
         else { return }
         let bytes = block.packed
         guard (try? SignedBlock(parsing: bytes)) != nil else {

@@ -54,7 +54,7 @@ extension NodeosAttachment {
     func bootstrapGroup(_ now: Instant) {
         let state = node.replica.state
         if let change = activation?.change {
-            if node.replica.raft.role != .leader {
+            if !node.isLeader {
                 end(.refused(.notLeader))
             } else if change.expects != state.region.epoch {
                 end(.refused(.doesNotFit(.epochChanged(state.region.epoch))))

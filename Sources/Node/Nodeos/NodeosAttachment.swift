@@ -10,7 +10,6 @@ import Logging
 import NIOCore
 import ProducerHA
 import Raft
-import Vocabulary
 
 /// The nodeos beside this peer and the gates around it. Passes the group's decisions to them, and their questions to
 /// the group. Runs on the node's event loop.
@@ -102,8 +101,8 @@ final class NodeosAttachment: NodeosDriverOwner {
         driver.start()
         follow(Clock.now())
         let started = p2p?.start() ?? node.eventLoop.makeSucceededVoidFuture()
-        guard let signer = settings.signer else { return started }
-        let server = makeSigningServer()
+        guard let signer = settings.signer, let signatures else { return started }
+        let server = makeSigningServer(signatures, names: HostNames([signer.listen.host]))
         signingServer = server
         return started.assumeIsolated().flatMap { server.start(host: signer.listen.host, port: signer.listen.port) }
             .nonisolated()
@@ -114,7 +113,7 @@ final class NodeosAttachment: NodeosDriverOwner {
         leaseCheck?.cancel()
         finalizerActivation?.stop()
         let loop = node.eventLoop
-        return waitUntilPaused().assumeIsolated().flatMap { [self] in
+        return waitUntilPaused(deadline: .now() + .seconds(1)).assumeIsolated().flatMap { [self] in
             driver.stop()
             feed.stop()
             return signingServer?.stop() ?? loop.makeSucceededVoidFuture()
@@ -122,26 +121,18 @@ final class NodeosAttachment: NodeosDriverOwner {
             .flatMap { [self] in http.close() }.nonisolated()
     }
 
-    private func waitUntilPaused() -> EventLoopFuture<Void> {
-        let loop = node.eventLoop
-        let promise = loop.makePromise(of: Void.self)
-        let deadline = NIODeadline.now() + .seconds(1)
-        func poll() {
-            guard !driver.isKnownPaused, driver.status.isReachable, NIODeadline.now() < deadline else {
-                return promise.succeed()
-            }
-            loop.assumeIsolated().scheduleTask(in: .milliseconds(10)) { poll() }
+    private func waitUntilPaused(deadline: NIODeadline) -> EventLoopFuture<Void> {
+        guard !driver.isKnownPaused, driver.status.isReachable, NIODeadline.now() < deadline else {
+            return node.eventLoop.makeSucceededVoidFuture()
         }
-        poll()
-        return promise.futureResult
+        return node.eventLoop.scheduleTask(in: .milliseconds(10)) {}.futureResult.assumeIsolated()
+            .flatMap { self.waitUntilPaused(deadline: deadline) }.nonisolated()
     }
 
-    private func makeSigningServer() -> HTTPServer {
+    private func makeSigningServer(_ signatures: SignatureGate, names: HostNames) -> HTTPServer {
         let refusal: (HTTPRefusal) -> Response = { Response.plainError($0) }
-        let names = HostNames(settings.signer.map { [$0.listen.host] } ?? [])
         var router = Router(eventLoop: node.eventLoop, errorDocument: refusal)
         router.on([.POST], "/v1/wallet/sign_digest") { [unowned self] request in
-            guard let signatures else { return node.eventLoop.makeSucceededFuture(Response(status: .notFound)) }
             // A request from a web page could use up the permit.
             guard !request.isFromAPage, names.foreignName(in: request) == nil else {
                 return node.eventLoop.makeSucceededFuture(.text(.forbidden, "this gate signs for a nodeos only"))
@@ -157,14 +148,13 @@ final class NodeosAttachment: NodeosDriverOwner {
             }
             return answer
         }
-        let handler = router
         var limits = HTTPLimits()
         limits.maxBodyBytes = { _, _ in 4096 }
         limits.maxConnections = 32
         limits.idleTime = .hours(24)
         return HTTPServer(
             eventLoop: node.eventLoop, limits: limits, logger: node.logger, errorDocument: refusal
-        ) { handler.handle($0) }
+        ) { router.handle($0) }
     }
 
     // MARK: - Decisions of the group
@@ -172,6 +162,7 @@ final class NodeosAttachment: NodeosDriverOwner {
     /// Must be called after anything that may have changed what the group wants.
     func follow(_ now: Instant) {
         let obstacle = isDraining ? .draining : node.replica.obstacle(at: now)
+        let state = node.replica.state
         var new = NodeosOrders()
         switch obstacle {
         case nil: new.mayProduce = !isClockOff
@@ -181,10 +172,9 @@ final class NodeosAttachment: NodeosDriverOwner {
         default: break
         }
         // The last blocks of a superseded region are not part of the chain.
-        if node.replica.state.region.superseded == nil { new.committed = node.replica.state.head?.block.id }
-        new.chainID = node.replica.state.chainID
-        let region = node.replica.state.region
-        new.isStandby = region.epoch > 0 && region.activity == .standby
+        if state.region.superseded == nil { new.committed = state.head?.block.id }
+        new.chainID = state.chainID
+        new.isStandby = state.region.epoch > 0 && state.region.activity == .standby
         new.lacksVotes = lacksVotes
         if !new.mayProduce || new.lacksVotes { overdue.stop() }
         if new != orders {
@@ -220,7 +210,7 @@ final class NodeosAttachment: NodeosDriverOwner {
         }
         if let signatures, let signature = (try? FeedBlock(bytes))?.signature { signatures.committed(signature) }
         halt?.at(.released)
-        lastBlockAt = node.replica.raft.role == .leader ? Clock.now() : nil
+        lastBlockAt = node.isLeader ? Clock.now() : nil
         resumeDrains()
     }
 
@@ -265,10 +255,7 @@ final class NodeosAttachment: NodeosDriverOwner {
             stampedAhead = block.id
             return
         }
-        let started = Clock.now()
-        let lastIndex = node.replica.raft.lastIndex
         node.commit(block, bytes: bytes).assumeIsolated().whenSuccess { [unowned self] answer in
-            node.counters.note(answer, above: lastIndex, took: Clock.now() - started)
             guard case .refused(let refusal) = answer else { return }
             driver.handle(.notCommitted(block.id))
             guard lastRefused != block.id else { return }

@@ -9,28 +9,24 @@ import HTTP
 struct NodeosLock: ~Copyable {
     private let descriptor: Int32
 
-    init(_ url: HTTPURL) throws(AttachmentError) {
-        descriptor = socket(AF_UNIX, Int32(SOCK_DGRAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
-        guard descriptor >= 0 else { throw .cannotLock(String(cString: strerror(errno))) }
-        var address = sockaddr_un()
-        address.sun_family = sa_family_t(AF_UNIX)
+    init(_ url: HTTPURL) throws {
+        let failure = "cannot check whether another prodha guards this nodeos"
+        let descriptor = socket(AF_UNIX, Int32(SOCK_DGRAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
+        guard descriptor >= 0 else { throw DaemonError("\(failure): \(errorText())") }
         // Treat all loopback addresses as the same.
-        let isLoopback = HostPort(host: url.host, port: url.port).isLoopback
-        let name = Array("\0prodha-guards-\(isLoopback ? "loopback" : url.host):\(url.port)".utf8)
-        let length = withUnsafeMutableBytes(of: &address.sun_path) { path in
-            path.copyBytes(from: name.prefix(path.count))
-            return min(path.count, name.count)
+        let host = HostPort(host: url.host, port: url.port).isLoopback ? "loopback" : url.host
+        let code = withUnixAddress("\0prodha-guards-\(host):\(url.port)") {
+            bind(descriptor, $0, $1) == 0 ? 0 : errno
         }
-        let size = socklen_t(MemoryLayout<sa_family_t>.size + length)
-        let bound = withUnsafePointer(to: &address) {
-            $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { bind(descriptor, $0, size) }
-        }
-        guard bound == 0 else {
-            let code = errno
+        guard code == 0 else {
             close(descriptor)
-            throw code == EADDRINUSE
-                ? .guardedAlready(url.hostAndPort) : .cannotLock(String(cString: strerror(code)))
+            guard code == EADDRINUSE else { throw DaemonError("\(failure): \(errorText(code))") }
+            throw DaemonError(
+                "another prodha of this machine guards the nodeos at \(url.hostAndPort); two would give it two signatures. "
+                    + "End that one, or give this peer its own nodeos.http")
         }
+        // Assigned last, because throwing after this would run `deinit`, which closes it again.
+        self.descriptor = descriptor
     }
 
     deinit { close(descriptor) }

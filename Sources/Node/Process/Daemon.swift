@@ -190,10 +190,10 @@ public struct Daemon {
 
     static func exitCode(_ error: any Error) -> Int32 {
         switch error {
-        case StoreError.inUse, is AttachmentError: Exit.inUse
+        case StoreError.inUse: Exit.inUse
         case StoreError.otherGroup, StoreError.newerFormat, TransportError.tlsFiles: Exit.badConfiguration
         case is StoreError: Exit.diskFailed
-        // A port is in use, or an address does not belong to this machine.
+        // A port or the nodeos is in use, or an address does not belong to this machine.
         default: Exit.inUse
         }
     }
@@ -202,6 +202,8 @@ public struct Daemon {
 /// An error that is only shown to the operator.
 struct DaemonError: Error, CustomStringConvertible {
     let description: String
+
+    init(_ description: String) { self.description = description }
 }
 
 /// The system's message for an error number.

@@ -64,11 +64,9 @@ struct LineLogHandler: LogHandler {
 
     private static func name(_ level: Logger.Level) -> String {
         switch level {
-        case .trace: "trace"
-        case .debug: "debug"
-        case .info, .notice: "info"
-        case .warning: "warning"
-        case .error, .critical: "error"
+        case .notice: "info"
+        case .critical: "error"
+        default: level.rawValue
         }
     }
 }

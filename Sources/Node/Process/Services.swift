@@ -27,7 +27,7 @@ final class Services {
         if !configuration.otherRegions.isEmpty {
             node.beacon = RegionBeacon(configuration.otherRegions, security: security.regions, node: node)
         }
-        if let queue = configuration.amqp { node.transactions.attach(QueueService(queue, node: node)) }
+        if let queue = configuration.amqp { node.transactions.queue = QueueService(queue, node: node) }
         links = PeerLinks(
             eventLoop: node.eventLoop, settings: node.settings.links, owner: node, logger: node.logger,
             wallClock: Clock.unixMilliseconds)

@@ -18,7 +18,7 @@ struct SystemdNotifier {
 
     init(environment: [String: String]) {
         let path = environment["NOTIFY_SOCKET"] ?? ""
-        address = path.hasPrefix("/") || path.hasPrefix("@") ? path : nil
+        address = path.hasPrefix("@") ? "\0" + path.dropFirst() : path.hasPrefix("/") ? path : nil
         let isForUs = environment["WATCHDOG_PID"].map { Int32($0) == getpid() } ?? true
         let limit = isForUs ? environment["WATCHDOG_USEC"].flatMap { Int64($0) } : nil
         hasWatchdog = limit != nil
@@ -37,24 +37,14 @@ struct SystemdNotifier {
     }
 
     private func send(_ message: String, mayBlock: Bool) {
-        guard let address else { return }
+        guard let address, address.utf8.count < MemoryLayout.size(ofValue: sockaddr_un().sun_path) else { return }
         let descriptor = socket(AF_UNIX, Int32(SOCK_DGRAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
         guard descriptor >= 0 else { return }
         defer { close(descriptor) }
         var wait = timeval(tv_sec: 0, tv_usec: Self.longestWait)
         setsockopt(descriptor, SOL_SOCKET, SO_SNDTIMEO, &wait, socklen_t(MemoryLayout<timeval>.size))
-        var target = sockaddr_un()
-        target.sun_family = sa_family_t(AF_UNIX)
-        var path = Array(address.utf8)
-        if path.first == UInt8(ascii: "@") { path[0] = 0 }
-        guard path.count < MemoryLayout.size(ofValue: target.sun_path) else { return }
-        withUnsafeMutableBytes(of: &target.sun_path) { $0.copyBytes(from: path) }
-        let length = socklen_t(MemoryLayout<sa_family_t>.size + path.count)
         let bytes = Array(message.utf8)
-        withUnsafePointer(to: &target) { pointer in
-            pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) { address in
-                _ = sendto(descriptor, bytes, bytes.count, mayBlock ? 0 : Int32(MSG_DONTWAIT), address, length)
-            }
-        }
+        let flags = mayBlock ? 0 : Int32(MSG_DONTWAIT)
+        _ = withUnixAddress(address) { sendto(descriptor, bytes, bytes.count, flags, $0, $1) }
     }
 }

@@ -89,16 +89,16 @@ struct TokenList: Hashable, Sendable {
             let isName = name.utf8.count <= Self.longestName && name.utf8.isAlphanumeric(or: "-._@")
             guard fields.count <= 2, isName, let token = Token(last) else {
                 throw DaemonError(
-                    description: "line \(number) is no token: \(Token.length.lowerBound) to \(Token.length.upperBound) "
+                    "line \(number) is no token: \(Token.length.lowerBound) to \(Token.length.upperBound) "
                         + "letters, digits and -._~+/=, and a name of letters, digits and -._@ before it or none; \(advice)"
                 )
             }
             guard !owners.contains(where: { $0.token == token || !name.isEmpty && $0.name == name }) else {
-                throw DaemonError(description: "line \(number) has the name or the token of an earlier line")
+                throw DaemonError("line \(number) has the name or the token of an earlier line")
             }
-            if owners.count == Self.mostTokens { throw DaemonError(description: "more than \(Self.mostTokens) tokens") }
+            if owners.count == Self.mostTokens { throw DaemonError("more than \(Self.mostTokens) tokens") }
             owners.append(Owner(name: name, token: token))
         }
-        guard !owners.isEmpty else { throw DaemonError(description: "it holds no token; \(advice)") }
+        guard !owners.isEmpty else { throw DaemonError("it holds no token; \(advice)") }
     }
 }

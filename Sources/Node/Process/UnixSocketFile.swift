@@ -2,7 +2,6 @@
 
 import Configuration
 import Glibc
-import NIOCore
 
 // Manages the file of the API's unix socket. A process that crashes leaves it behind, and then nobody can listen there.
 
@@ -17,7 +16,7 @@ extension UnixSocket {
         guard status.st_mode & S_IFMT == S_IFSOCK else {
             throw failure("there is a file of that name that is no socket; choose another path")
         }
-        guard try !hasListener() else { throw failure("another process serves it; give each peer a path of its own") }
+        guard !hasListener() else { throw failure("another process serves it; give each peer a path of its own") }
         if unlink(path) != 0, errno != ENOENT { throw failure("the old socket cannot be removed: \(errorText())") }
     }
 
@@ -27,16 +26,25 @@ extension UnixSocket {
     }
 
     private func failure(_ problem: String) -> some Error {
-        DaemonError(description: "api.unix_socket \(path): \(problem)")
+        DaemonError("api.unix_socket \(path): \(problem)")
     }
 
-    private func hasListener() throws -> Bool {
+    private func hasListener() -> Bool {
         let descriptor = socket(AF_UNIX, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_NONBLOCK.rawValue), 0)
         guard descriptor >= 0 else { return true }
         defer { _ = close(descriptor) }
-        return try SocketAddress(unixDomainSocketPath: path).withSockAddr { address, size in
-            // A full queue means that there is a listener. Only a refusal means that there is none.
-            connect(descriptor, address, socklen_t(size)) == 0 || errno != ECONNREFUSED
-        }
+        // A full queue means that there is a listener. Only a refusal means that there is none.
+        return withUnixAddress(path) { connect(descriptor, $0, $1) == 0 || errno != ECONNREFUSED }
     }
+}
+
+/// Calls `body` with the address of a unix socket. A name that begins with a zero byte is abstract: it has no file. A
+/// name that is too long is truncated.
+func withUnixAddress<Result>(_ name: String, _ body: (UnsafePointer<sockaddr>, socklen_t) -> Result) -> Result {
+    var address = sockaddr_un()
+    address.sun_family = sa_family_t(AF_UNIX)
+    let path = name.utf8.prefix(MemoryLayout.size(ofValue: address.sun_path))
+    withUnsafeMutableBytes(of: &address.sun_path) { $0.copyBytes(from: path) }
+    let size = socklen_t(MemoryLayout<sa_family_t>.size + path.count)
+    return withUnsafePointer(to: address) { $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { body($0, size) } }
 }

@@ -7,16 +7,10 @@ import Raft
 // Lets the region follow `is_active_raft_cluster` in the configuration files. `FileFlags` has the rules.
 
 extension Node {
-    /// Call this at the start and at SIGHUP.
-    func readFlag(_ isActive: Bool) {
-        maintenanceHandOvers.reset()
-        noteFlag(isActive)
-    }
-
-    /// Call this regularly: an edit gets its epoch once the peer has caught up.
-    func takeInFlag() { noteFlag(nil) }
-
-    private func noteFlag(_ isActive: Bool?) {
+    /// Call this with the file's value at the start and at SIGHUP. Call it regularly without one, so that an edit gets
+    /// its epoch once the peer has caught up.
+    func readFlag(_ isActive: Bool? = nil) {
+        if isActive != nil { maintenanceHandOvers.reset() }
         let before = replica.flags.record.lastRead
         perform { replica, _ in replica.readFlag(isActive).map { [.write(.flag($0))] } ?? [] }
         if let before, let isActive, isActive != before {
@@ -72,8 +66,7 @@ extension Node {
         }
         if change.activity == .active {
             // If the other region's last block is still being fetched, the next call finds it.
-            guard case .success(let base) = baseWithoutNodeos() else { return }
-            change.base = base
+            do { change.base = try baseWithoutNodeos() } catch { return }
         }
         changeRegion(change)
     }

@@ -24,20 +24,14 @@ extension Node {
             return eventLoop.makeSucceededFuture(document)
         }
         let fork = superseded.by.inherited
-        let node = NIOLoopBound(self, eventLoop: eventLoop)
         let own = fork.map { committedBlock($0.blockNumber) } ?? eventLoop.makeSucceededFuture(nil)
-        return own.flatMap { [document] own in
-            let node = node.value
-            var document = document
-            var first = superseded.lostFrom
-            if let fork, own?.block.id == fork {
-                first = fork.blockNumber + 1
-            } else {
+        return own.assumeIsolated().flatMap { own in
+            guard let fork, own?.block.id == fork else {
                 document.forkKnown = false
+                return self.addLost(superseded.lostFrom, through: head.blockNumber, to: document)
             }
-            guard first <= head.blockNumber else { return node.eventLoop.makeSucceededFuture(document) }
-            return node.addLost(first, through: head.blockNumber, to: document)
-        }
+            return self.addLost(fork.blockNumber + 1, through: head.blockNumber, to: document)
+        }.nonisolated()
     }
 
     private func addLost(
@@ -57,19 +51,15 @@ extension Node {
             document.truncated = document.truncated || number <= last
             return eventLoop.makeSucceededFuture(document)
         }
-        let node = NIOLoopBound(self, eventLoop: eventLoop)
-        return committedBlock(number).flatMap { [document, number] found in
-            var document = document
+        return committedBlock(number).assumeIsolated().flatMap { found in
             if let found, let block = CommittedBlock(packed: found.bytes) {
-                document.blocks.append(
-                    .init(
-                        blockNum: number, blockID: found.block.id.hex,
-                        transactions: block.receipts.map(\.id.description)))
+                let ids = block.receipts.map(\.id.description)
+                document.blocks.append(.init(blockNum: number, blockID: found.block.id.hex, transactions: ids))
             } else {
                 document.truncated = true
             }
-            let next = document
-            return node.value.eventLoop.flatSubmit { node.value.addLost(number + 1, through: last, to: next) }
-        }
+            // Yield to the event loop, which also keeps the stack flat.
+            return self.eventLoop.submit {}
+        }.flatMap { self.addLost(number + 1, through: last, to: document) }.nonisolated()
     }
 }

@@ -17,12 +17,9 @@ extension Node {
         case .hasHandedOver:
             return (.switchRunning, "this region has handed over, and the other one may just become active")
         case .isSilent(let name):
-            let heard = replica.regions.heard[name]
-            return (
-                .otherRegionSilent,
-                "whether region \(name) is active is not known: it "
-                    + (heard.map { "was heard \(($0.currentAt ?? $0.at).age(now)) ago" } ?? "has not been heard")
-            )
+            let heardAt = replica.regions.heard[name].map { $0.currentAt ?? $0.at }
+            let heard = heardAt.map { "was heard \(Int64((now - $0).inSeconds)) s ago" } ?? "has not been heard"
+            return (.otherRegionSilent, "whether region \(name) is active is not known: it \(heard)")
         case .isActive(let name, let epoch):
             return (
                 .otherRegionActive,
@@ -33,27 +30,18 @@ extension Node {
 
     /// The base of an activation without nodeos: the last block of the region that was active since, or nil for this
     /// region's own head. Fails if that block has not been fetched.
-    func baseWithoutNodeos() -> Result<[UInt8]?, NoBase> {
+    func baseWithoutNodeos() throws -> [UInt8]? {
         switch replica.regions.continuation(of: replica.state) {
-        case .ownHead: .success(nil)
-        case .block(let id): beacon?.block(id).map { .success($0) } ?? .failure(.isMissing(id))
-        case .overtaken(let region, let head): .failure(.isOvertaken(by: region, at: head))
-        }
-    }
-
-    enum NoBase: Error, CustomStringConvertible {
-        case isMissing(BlockID)
-        case isOvertaken(by: String, at: BlockID)
-
-        var description: String {
-            switch self {
-            case .isMissing(let block):
-                "another region has come to block \(block.blockNumber), \(block.hex), which this peer has not fetched yet: "
-                    + "try again in a second, or name it as base"
-            case .isOvertaken(let region, let head):
+        case .ownHead: return nil
+        case .block(let id):
+            if let block = beacon?.block(id) { return block }
+            throw DaemonError(
+                "another region has come to block \(id.blockNumber), \(id.hex), which this peer has not fetched yet: "
+                    + "try again in a second, or name it as base")
+        case .overtaken(let region, let head):
+            throw DaemonError(
                 "region \(region) was active after this one, and ended at block \(head.blockNumber), \(head.hex): what this "
-                    + "region has beyond is not the chain's; force it, and name the block to go on from as base"
-            }
+                    + "region has beyond is not the chain's; force it, and name the block to go on from as base")
         }
     }
 
@@ -81,15 +69,7 @@ extension Node {
                 name: name, ageMS: heard.map { Milliseconds(now - $0.at) },
                 report: heard.map { RegionReportDocument($0.report, peer: $0.sourcePeer) },
                 held: beacon?.held(of: name).map { BlockReference($0) },
-                peers: beacon?.contacts(with: name).map { contact in
-                    .init(
-                        id: contact.id, ageMS: contact.at.map { Milliseconds(now - $0) },
-                        trouble: contact.trouble.map { printable($0, limit: 200) })
-                })
+                peers: beacon?.contacts(with: name, at: now))
         }
     }
-}
-
-extension Instant {
-    fileprivate func age(_ now: Instant) -> String { "\(Int64((now - self).inSeconds)) s" }
 }

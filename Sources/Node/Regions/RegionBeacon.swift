@@ -26,7 +26,6 @@ final class RegionBeacon {
 
     unowned let node: Node
     let regions: [Region]
-    private let eventLoop: any EventLoop
     private var client: HTTPClient
     private var isStopped = false
     private var pending: Set<Member> = []
@@ -44,17 +43,10 @@ final class RegionBeacon {
         self.regions = regions
         watch = RegionWatch(others: regions.map(\.name))
         self.node = node
-        eventLoop = node.eventLoop
         client = HTTPClient(eventLoop: node.eventLoop, security: security)
     }
 
-    func start() {
-        let beacon = NIOLoopBound(self, eventLoop: eventLoop)
-        eventLoop.scheduleRepeatedTask(initialDelay: .zero, delay: Self.interval) { task in
-            guard !beacon.value.isStopped else { return task.cancel() }
-            beacon.value.poll()
-        }
-    }
+    func start() { node.eventLoop.assumeIsolated().execute(poll) }
 
     func stop() -> EventLoopFuture<Void> {
         isStopped = true
@@ -67,7 +59,7 @@ final class RegionBeacon {
     /// Replaces the trusted certificate authorities.
     func renew(_ security: ClientSecurity?) {
         let old = client
-        client = HTTPClient(eventLoop: eventLoop, security: security)
+        client = HTTPClient(eventLoop: node.eventLoop, security: security)
         _ = old.close()
     }
 
@@ -78,14 +70,19 @@ final class RegionBeacon {
     func held(of region: String) -> BlockID? { heads.held(of: region, as: node.replica.regions) }
 
     /// For each peer of that region: when it last answered, and why the last request failed.
-    func contacts(with region: String) -> [(id: Int, at: Instant?, trouble: String?)] {
+    func contacts(with region: String, at now: Instant) -> [StatusDocument.OtherRegion.Contact] {
         (regions.first { $0.name == region }?.peers ?? []).map { peer in
             let member = Member(region: region, id: peer.id)
-            return (peer.id, contacts[member], trouble[member])
+            return .init(
+                id: peer.id, ageMS: contacts[member].map { Milliseconds(now - $0) },
+                trouble: trouble[member].map { printable($0) })
         }
     }
 
+    /// Polls now, and again after each `interval` until `stop`.
     private func poll() {
+        guard !isStopped else { return }
+        node.eventLoop.assumeIsolated().scheduleTask(in: Self.interval, poll)
         for region in regions {
             for peer in region.peers {
                 let member = Member(region: region.name, id: peer.id)
@@ -94,7 +91,7 @@ final class RegionBeacon {
                     .assumeIsolated().whenComplete { [weak self] result in
                         guard let self else { return }
                         pending.remove(member)
-                        take(result, from: member, at: peer.api)
+                        do { try receive(result.get(), from: member, at: peer.api) } catch { note("\(error)", member) }
                     }
             }
         }
@@ -108,26 +105,18 @@ final class RegionBeacon {
             headers: ["accept": accept], timeout: Self.timeout, maxAnswerBytes: maxBytes)
     }
 
-    private func take(_ result: Result<HTTPAnswer, any Error>, from member: Member, at api: ServiceURL) {
-        let report: RegionReport
-        do {
-            let answer = try result.get()
-            let body = answer.body.readableBytesView
-            guard answer.status == .ok else {
-                let error = try? ErrorDocument(json: body)
-                return note(error.map { $0.error.name } ?? "HTTP \(answer.status.code)", member)
-            }
-            let document = try RegionReportDocument(json: body)
-            guard document.region == member.region else {
-                return note("a peer of \(printable(document.region)) answers there", member)
-            }
-            let state = node.replica.state
-            guard let read = RegionReport(document, heardBy: state.region, on: state.head?.block.id) else {
-                return note("its report cannot be read", member)
-            }
-            report = read
-        } catch {
-            return note("\(error)", member)
+    private func receive(_ answer: HTTPAnswer, from member: Member, at api: ServiceURL) throws {
+        let body = answer.body.readableBytesView
+        guard answer.status == .ok else {
+            throw DaemonError((try? ErrorDocument(json: body))?.error.name ?? "HTTP \(answer.status.code)")
+        }
+        let document = try RegionReportDocument(json: body)
+        guard document.region == member.region else {
+            throw DaemonError("a peer of \(printable(document.region)) answers there")
+        }
+        let state = node.replica.state
+        guard let report = RegionReport(document, heardBy: state.region, on: state.head?.block.id) else {
+            throw DaemonError("its report cannot be read")
         }
         note(nil, member)
         contacts[member] = Clock.now()

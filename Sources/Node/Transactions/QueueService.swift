@@ -64,7 +64,7 @@ final class QueueService {
         self.settings = settings
         isHeld = settings.startsStopped
         brokerSettings = AMQPSettings(
-            settings, connectionName: "prodha \(node.settings.region)/\(node.settings.raft.id)")
+            settings, connectionName: "prodha \(node.settings.region)/\(node.id)")
         queue = OrderedQueue(mode: settings.ackMode, limit: settings.queueSize)
     }
 

@@ -22,9 +22,7 @@ extension TransactionService {
         let base = node.replica.raft.baseIndex
         guard last > base, gaps == gapCount, !isStopped else { return loaded() }
         let first = max(base + 1, last >= entries ? last - entries + 1 : 1)
-        let promise = node.eventLoop.makePromise(of: [Entry].self)
-        node.store.entries(from: first, through: last) { promise.completeWith($0.mapError { $0 }) }
-        promise.futureResult.assumeIsolated().whenComplete { [weak self] result in
+        node.entries(from: first, through: last).assumeIsolated().whenComplete { [weak self] result in
             guard let self else { return }
             guard gaps == gapCount else { return loaded() }
             switch result {

@@ -42,7 +42,8 @@ final class TransactionService {
     private(set) var isStopped = false
     /// The index is being read from the log.
     var isLoading = false
-    private(set) var queue: QueueService?
+    /// Must be set before `start`.
+    var queue: QueueService?
     /// Counts gaps. After one, blocks that are being read from the log are out of date.
     private(set) var gapCount: UInt64 = 0
     private var overloads = OnceAMinute()
@@ -51,9 +52,6 @@ final class TransactionService {
         self.node = node
         http = HTTPClient(eventLoop: node.eventLoop, maxIdleConnectionsPerHost: TransactionTracker.Bounds().attempts)
     }
-
-    /// Must be called before `start`.
-    func attach(_ queue: QueueService) { self.queue = queue }
 
     func start() {
         tracker.isSole = node.replica.options.producers == .sole
@@ -183,7 +181,7 @@ final class TransactionService {
     private func carryOut(_ action: TransactionTracker.Action) {
         switch action {
         case .send(let attempt, let peer, let call, let body):
-            let outcome = peer == node.settings.raft.id ? execute(call, body) : forward(call, body, to: peer)
+            let outcome = peer == node.id ? execute(call, body) : forward(call, body, to: peer)
             outcome.assumeIsolated().whenSuccess { [weak self] outcome in self?.handle(.outcome(attempt, outcome)) }
         case .answer(let ticket, let answer):
             if case .overloaded(let waiting, let bytes) = answer { warnOfOverload(waiting, bytes) }
@@ -221,7 +219,7 @@ final class TransactionService {
     /// Gives a transaction to this peer's own nodeos, if that produces for the group.
     func execute(_ call: TransactionCall, _ body: [UInt8]) -> EventLoopFuture<Outcome> {
         func notTaken(_ why: String) -> EventLoopFuture<Outcome> {
-            node.eventLoop.makeSucceededFuture(.notTaken("peer \(node.settings.raft.id) \(why)"))
+            node.eventLoop.makeSucceededFuture(.notTaken("peer \(node.id) \(why)"))
         }
         guard let attachment = node.attachment else { return notTaken("leads and has no nodeos") }
         if let obstacle = node.visibleObstacle(at: Clock.now()) { return notTaken("does not produce now: \(obstacle)") }
