@@ -130,8 +130,8 @@ final class RegionBeacon {
         guard trouble[member] != why else { return }
         trouble[member] = why
         let peer = "peer \(member.id) of region \(member.region)"
-        guard let why else { return node.logger.info("\(peer) says again how its region stands") }
-        node.logger.info("\(peer) does not say how its region stands: \(printable(why, limit: 300))")
+        guard let why else { return node.logger.info("\(peer) reports its region's state again") }
+        node.logger.info("\(peer) does not report its region's state: \(printable(why, limit: 300))")
     }
 
     private func fetchHead(of report: RegionReport, at api: ServiceURL) {
