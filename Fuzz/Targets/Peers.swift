@@ -87,11 +87,11 @@ private func readFrames(_ pieces: [ArraySlice<UInt8>]) -> Frames {
             read.error = error
         }
         reader.trim()
-        check(reader.pendingBytes <= given, "\(reader.pendingBytes) bytes wait, of \(given)")
-        check(reader.firstBytes.count == min(8, reader.pendingBytes), "the first bytes are not the first")
+        check(reader.pending.readableBytes <= given, "\(reader.pending.readableBytes) bytes wait, of \(given)")
+        check(reader.firstBytes.count == min(8, reader.pending.readableBytes), "the first bytes are not the first")
     }
     // After an error it depends on the pieces what else had come.
-    read.pendingBytes = read.error == nil ? reader.pendingBytes : 0
+    read.pendingBytes = read.error == nil ? reader.pending.readableBytes : 0
     return read
 }
 

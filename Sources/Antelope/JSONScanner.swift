@@ -27,6 +27,15 @@ package struct JSONScanner {
         }
     }
 
+    /// Reads one member of an object, and skips the others.
+    package mutating func member(_ wanted: String, _ read: (inout JSONScanner) throws(InvalidJSON) -> Void)
+        throws(InvalidJSON)
+    {
+        try object { scanner, name throws(InvalidJSON) in
+            if name == wanted { try read(&scanner) } else { try scanner.skip() }
+        }
+    }
+
     /// Reads an array, and calls `element` for each element with its position. `element` must read or skip it.
     package mutating func array(
         _ element: (inout JSONScanner, Int) throws(InvalidJSON) -> Void
@@ -61,15 +70,11 @@ package struct JSONScanner {
     ) throws(InvalidJSON) -> Value {
         let isText = take("\"")
         let start = offset
-        var value: Value = 0
-        while offset < bytes.count, (0x30...0x39).contains(bytes[offset]) {
-            let (tens, over) = value.multipliedReportingOverflow(by: 10)
-            let (sum, overSum) = tens.addingReportingOverflow(Value(bytes[offset] - 0x30))
-            guard !over, !overSum else { throw invalid("a number up to \(Value.max)") }
-            value = sum
-            offset += 1
-        }
+        while offset < bytes.count, (0x30...0x39).contains(bytes[offset]) { offset += 1 }
         guard offset > start, offset == start + 1 || bytes[start] != 0x30 else { throw invalid("a whole number") }
+        guard let value = Value(String(decoding: bytes[start..<offset], as: UTF8.self)) else {
+            throw invalid("a number up to \(Value.max)")
+        }
         if isText {
             guard take("\"") else { throw invalid("the end of a number") }
         } else if offset < bytes.count, [0x2e, 0x45, 0x65].contains(bytes[offset]) {

@@ -41,19 +41,15 @@ extension [UInt8] {
         }
     }
 
+    /// Two lower-case hexadecimal digits for each byte.
     package var hexDigits: String {
+        let alphabet = Array("0123456789abcdef".utf8)
         var digits: [UInt8] = []
-        digits.append(hex: self)
-        return String(decoding: digits, as: UTF8.self)
-    }
-
-    /// Appends two lower-case hexadecimal digits for each byte.
-    package mutating func append(hex bytes: some Sequence<UInt8>) {
-        func digit(_ value: UInt8) -> UInt8 { value < 10 ? 0x30 + value : 0x61 - 10 + value }
-        for byte in bytes {
-            append(digit(byte >> 4))
-            append(digit(byte & 15))
+        for byte in self {
+            digits.append(alphabet[Int(byte >> 4)])
+            digits.append(alphabet[Int(byte & 15)])
         }
+        return String(decoding: digits, as: UTF8.self)
     }
 }
 

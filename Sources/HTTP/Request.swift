@@ -80,13 +80,10 @@ public struct Query: Hashable, Sendable {
     public var suffix: String {
         func encoded(_ text: String) -> String {
             text.utf8.map { byte in
-                switch byte {
-                case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
-                    UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "-"), UInt8(ascii: "."), UInt8(ascii: "_"),
-                    UInt8(ascii: "~"):
-                    String(UnicodeScalar(byte))
-                default: "%" + (byte < 16 ? "0" : "") + String(byte, radix: 16, uppercase: true)
-                }
+                let character = Character(Unicode.Scalar(byte))
+                let isUnreserved = character.isLetter || character.isNumber || "-._~".contains(character)
+                if character.isASCII, isUnreserved { return String(character) }
+                return "%" + (byte < 16 ? "0" : "") + String(byte, radix: 16, uppercase: true)
             }.joined()
         }
         let pairs = items.map { "\(encoded($0.name))=\(encoded($0.value))" }
@@ -102,8 +99,7 @@ struct RequestTarget {
     /// Accepts `/path?query` and, as RFC 9112, 3.2.2 demands, `http://host/path?query`.
     init?(_ uri: String) {
         var rest = uri[...]
-        for scheme in ["http://", "https://"] where rest.utf8.count >= scheme.utf8.count {
-            guard rest.prefix(scheme.count).lowercased() == scheme else { continue }
+        for scheme in ["http://", "https://"] where rest.prefix(scheme.count).lowercased() == scheme {
             let afterHost = rest.dropFirst(scheme.count).drop { $0 != "/" && $0 != "?" }
             rest = afterHost.hasPrefix("/") ? afterHost : "/" + afterHost
         }

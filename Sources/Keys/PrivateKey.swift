@@ -83,14 +83,10 @@ public struct PrivateKey: Sendable {
     }
 }
 
-extension PrivateKey: CustomStringConvertible, CustomDebugStringConvertible, CustomReflectable {
+extension PrivateKey: CustomStringConvertible, CustomReflectable {
     /// Contains only the public key.
     public var description: String {
         "the private key of \(publicKey)"
-    }
-
-    public var debugDescription: String {
-        description
     }
 
     public var customMirror: Mirror {

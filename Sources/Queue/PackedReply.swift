@@ -1,7 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
-import Transactions
 
 /// A reply in EOSIO-Taurus's binary form, which its clients unpack: `transaction_trace_msg`, a variant of an exception,
 /// a trace as in the state history protocol, and a block's UUID.

@@ -66,17 +66,6 @@ public enum NodeosVerdict: Hashable, Sendable {
     }
 }
 
-extension JSONScanner {
-    /// Reads one member of an object, and skips the others.
-    package mutating func member(_ wanted: String, _ read: (inout JSONScanner) throws(InvalidJSON) -> Void)
-        throws(InvalidJSON)
-    {
-        try object { scanner, name throws(InvalidJSON) in
-            if name == wanted { try read(&scanner) } else { try scanner.skip() }
-        }
-    }
-}
-
 extension NodeosReply {
     /// The response with the block's number and id as its last members; everything else is unchanged. Nil unless it is
     /// an object.

@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Antelope
+
 /// A call from one peer to another over their link. The first byte is the kind and must never change its meaning.
 public enum PeerCall: Hashable, Sendable {
     /// A transaction for the other peer's nodeos, if that produces for the group. One byte for the kind of call, then
@@ -99,10 +101,7 @@ extension TransactionTracker.Outcome {
         case .notTaken(let why): [Self.notTakenCode] + why.utf8
         case .unknown(let why): [Self.unknownCode] + why.utf8
         case .answered(let reply):
-            [
-                Self.answeredCode, UInt8(truncatingIfNeeded: reply.status),
-                UInt8(truncatingIfNeeded: reply.status >> 8),
-            ] + reply.body
+            [Self.answeredCode] + .littleEndian(UInt16(truncatingIfNeeded: reply.status)) + reply.body
         }
     }
 

@@ -80,12 +80,8 @@ struct FrameReader {
     private static let smallBytes = 64 << 10
 
     var maxBodyBytes: Int
-    private var pending = ByteBuffer()
-
-    init(maxBodyBytes: Int) { self.maxBodyBytes = maxBodyBytes }
-
     /// Bytes that wait for the rest of their frame.
-    var pendingBytes: Int { pending.readableBytes }
+    private(set) var pending = ByteBuffer()
 
     mutating func append(_ bytes: ByteBuffer) {
         if pending.readableBytes == 0 {

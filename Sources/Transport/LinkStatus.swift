@@ -24,8 +24,6 @@ public struct LinkStatus: Hashable, Sendable {
     public var lastRefusal: String?
     /// Why the last link ended, or the last attempt to connect failed.
     public var lastFailure: String?
-
-    public init() {}
 }
 
 public enum TransportError: Error, Hashable, CustomStringConvertible {

@@ -16,16 +16,6 @@ public struct WireFormat: Sendable {
     package var write: @Sendable (_ message: Message, _ version: UInt16, _ body: inout ByteBuffer) -> Void
     package var read: @Sendable (_ type: FrameType, _ body: ByteBuffer, _ version: UInt16) throws(FrameError) -> Message
 
-    package init(
-        versions: ClosedRange<UInt16>,
-        write: @escaping @Sendable (Message, UInt16, inout ByteBuffer) -> Void,
-        read: @escaping @Sendable (FrameType, ByteBuffer, UInt16) throws(FrameError) -> Message
-    ) {
-        self.versions = versions
-        self.write = write
-        self.read = read
-    }
-
     /// Versions 1 and 2 were never released. Version 4 says how long an earlier leader's lease may still run when
     /// leadership is handed over. Version 5 knows that members change: its greetings say since when, and pre-votes may
     /// end with a `CommitHint`.

@@ -101,7 +101,7 @@ private struct JSONBytes {
 
     mutating func checksum(_ checksum: Checksum256) { hex(checksum.bytes) }
 
-    mutating func hex(_ data: some Sequence<UInt8>) { bytes.append(hex: data) }
+    mutating func hex(_ data: some Sequence<UInt8>) { bytes += Array(data).hexDigits.utf8 }
 
     mutating func extensions(_ list: [BlockHeader.Extension]) {
         text("[")

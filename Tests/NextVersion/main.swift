@@ -23,21 +23,21 @@ let known =
     case "before": before...before
     default: current.versions.lowerBound...next
     }
-let wire = WireFormat(
-    versions: known,
-    write: { message, version, body in
-        current.write(message, version, &body)
-        if version >= next { body.writeInteger(addedField) }
-    },
-    read: { (type, body, version) throws(FrameError) in
-        guard version >= next else { return try current.read(type, body, version) }
-        let end = body.writerIndex - MemoryLayout.size(ofValue: addedField)
-        guard end >= body.readerIndex, body.getInteger(at: end) == addedField else {
-            throw .invalid(field: "additional field")
-        }
-        return try current.read(
-            type, body.getSlice(at: body.readerIndex, length: end - body.readerIndex) ?? body, version)
-    })
+var wire = current
+wire.versions = known
+wire.write = { message, version, body in
+    current.write(message, version, &body)
+    if version >= next { body.writeInteger(addedField) }
+}
+wire.read = { (type, body, version) throws(FrameError) in
+    guard version >= next else { return try current.read(type, body, version) }
+    let end = body.writerIndex - MemoryLayout.size(ofValue: addedField)
+    guard end >= body.readerIndex, body.getInteger(at: end) == addedField else {
+        throw .invalid(field: "additional field")
+    }
+    return try current.read(
+        type, body.getSlice(at: body.readerIndex, length: end - body.readerIndex) ?? body, version)
+}
 var versions = Versions.current
 versions.software += "+next"
 versions.wire = wire

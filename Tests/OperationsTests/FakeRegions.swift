@@ -1,7 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import API
-import Configuration
 import HTTP
 import NIOConcurrencyHelpers
 import NIOCore
@@ -9,6 +8,7 @@ import NIOHTTP1
 import Testing
 import Vocabulary
 
+@testable import Configuration
 @testable import Operations
 @testable import StatusFixtures
 

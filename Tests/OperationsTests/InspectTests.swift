@@ -1,7 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import API
-import Configuration
 import Foundation
 import Glibc
 import HTTP
@@ -12,6 +11,7 @@ import NIOHTTP1
 import NIOPosix
 import Testing
 
+@testable import Configuration
 @testable import Operations
 @testable import StatusFixtures
 

@@ -161,7 +161,7 @@ private func decodeAll(_ bytes: ByteBuffer, limit: Int = 24 << 20) throws(FrameE
             reader.trim()
         }
         #expect(received == messages.map { .message($0) })
-        #expect(reader.pendingBytes == 0)
+        #expect(reader.pending.readableBytes == 0)
     }
 
     /// A body that is cut anywhere is refused, with its length as sent (nothing comes of it) or adjusted.

@@ -43,9 +43,6 @@ public struct Region: FileObject, Hashable, Sendable {
         public var id = 0
         public var api = ServiceURL(scheme: .http, endpoint: .unknown)
 
-        public init(id: Int, api: ServiceURL) { (self.id, self.api) = (id, api) }
-        init() {}
-
         static let keys: [FileKey<Region.Member>] = [
             FileKey(
                 "id", \.id, .peerID, required: "write {\"id\": 1, \"api\": \"https://host:port\"}",
@@ -58,9 +55,6 @@ public struct Region: FileObject, Hashable, Sendable {
 
     public var name = ""
     public var peers: [Member] = []
-
-    public init(name: String, peers: [Member]) { (self.name, self.peers) = (name, peers) }
-    init() {}
 
     static let keys: [FileKey<Region>] = [
         FileKey(
