@@ -31,7 +31,7 @@ extension [UInt8] {
     }
 
     /// Decodes pairs of ASCII hexadecimal digits of either case; nil for anything else.
-    init?(hexDigits digits: ArraySlice<UInt8>) {
+    package init?(hexDigits digits: ArraySlice<UInt8>) {
         guard digits.count.isMultiple(of: 2) else { return nil }
         self.init()
         reserveCapacity(digits.count / 2)

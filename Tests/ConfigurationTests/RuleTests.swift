@@ -159,8 +159,9 @@ struct Case: CustomTestStringConvertible, Sendable {
 
     @Test(
         arguments: [
-            ("east", nil), ("eu-west_1.a", nil), ("a/b", "no name for a region"), ("..", "no name"), ("", "is empty"),
-            ("-x", "no name"), ("a b", "no name"), ("\u{E9}", "no name"),
+            ("east", nil), ("eu-west_1.a", nil), ("a/b", "not a valid name for a region"), ("..", "not a valid name"),
+            ("", "is empty"),
+            ("-x", "not a valid name"), ("a b", "not a valid name"), ("\u{E9}", "not a valid name"),
         ] as [(String, String?)])
     func aRegionNameFitsIntoPathsAndLabels(_ name: String, _ error: String?) {
         let result = load(Samples.taurus(extra: #""region": "\#(name)","#))

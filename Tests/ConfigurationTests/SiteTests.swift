@@ -44,7 +44,7 @@ import Testing
         peers[1] = #""site": "home""#
         #expect(load(peers).has(.error, "peers[1].site", "is a region, too"))
         peers[1] = #""site": "a b""#
-        #expect(load(peers).has(.error, "peers[1].site", "no name for a site"))
+        #expect(load(peers).has(.error, "peers[1].site", "not a valid name for a site"))
         peers[1] = ""
         #expect(load(peers).has(.warning, "peers[1].site", "peer 2 has no site"))
     }

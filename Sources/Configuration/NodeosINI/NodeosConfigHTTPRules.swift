@@ -64,7 +64,7 @@ extension NodeosConfigRules {
             }
             problem = "nodeos serves HTTP at \(server), and nodeos.http in prodha's file is \(wanted)"
         } else {
-            problem = "prodha cannot reach \(entry.value.quoted): it is no host:port"
+            problem = "prodha cannot reach \(entry.value.quoted): it is not host:port"
         }
         report(entry, problem, write: wanted.description)
     }

@@ -54,7 +54,7 @@ extension NodeosConfigRules {
         var reachesGate = false
         for entry in config[Self.peerOption] {
             guard let address = NodeosP2PAddress(entry.value) else {
-                report(entry, "\(entry.value.quoted) is no host:port, and nodeos does not start")
+                report(entry, "\(entry.value.quoted) is not host:port, and nodeos does not start")
                 continue
             }
             if let local = gate?.localListen, local.serves(address.endpoint) {
@@ -167,7 +167,7 @@ extension NodeosConfigRules {
     private func checkListener(_ entry: Entry, _ address: NodeosP2PAddress?) {
         guard let address else {
             return report(
-                entry, "\(entry.value.quoted) is no host:port, and nodeos does not start",
+                entry, "\(entry.value.quoted) is not host:port, and nodeos does not start",
                 write: Self.defaultListener.description)
         }
         let endpoint = address.endpoint

@@ -68,7 +68,7 @@ struct NodeosConfigRules {
             guard kind != .list else { continue }
             if let earlier = first.add(entry.position, for: entry.name) {
                 report(
-                    entry, "\(entry.name) stands in line \(earlier.line) already, and nodeos takes it only once",
+                    entry, "\(entry.name) is already set in line \(earlier.line), and nodeos takes it only once",
                     "keep one")
             }
         }

@@ -46,7 +46,7 @@ public enum CrossCheck {
             "a new group takes the value of the peer that leads first; later a quorum must have the same"
         ),
         ("max_clock_drift", .warning, "write the larger one in every file"),
-        ("preferred_site", .error, "leadership would go to and fro"),
+        ("preferred_site", .error, "leadership would move back and forth"),
     ]
 
     /// Compares two files of one region.

@@ -17,7 +17,7 @@ extension ConfigurationRules {
                     key, "\(site.quoted) is a region, too, so failover --region \(site) could mean both",
                     "give sites and regions different names")
             } else if !sites.isEmpty, peer.site == nil {
-                findings.warn(key, "peer \(peer.id) has no site, and other peers have", "say where it stands")
+                findings.warn(key, "peer \(peer.id) has no site, and other peers have", "give it a site")
             }
         }
         if let home = configuration.preferredSite, findings.isValid("preferred_site"),

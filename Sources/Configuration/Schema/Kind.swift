@@ -189,7 +189,7 @@ extension Kind<String> {
             let isAllowed = name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber) || "-_.".contains($0) }
             if isAllowed, name.utf8.count <= 63, !name.hasPrefix("."), !name.hasPrefix("-") { return name }
             throw Malformed(
-                "\(name.quoted) is no name for a \(what)",
+                "\(name.quoted) is not a valid name for a \(what)",
                 "use up to 63 letters, digits, '-', '_' and '.', beginning with a letter or digit, like \"east\"")
         }
     }

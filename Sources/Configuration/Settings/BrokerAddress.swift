@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Antelope
+
 /// The address and login of a message broker: `amqp://user:password@host:port/vhost`.
 public struct BrokerAddress: Hashable, Sendable, CustomStringConvertible {
     public var isTLS = false
@@ -57,9 +59,7 @@ public struct BrokerAddress: Hashable, Sendable, CustomStringConvertible {
                 bytes.append(byte)
                 continue
             }
-            guard let digits = String(rest.prefix(2)), digits.utf8.count == 2, digits.allSatisfy(\.isHexDigit),
-                let value = UInt8(digits, radix: 16)
-            else { return nil }
+            guard let value = [UInt8](hexDigits: ArraySlice(rest.prefix(2)))?.first else { return nil }
             rest = rest.dropFirst(2)
             bytes.append(value)
         }
@@ -72,8 +72,7 @@ public struct BrokerAddress: Hashable, Sendable, CustomStringConvertible {
     private static func encoded(_ text: String) -> String {
         let reserved = Set("%/?#@: ".utf8)
         return text.utf8.map { byte in
-            byte < 0x7F && !reserved.contains(byte)
-                ? String(Unicode.Scalar(byte)) : "%" + String(byte >> 4, radix: 16) + String(byte & 15, radix: 16)
+            byte < 0x7F && !reserved.contains(byte) ? String(Unicode.Scalar(byte)) : "%" + [byte].hexDigits
         }.joined()
     }
 

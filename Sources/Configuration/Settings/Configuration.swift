@@ -274,7 +274,7 @@ extension Kind<UInt32> {
                 return mode
             }
             throw Malformed(
-                "\(text.quoted) is no mode of a socket",
+                "\(text.quoted) is not a valid socket mode",
                 "write the permissions in octal, like \"0660\"; the owner must be able to write")
         })
 }
