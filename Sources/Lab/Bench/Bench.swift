@@ -132,7 +132,8 @@ public struct Bench {
         let terms = groups.map(\.highestTerm)
         report("with every processor taken by others, for \(options.busy) s")
         let end = ContinuousClock.now + .seconds(options.busy)
-        repeat { try loads.forEach(takeTurn) } while .now < end
+        // Without small blocks there is no load, and only elections are counted.
+        if loads.isEmpty { Pause.until(end) } else { repeat { try loads.forEach(takeTurn) } while .now < end }
         for (group, term) in zip(groups, terms) {
             group.result.busy = .init(
                 seconds: Double(options.busy), elections: max(term, group.highestTerm) - term,

@@ -26,7 +26,7 @@ struct BlockProducer: Sendable {
     }
 
     /// The result of one attempt to submit a block.
-    enum Outcome: Hashable, Sendable {
+    private enum Outcome {
         case committed(term: UInt64)
         case refused(CommitBlockReason, leader: Int?, head: BlockID?)
         /// No connection was made.

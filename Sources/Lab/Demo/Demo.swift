@@ -196,11 +196,13 @@ public actor Demo {
         if let head = lastBlock?.blockNumber, setup.hasNodeos {
             next = "the chains of all nodeos are compared"
             for (server, node) in nodeos {
-                if let chain = await chain(of: node, through: head) {
-                    audit.add(chain: chain)
-                } else {
+                guard await node.info() != nil else {
                     audit.couldNotRead(server)
+                    continue
                 }
+                var chain: [BlockID?] = []
+                for number in 1...head where !isAborted { chain.append(await node.blockID(at: number)) }
+                audit.add(chain: chain)
             }
         }
         guard !isAborted else { return nil }
@@ -216,14 +218,6 @@ public actor Demo {
             verdict.transactions = (transactions.count, found)
         }
         return verdict
-    }
-
-    /// Nil when the nodeos does not answer.
-    private func chain(of node: NodeosAPI, through head: UInt32) async -> [BlockID?]? {
-        guard await node.info() != nil else { return nil }
-        var ids: [BlockID?] = []
-        for number in 1...head where !isAborted { ids.append(await node.blockID(at: number)) }
-        return ids
     }
 
     // MARK: - Processes
@@ -360,7 +354,7 @@ public actor Demo {
         guard let node = nodeos[.outside] else {
             return setup.regions.map { region in
                 let producer = BlockProducer(peers: peers.filter { region.peers.contains($0.key) }, clock: clock) {
-                    [weak self] in await self?.handle($0)
+                    await self.handle($0)
                 }
                 return Task { try await producer.run() }
             }

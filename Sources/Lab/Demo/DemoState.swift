@@ -175,7 +175,7 @@ struct DemoState: Sendable {
         }
     }
     var isAtMostOneActive: Bool { regions.count { report(of: $0)?.state == .active } <= 1 }
-    /// No peer is down, coming back or without a leader, and blocks are made.
+    /// All peers run, have caught up and know a leader, and no switch is in progress.
     var isStable: Bool {
         deadLeader == nil && down.isEmpty && catchingUp.isEmpty && step == .none && leader.map(running.contains) == true
             && peers.values.allSatisfy { $0.status?.hasLeader == true }
@@ -251,13 +251,10 @@ struct DemoState: Sendable {
     }
 
     private mutating func set(_ process: Process, of server: DemoServer) {
-        guard let peer = server.peer else {
-            outside = process
-            return
-        }
-        if case .nodeos = server {
-            peers[peer]?.nodeos = process
-        } else {
+        switch server {
+        case .outside: outside = process
+        case .nodeos(let peer): peers[peer]?.nodeos = process
+        case .prodha(let peer):
             peers[peer]?.process = process
             peers[peer]?.status = nil
             peers[peer]?.answeredAt = nil
@@ -330,7 +327,7 @@ struct DemoState: Sendable {
         if deadLeader == nil { leader = peer }
         committedBy[slot] = peer
         let oldest = slot - Self.keptSlots
-        if committedBy.count > Self.keptSlots { committedBy = committedBy.filter { $0.key > oldest } }
+        committedBy = committedBy.filter { $0.key > oldest }
         killSlots = killSlots.filter { $0 > oldest }
         switchSlots = switchSlots.filter { $0 > oldest }
     }

@@ -28,9 +28,7 @@ func temporaryDirectory(
     let place = place ?? environment["TMPDIR"].flatMap { $0.isEmpty ? nil : $0 } ?? "/tmp"
     var template = Array("\(place)/prodha-\(name)-XXXXXX".utf8CString)
     guard mkdtemp(&template) != nil else {
-        throw LabError(
-            "cannot make a directory in \(place): \(errorText()); give another "
-                + "--directory")
+        throw LabError("cannot make a directory in \(place): \(errorText()); give another --directory")
     }
     return String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
 }
