@@ -4,14 +4,6 @@ import Operations
 
 // Guards against accidental changes: a session is read-only until `enable`, and asks before each change.
 
-/// The operator's answer to a question.
-enum Answer: Equatable, Sendable {
-    case typed(String)
-    case pasted
-    /// ^C, ^D, or the command was stopped.
-    case none
-}
-
 extension Session {
     var isEnabled: Bool { state.withLockedValue { $0.enabled.map { $0.until > .now } ?? false } }
 
@@ -32,20 +24,10 @@ extension Session {
         }
     }
 
-    /// The permission may have expired while a question was open.
-    func checkStillEnabled() throws(CommandError) {
-        guard isEnabled else {
-            throw CommandError(
-                "nothing was done: read-only again, since the answer came late; enable first", name: "read_only",
-                exitCode: 3)
-        }
-    }
-
     func confirmAndRun(_ command: any SessionCommand, _ words: [String], _ ask: Ask?) throws(CommandError) -> Int32 {
         let givenRegion = Self.value(of: "--region", in: words)
         let region = givenRegion ?? region ?? ""
-        let confirmation = command.confirmation(region: region)
-        guard confirmation.isNeeded else { return command.runInSession() }
+        guard let confirmation = command.confirmation(region: region) else { return command.runInSession() }
         guard isEnabled else {
             throw CommandError("read-only: enable first, then \(words[0]) again", name: "read_only", exitCode: 3)
         }
@@ -56,33 +38,31 @@ extension Session {
                 "--config and --peer cannot be used here, since the question would be about another group; connect to "
                     + "it first")
         }
-        if case .switch(let request) = confirmation { return try confirmAndSwitch(request, words, ask) }
-
-        // The command must act on exactly the region that the question names.
-        var command = command
-        if givenRegion == nil {
-            guard !region.isEmpty else {
-                throw CommandError(
-                    "the region is not known, since no peer has answered yet; give --region", name: "unknown_region",
-                    exitCode: 64)
-            }
-            guard case .command(let pinned, _) = try? options.table.parse(words + ["--region", region]) else {
-                throw .usage("\(words[0]) takes no region")
-            }
-            command = pinned
-        }
-        if let view = state.withLockedValue({ $0.view }), let target = view.region(named: region),
-            let remark = view.remark(onActingOn: target)
-        {
-            Invocation.current.sink.writeError("\(remark)\n")
-        }
         switch confirmation {
-        case .yes(let question): try confirm(question, ask)
-        case .typed(let prompts): try confirm(prompts, ask)
-        case .none, .switch: break
+        case .switch(let request): return try confirmAndSwitch(request, words, ask)
+        case .question(let question):
+            let pinned = givenRegion == nil ? try pin(words, to: region) : command
+            if let view = state.withLockedValue({ $0.view }), let target = view.region(named: region),
+                let remark = view.remark(onActingOn: target)
+            {
+                Invocation.current.sink.writeError("\(remark)\n")
+            }
+            try confirm([question], ask)
+            return pinned.runInSession()
         }
-        try checkStillEnabled()
-        return command.runInSession()
+    }
+
+    /// Adds `--region`, so that the command acts on exactly the region that the question names.
+    private func pin(_ words: [String], to region: String) throws(CommandError) -> any SessionCommand {
+        guard !region.isEmpty else {
+            throw CommandError(
+                "the region is not known, since no peer has answered yet; give --region", name: "unknown_region",
+                exitCode: 64)
+        }
+        guard case .command(let pinned, _) = try? options.table.parse(words + ["--region", region]) else {
+            throw .usage("\(words[0]) takes no region")
+        }
+        return pinned
     }
 
     /// The value of an option; the last one counts.
@@ -95,18 +75,15 @@ extension Session {
         return value
     }
 
-    func confirm(_ question: String, _ ask: Ask) throws(CommandError) {
-        try check(ask(question + " [y/N] ")) { ["y", "yes"].contains($0.lowercased()) }
+    func confirm(_ questions: [ActQuestion], _ ask: Ask) throws(CommandError) {
+        guard questions.allSatisfy({ $0.isConfirmed(by: ask($0.prompt)) }) else {
+            throw CommandError("nothing was done: it was not confirmed", name: "not_confirmed", exitCode: 3)
+        }
+        // The permission may have expired while a question was open.
+        guard isEnabled else {
+            throw CommandError(
+                "nothing was done: read-only again, since the answer came late; enable first", name: "read_only",
+                exitCode: 3)
+        }
     }
-
-    func confirm(_ prompts: [ActQuestion], _ ask: Ask) throws(CommandError) {
-        for prompt in prompts { try check(ask(prompt.text)) { !$0.isEmpty && $0 == prompt.expected } }
-    }
-
-    private func check(_ answer: Answer, _ isExpected: (String) -> Bool) throws(CommandError) {
-        if case .typed(let text) = answer, isExpected(text) { return }
-        if answer == .pasted { Invocation.current.sink.writeError("pasted text is no answer\n") }
-        throw CommandError("nothing was done: it was not confirmed", name: "not_confirmed", exitCode: 3)
-    }
-
 }

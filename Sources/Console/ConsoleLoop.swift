@@ -54,7 +54,7 @@ public final class ConsoleLoop {
     }
 
     /// The answer for which a command's thread waits.
-    private typealias Reply = EventLoopPromise<Answer>
+    private typealias Reply = EventLoopPromise<String?>
 
     /// Commands are numbered, so that late messages from a stopped one can be ignored.
     private enum Mode {
@@ -153,11 +153,12 @@ public final class ConsoleLoop {
         case (.asking(let reply, let number, let output), .line(let text, let wasPasted)):
             mode = .running(number, output)
             session.transcript?.note(.typed, (wasPasted ? "(pasted) " : "") + text + "\n")
-            reply.succeed(wasPasted ? .pasted : .typed(trimmed(text)))
+            if wasPasted { output.writeError("pasted text is no answer\n") }
+            reply.succeed(wasPasted ? nil : text.trimmed)
         case (.asking(let reply, let number, let output), .end):
             mode = .running(number, output)
             print("\n")
-            reply.succeed(.none)
+            reply.succeed(nil)
         case (.running, _): break
         }
     }
@@ -172,10 +173,10 @@ public final class ConsoleLoop {
         mode = .running(number, output)
         let (inbox, session) = (inbox, session)
         let ask: Session.Ask = { question in
-            guard !output.isStopped else { return .none }
-            let reply = session.loop.makePromise(of: Answer.self)
+            guard !output.isStopped else { return nil }
+            let reply = session.loop.makePromise(of: String?.self)
             inbox.put(.question(question, from: number, reply))
-            return (try? reply.futureResult.wait()) ?? .none
+            return try? reply.futureResult.wait()
         }
         DetachedThread.start {
             _ = session.execute(line, output, ask: ask)
@@ -233,7 +234,7 @@ public final class ConsoleLoop {
             if !hasReportedHistoryFailure { announce(text) }
             hasReportedHistoryFailure = true
         case .question(let question, let asker, let reply):
-            guard case .running(asker, let output) = mode, !output.isStopped else { return reply.succeed(.none) }
+            guard case .running(asker, let output) = mode, !output.isStopped else { return reply.succeed(nil) }
             mode = .asking(reply, asker, output)
             session.transcript?.note(.question, question + "\n")
             // Discard type-ahead, so that it cannot answer a question that the operator has not seen.
@@ -291,7 +292,7 @@ public final class ConsoleLoop {
         case .asking(let reply, let number, let output):
             editor.drop()
             mode = .running(number, output)
-            reply.succeed(.none)
+            reply.succeed(nil)
         case .running(let number, let output): stop(number, output)
         }
     }
@@ -346,11 +347,6 @@ public final class ConsoleLoop {
         session.transcript?.note(.output, text)
     }
 
-    private func trimmed(_ text: String) -> String {
-        var rest = text.drop(while: \.isWhitespace)
-        while rest.last?.isWhitespace == true { rest.removeLast() }
-        return String(rest)
-    }
 }
 
 extension Session {

@@ -8,7 +8,8 @@ import Operations
 /// The state of a console session, and the execution of its lines. Lines run one at a time on the caller's thread,
 /// while the `Watcher` updates the state from the event loop.
 final class Session: Sendable {
-    typealias Ask = @Sendable (_ question: String) -> Answer
+    /// Returns the operator's typed answer, or nil after ^C, ^D or pasted text.
+    typealias Ask = @Sendable (_ question: String) -> String?
 
     struct State: Sendable {
         /// The peer that the prompt shows. Its region is the default for commands.

@@ -5,14 +5,14 @@ import Operations
 
 /// A subcommand of `prodha` that is also available in the console.
 public protocol SessionCommand: ParsableCommand {
-    /// How the operator must confirm the command before it acts on `region`.
-    func confirmation(region: String) -> Confirmation
+    /// How the operator must confirm the command before it acts on `region`. Nil if it changes nothing.
+    func confirmation(region: String) -> Confirmation?
     /// Whether `watch` may repeat the command: it shows something, ends, and writes no files.
     var canBeWatched: Bool { get }
 }
 
 extension SessionCommand {
-    public func confirmation(region _: String) -> Confirmation { .none }
+    public func confirmation(region _: String) -> Confirmation? { nil }
     public var canBeWatched: Bool { true }
 
     /// Runs the command in `Invocation.current`, and returns its exit code.
@@ -32,20 +32,8 @@ extension SessionCommand {
 
 /// How an operator must confirm a command.
 public enum Confirmation: Hashable, Sendable {
-    /// The command changes nothing.
-    case none
-    /// For a command that can be undone.
-    case yes(question: String)
-    /// For a command that cannot be undone: the operator must type these texts.
-    case typed([ActQuestion])
+    case question(ActQuestion)
     /// A switch between regions. It continues when the session ends.
     case `switch`(FailoverRequest)
 
-    var isNeeded: Bool {
-        switch self {
-        case .none: false
-        case .yes, .typed: true
-        case .switch(let request): !request.isDryRun
-        }
-    }
 }

@@ -29,10 +29,9 @@ extension Session {
             try confirm(request.prompts(to: region), ask)
             words += ["--confirm", region]
         case .resume, .rollBack:
-            let open = try openSwitch(request)
-            try confirm("\(request.purpose == .resume ? "Continue" : "Undo") \(open.text)?", ask)
+            let verb = request.purpose == .resume ? "Continue" : "Undo"
+            try confirm([ActQuestion(text: "\(verb) \(try openSwitch(request).text)?")], ask)
         }
-        try checkStillEnabled()
         return try begin(words)
     }
 
@@ -40,12 +39,10 @@ extension Session {
 
     /// Finds the switch to resume or roll back. Exactly one must match.
     private func openSwitch(_ request: FailoverRequest) throws(CommandError) -> OpenSwitch {
-        var open: [OpenSwitch] = []
-        for found in try view().regions.compactMap(\.openSwitch)
-        where (request.region == nil || found.to == request.region) && !open.contains(where: { $0.id == found.id }) {
-            open.append(found)
+        let open = try view().regions.compactMap(\.openSwitch).filter {
+            request.region == nil || $0.to == request.region
         }
-        guard let only = open.first, open.count == 1 else {
+        guard let only = open.first, open.allSatisfy({ $0.id == only.id }) else {
             throw CommandError(
                 "nothing was done: "
                     + (open.isEmpty ? "no switch is open" : "several switches are open; give --region"),

@@ -75,7 +75,7 @@ extension Session {
         case .help(let text): try show(command.name, text)
         case .command(let parsed, _):
             guard parsed.canBeWatched else { throw .usage("\(command.name) cannot be watched") }
-            guard !parsed.confirmation(region: region ?? "").isNeeded else {
+            guard parsed.confirmation(region: region ?? "") == nil else {
                 throw .usage("watch takes a command that changes nothing; \(command.name) changes something")
             }
             repeating(request, output, parsed.runInSession)

@@ -18,11 +18,9 @@ extension ActCommand {
     var target: TargetOptions { options.target }
     var now: Bool { false }
 
-    func confirmation(region: String) -> Confirmation {
+    func confirmation(region: String) -> Confirmation? {
         // An act that cannot be built also makes `execute` fail.
-        guard let question = try? act.question(region: region) else { return .none }
-        guard question.expected != nil else { return .yes(question: question.text) }
-        return .typed([question])
+        try? .question(act.question(region: region))
     }
 
     func execute() throws { try options.carryOut(act, isNow: now) }

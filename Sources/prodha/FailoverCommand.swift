@@ -86,7 +86,7 @@ struct FailoverCommand: ClientCommand, SessionCommand {
             isDryRun: dryRun, confirmation: confirm, acceptsLoss: acceptLoss, isNow: now)
     }
 
-    func confirmation(region _: String) -> Confirmation { .switch(request) }
+    func confirmation(region _: String) -> Confirmation? { dryRun ? nil : .switch(request) }
 
     func execute() throws {
         let report = target.report(of: FailoverOutcome.self)

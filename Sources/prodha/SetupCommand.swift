@@ -74,13 +74,9 @@ struct SetupCommand: Command {
         guard setup.isUsable else { throw ExitCode.badConfiguration }
         try invocation.print(setup.text, isJSON: false)
         guard !dryRun else { return }
-        if let ask = invocation.ask, !yes {
-            guard let answer = ask("\nMake the folder \(directory) with this? [y/N] "),
-                ["y", "yes"].contains(answer.lowercased())
-            else {
-                invocation.sink.writeError("prodha: nothing was written\n")
-                throw ExitCode.failure
-            }
+        let question = ActQuestion(text: "\nMake the folder \(directory) with this?")
+        if let ask = invocation.ask, !yes, !question.isConfirmed(by: ask(question.prompt)) {
+            throw CommandError("nothing was written", name: "not_confirmed", exitCode: 1)
         }
         try SetupFolder(directory).create(setup)
         try invocation.print("\n" + setup.nextSteps(in: directory), isJSON: false)

@@ -7,10 +7,15 @@ public struct ActQuestion: Hashable, Sendable {
     /// The text that the operator must type. If nil, a yes is enough, because the act can be undone.
     public var expected: String?
 
-    var prompt: String { expected == nil ? "\(text) [y/N] " : text }
+    public init(text: String, expected: String? = nil) {
+        self.text = text
+        self.expected = expected
+    }
 
-    func isConfirmed(by answer: String?) -> Bool {
-        guard let answer = answer?.filter({ !$0.isNewline }) else { return false }
+    public var prompt: String { expected == nil ? "\(text) [y/N] " : text }
+
+    public func isConfirmed(by answer: String?) -> Bool {
+        guard let answer = answer?.filter({ !$0.isNewline }), !answer.isEmpty else { return false }
         return expected.map { $0 == answer } ?? ["y", "yes"].contains(answer.lowercased())
     }
 }

@@ -97,3 +97,10 @@ extension [String] {
     /// The elements as lines, each ending in a line break.
     public var joinedLines: String { map { $0 + "\n" }.joined() }
 }
+
+extension StringProtocol {
+    package var trimmed: String {
+        let start = drop(while: \.isWhitespace)
+        return start.lastIndex { !$0.isWhitespace }.map { String(start[...$0]) } ?? ""
+    }
+}

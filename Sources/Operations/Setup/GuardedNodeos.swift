@@ -141,11 +141,7 @@ public struct GuardedNodeos: Hashable, Sendable {
     private static func option(_ line: String) -> (name: String, value: String)? {
         let text = line.prefix { $0 != "#" }
         guard let equals = text.firstIndex(of: "=") else { return nil }
-        func trimmed(_ part: Substring) -> String {
-            let start = part.drop(while: \.isWhitespace)
-            return start.lastIndex { !$0.isWhitespace }.map { String(start[...$0]) } ?? ""
-        }
-        return (trimmed(text[..<equals]), trimmed(text[text.index(after: equals)...]))
+        return (text[..<equals].trimmed, text[text.index(after: equals)...].trimmed)
     }
 
     private static func address(_ text: String, of option: String) throws(CommandError) -> HostPort {
