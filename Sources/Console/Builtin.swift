@@ -13,7 +13,7 @@ enum Builtin: String, CaseIterable {
 
     var command: Grammar.Command {
         func command(_ help: String, _ arguments: Grammar.Argument...) -> Grammar.Command {
-            .init(rawValue, help, arguments: arguments)
+            .init(name: rawValue, help: help, arguments: arguments)
         }
         return switch self {
         case .connect:
@@ -54,9 +54,7 @@ enum Builtin: String, CaseIterable {
 }
 
 extension Session {
-    func execute(
-        _ builtin: Builtin, _ words: [String], _ output: CommandOutput, _ ask: Ask?
-    ) throws(CommandError) -> Int32 {
+    func execute(_ builtin: Builtin, _ words: [String]) throws(CommandError) -> Int32 {
         let most = builtin == .watch ? Int.max : builtin.command.arguments.count
         guard words.count <= most else {
             throw .usage("\(builtin.rawValue) takes \(most == 0 ? "nothing" : "one word"), not \(words.count)")
@@ -64,9 +62,9 @@ extension Session {
         switch builtin {
         case .connect: try connect(words.first)
         case .peers: try listPeers()
-        case .watch: try watch(words, output, ask)
-        case .follow: try follow(output)
-        case .attach: return try attach(output)
+        case .watch: try watch(words)
+        case .follow: try follow()
+        case .attach: return try attach()
         case .enable: try enable(words.first)
         case .disable: state.withLockedValue { $0.enabled = nil }
         case .output: try setOutput(words.first)
@@ -115,18 +113,14 @@ extension Session {
 
     private func help(_ word: String?) throws(CommandError) {
         if let word {
-            let command = try command(word)
-            if Builtin(rawValue: command.name) == nil,
+            let command = try grammar.command(word)
+            guard Builtin(rawValue: command.name) == nil,
                 case .help(let text) = try? options.table.parse([command.name, "--help"])
-            {
-                return try show(command.name, text)
-            }
-            return try show(command.name, command.help)
+            else { return try show(command.name, command.help) }
+            return try show(command.name, text)
         }
         func list(_ commands: [Grammar.Command]) -> String {
-            commands.map { command in
-                "  \(command.name)\(String(repeating: " ", count: max(1, 13 - command.name.count)))\(command.help)\n"
-            }.joined()
+            commands.map { "  \($0.name)\(spaces(12 - $0.name.count)) \($0.help)" }.joinedLines
         }
         let commands = grammar.commands
         try print(

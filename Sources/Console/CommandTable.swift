@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import API
 import ArgumentParser
 import FoundationEssentials
 import Operations
@@ -17,7 +18,7 @@ struct CommandTable: Sendable {
     /// The commands without their options and arguments.
     var names: [Grammar.Command] {
         root.configuration.subcommands.filter { $0 is any SessionCommand.Type }
-            .map { Grammar.Command($0.configuration.commandName ?? "", $0.configuration.abstract) }
+            .map { Grammar.Command(name: $0.configuration.commandName ?? "", help: $0.configuration.abstract) }
     }
 
     func parse(_ words: [String]) throws(CommandError) -> Parsed {
@@ -49,12 +50,6 @@ struct CommandTable: Sendable {
                 var name: String
             }
 
-            struct Completion: Decodable {
-                struct Anything: Decodable {}
-                var file: Anything?
-                var directory: Anything?
-            }
-
             var kind: String
             var abstract: String?
             var names: [Name]?
@@ -62,11 +57,11 @@ struct CommandTable: Sendable {
             var isRepeating: Bool?
             var shouldDisplay: Bool?
             var allValues: [String]?
-            var completionKind: Completion?
+            var completionKind: [String: JSONValue]?
 
             var value: Grammar.Value {
                 if let words = allValues { return .words(words) }
-                if completionKind?.file != nil || completionKind?.directory != nil { return .file }
+                if completionKind?["file"] != nil || completionKind?["directory"] != nil { return .file }
                 switch valueName {
                 case "peer": return .peer
                 case "region": return .region
@@ -99,20 +94,16 @@ struct CommandTable: Sendable {
                 name: (argument.valueName ?? "value").uppercased(), help: argument.abstract ?? "",
                 value: argument.value, isRepeating: argument.isRepeating ?? false)
         }
-        guard let subcommands = dumped.subcommands?.filter({ $0.commandName != "help" }), !subcommands.isEmpty else {
-            return Grammar.Command(dumped.commandName, dumped.abstract ?? "", options: options, arguments: arguments)
-        }
+        var command = Grammar.Command(
+            name: dumped.commandName, help: dumped.abstract ?? "", options: options, arguments: arguments)
+        let inner = (dumped.subcommands ?? []).filter { $0.commandName != "help" }.map(Self.command)
+        if inner.isEmpty { return command }
         // The subcommand's name is the first argument. Completion offers the options of all subcommands together.
-        let inner = subcommands.map(Self.command)
-        var all: [Grammar.Option] = []
-        for option in inner.flatMap(\.options) where !all.contains(where: { $0.names == option.names }) {
-            all.append(option)
-        }
-        return Grammar.Command(
-            dumped.commandName, dumped.abstract ?? "", options: all,
-            arguments: [
-                .init(name: "COMMAND", help: "What to do.", value: .words(inner.map(\.name))),
-                .init(name: "PEER", help: "The peer's id.", value: .peer),
-            ])
+        command.options = inner.flatMap(\.options).uniqued(by: \.names)
+        command.arguments = [
+            .init(name: "COMMAND", help: "What to do.", value: .words(inner.map(\.name))),
+            .init(name: "PEER", help: "The peer's id.", value: .peer),
+        ]
+        return command
     }
 }

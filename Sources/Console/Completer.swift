@@ -37,9 +37,7 @@ struct Completer {
     }
 
     private func offer(_ complete: [String], partial: String) -> Offer {
-        guard let first = complete.first else {
-            return matching(grammar.commands.map { Candidate(word: $0.name, help: $0.help) }, partial)
-        }
+        guard let first = complete.first else { return values(.command, partial, help: "", of: region) }
         guard let command = try? grammar.command(first) else { return Offer() }
         return command.name == "watch"
             ? offerForWatch(complete, partial) : offerArguments(command, Array(complete.dropFirst()), partial)
@@ -166,7 +164,7 @@ struct Completer {
         guard !all.isEmpty else { return "  nothing known can come next\n" }
         let longest = min(28, all.map(\.word.count).max() ?? 0)
         return all.map { candidate in
-            let word = candidate.word + String(repeating: " ", count: max(0, longest - candidate.word.count))
+            let word = candidate.word + spaces(longest - candidate.word.count)
             let text = candidate.help.isEmpty ? "  \(candidate.word)" : "  \(word)  \(candidate.help)"
             // `help COMMAND` shows the whole text.
             return (text.count > width ? String(text.prefix(max(1, width - 3))) + "..." : text) + "\n"

@@ -5,20 +5,11 @@ import Operations
 // The console commands `connect` and `peers`.
 
 extension Session {
+    /// Changes nothing if the peer does not answer.
     func connect(_ name: String?) throws(CommandError) {
         guard let name else {
             throw .usage("connect to whom? connect PEER: an id, REGION/ID, or an API; peers lists them")
         }
-        try connect(to: name)
-        let target = state.withLockedValue { $0.connected }
-        let place = target.api.map { " at \($0.place)" } ?? ""
-        try print(
-            "connected to \(printable(target.label))\(place)\n",
-            json: ["schema_version": 1, "connected": target.label, "api": target.api?.description])
-    }
-
-    /// Changes nothing if the peer does not answer.
-    private func connect(to name: String) throws(CommandError) {
         let target = try peer(named: name)
         // A certificate may have been renewed.
         state.withLockedValue { $0.inspectors = [] }
@@ -30,12 +21,9 @@ extension Session {
                     + state.withLockedValue { $0.connected.label }, name: "unreachable", exitCode: 69)
         }
         try checkGroup(of: status, at: target)
-        guard !Invocation.current.isStopped else {
-            throw CommandError("stopped waiting", name: "interrupted", exitCode: 130)
-        }
-        state.withLockedValue { state in
-            var connected = target
-            (connected.region, connected.id) = (status.peer.region, status.peer.id)
+        if isStopped { throw CommandError("stopped waiting", name: "interrupted", exitCode: 130) }
+        let connected = state.withLockedValue { state in
+            let connected = report.identifiedTarget
             // The address from the configuration file is preferred to the one that was typed.
             let known = state.known.targets.first { $0.isSame(as: connected) }
             if known == nil {
@@ -44,7 +32,12 @@ extension Session {
             state.connected = known ?? connected
             (state.isChosen, state.hasDiscoveredPeers) = (true, true)
             state.statuses[state.connected.label] = LastStatus(status: status, at: .now)
+            return state.connected
         }
+        let place = connected.api.map { " at \($0.place)" } ?? ""
+        try print(
+            "connected to \(printable(connected.label))\(place)\n",
+            json: ["schema_version": 1, "connected": connected.label, "api": connected.api?.description])
     }
 
     /// Rejects a peer outside the session's regions. Otherwise later commands could act on an unrelated group whose
@@ -78,10 +71,8 @@ extension Session {
 
     /// Resolves an id, `region/id` or an API address.
     private func peer(named name: String) throws(CommandError) -> PeerTarget {
-        if state.withLockedValue({ !$0.hasDiscoveredPeers }),
-            let found = try? inspector(timeout: Watcher.timeout).inspectAndWait()
-        {
-            update(with: Watcher.Observation(view: ClusterView(found), events: [], at: .now))
+        if state.withLockedValue({ !$0.hasDiscoveredPeers }), let inspector = try? inspector(timeout: Watcher.timeout) {
+            update(with: ClusterView(inspector.inspectAndWait()))
         }
         let known = state.withLockedValue { state in
             let all = state.known.targets
@@ -109,22 +100,18 @@ extension Session {
 
     func listPeers() throws(CommandError) {
         let found = try inspector().inspectAndWait()
-        if Invocation.current.isStopped { throw .silent(exitCode: 1) }
+        if isStopped { throw .silent(exitCode: 1) }
         let connected = state.withLockedValue { $0.connected }
         let peers = ClusterView(found).regions.flatMap(\.peers)
-        let format = Invocation.current.defaultFormat
-        if [.json, .yaml].contains(format) {
-            let list = peers.map { peer -> Tree in
-                let target = peer.report.target
-                return [
-                    "peer": target.label, "region": target.region, "id": target.id, "api": target.api?.description,
-                    "role": peer.status?.raft.role.rawValue, "failure": peer.report.failure?.message,
-                    "connected": target.isSame(as: connected),
-                ]
-            }
-            let document: Tree = ["schema_version": 1, "connected": connected.label, "peers": list]
-            return try print(format == .json ? document.json() + "\n" : document.yaml())
+        let list = peers.map { peer -> Tree in
+            let target = peer.report.target
+            return [
+                "peer": target.label, "region": target.region, "id": target.id, "api": target.api?.description,
+                "role": peer.status?.raft.role.rawValue, "failure": peer.report.failure?.message,
+                "connected": target.isSame(as: connected),
+            ]
         }
+        let document: Tree = ["schema_version": 1, "connected": connected.label, "peers": list]
         let rows = peers.map { peer in
             let target = peer.report.target
             return [
@@ -137,6 +124,7 @@ extension Session {
         let listing = Listing(
             titles: ["", "peer", "api", "role", "head", "failure"], numbers: [4], rows: rows,
             width: Invocation.current.terminal.width)
-        try print(listing.lines(.plain).joinedLines)
+        let table = listing.lines(.plain).joinedLines
+        try print(Invocation.current.defaultFormat.text(table: table, document: document, tsv: table))
     }
 }

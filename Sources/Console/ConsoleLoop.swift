@@ -19,9 +19,9 @@ public final class ConsoleLoop {
     private static let conclusionTime = Duration.milliseconds(300)
 
     private enum Message {
-        case observation(Watcher.Observation)
-        case question(String, from: Int, Reply)
-        case ended(Int)
+        case observation(ClusterView, [ClusterEvent])
+        case question(String, from: CommandOutput, Reply)
+        case ended(CommandOutput)
         case notice(String)
         case historyFailure(String)
     }
@@ -34,12 +34,8 @@ public final class ConsoleLoop {
         func put(_ message: Message) {
             messages.withLockedValue { messages in
                 // Coalesce observations: keep the latest view and the events of all.
-                if case .observation(var new) = message,
-                    let index = messages.lastIndex(where: { if case .observation = $0 { true } else { false } }),
-                    case .observation(let old) = messages[index]
-                {
-                    new.events = Array((old.events + new.events).suffix(maxWaitingEvents))
-                    messages[index] = .observation(new)
+                if case .observation(let view, let new) = message, case .observation(_, let old) = messages.last {
+                    messages[messages.count - 1] = .observation(view, (old + new).suffix(maxWaitingEvents))
                 } else {
                     messages.append(message)
                 }
@@ -56,11 +52,11 @@ public final class ConsoleLoop {
     /// The answer for which a command's thread waits.
     private typealias Reply = EventLoopPromise<String?>
 
-    /// Commands are numbered, so that late messages from a stopped one can be ignored.
+    /// A command is identified by its output, so that late messages from a stopped one can be ignored.
     private enum Mode {
         case prompt
-        case running(Int, CommandOutput)
-        case asking(Reply, Int, CommandOutput)
+        case running(CommandOutput)
+        case asking(Reply, CommandOutput)
     }
 
     private let session: Session
@@ -68,7 +64,6 @@ public final class ConsoleLoop {
     private let signals = Pipe()
     private let editor: LineEditor
     private var mode = Mode.prompt
-    private var commands = 0
     private var shownPrompt = ""
     /// Events to be printed before the next prompt.
     private var waitingEvents: [String] = []
@@ -87,28 +82,21 @@ public final class ConsoleLoop {
             help: { line in
                 // Within quotes a question mark is a character.
                 guard ShellWords(partOf: line).openQuote == nil else { return nil }
-                let terminal = Terminal.of(STDOUT_FILENO, environment: session.options.environment)
-                return session.completer.help(line, width: terminal.width)
+                return session.completer.help(line, width: Invocation.current.terminal.width)
             })
     }
 
     /// Runs until the session ends, and returns the exit code.
     public func run() -> Int32 {
         let (session, inbox) = (session, inbox)
-        let watcher = Watcher(
-            session.loop, inspector: { session.watchInspector },
-            report: { observation in
-                session.update(with: observation)
-                inbox.put(.observation(observation))
-            })
-        watcher.begin()
-        defer { watcher.end() }
+        session.loop.execute { session.poll { inbox.put(.observation($0, $1)) } }
+        defer { session.state.withLockedValue { $0.isOver = true } }
         DetachedThread.start { session.loadGrammar() }
         let version = session.options.table.root.configuration.version
         print("\(version), read-only (enable allows changes). ? shows what can be typed.\n")
         if let failure = session.state.withLockedValue({ $0.history.failure }) { print("\(failure)\n") }
         wait(Self.firstObservationMS)
-        for case .observation(let observation) in inbox.take() { handle(observation) }
+        for case .observation(let view, let events) in inbox.take() { handle(view, events) }
         showPrompt()
         while exitCode == nil { pollOnce() }
         editor.restoreTerminal()
@@ -150,13 +138,13 @@ public final class ConsoleLoop {
             exitCode = 0
         case (.prompt, .line(let line, _)):
             if line.allSatisfy(\.isWhitespace) { showPrompt() } else { begin(line) }
-        case (.asking(let reply, let number, let output), .line(let text, let wasPasted)):
-            mode = .running(number, output)
+        case (.asking(let reply, let output), .line(let text, let wasPasted)):
+            mode = .running(output)
             session.transcript?.note(.typed, (wasPasted ? "(pasted) " : "") + text + "\n")
             if wasPasted { output.writeError("pasted text is no answer\n") }
             reply.succeed(wasPasted ? nil : text.trimmed)
-        case (.asking(let reply, let number, let output), .end):
-            mode = .running(number, output)
+        case (.asking(let reply, let output), .end):
+            mode = .running(output)
             print("\n")
             reply.succeed(nil)
         case (.running, _): break
@@ -168,25 +156,24 @@ public final class ConsoleLoop {
     private func begin(_ line: String) {
         session.transcript?.note(.typed, line + "\n")
         addToHistory(line)
-        commands += 1
-        let (number, output) = (commands, CommandOutput(transcript: session.transcript))
-        mode = .running(number, output)
+        let output = CommandOutput(transcript: session.transcript)
+        mode = .running(output)
         let (inbox, session) = (inbox, session)
         let ask: Session.Ask = { question in
             guard !output.isStopped else { return nil }
             let reply = session.loop.makePromise(of: String?.self)
-            inbox.put(.question(question, from: number, reply))
+            inbox.put(.question(question, from: output, reply))
             return try? reply.futureResult.wait()
         }
         DetachedThread.start {
             _ = session.execute(line, output, ask: ask)
-            inbox.put(.ended(number))
+            inbox.put(.ended(output))
         }
     }
 
     /// Adds a line to the history. Each line of pasted text is filtered separately.
     private func addToHistory(_ line: String) {
-        for part in Session.parts(of: line).map(String.init) {
+        for part in line.split(whereSeparator: \.isNewline).map(String.init) {
             let words = ShellWords(partOf: part)
             let first = words.complete.first ?? words.last ?? ""
             let isCommand = first == "?" || (try? session.grammar.command(first)) != nil
@@ -228,30 +215,32 @@ public final class ConsoleLoop {
 
     private func handle(_ message: Message) {
         switch message {
-        case .observation(let observation): handle(observation)
+        case .observation(let view, let events): handle(view, events)
         case .notice(let text): announce(text)
         case .historyFailure(let text):
             if !hasReportedHistoryFailure { announce(text) }
             hasReportedHistoryFailure = true
         case .question(let question, let asker, let reply):
-            guard case .running(asker, let output) = mode, !output.isStopped else { return reply.succeed(nil) }
-            mode = .asking(reply, asker, output)
+            guard case .running(let output) = mode, output === asker, !output.isStopped else {
+                return reply.succeed(nil)
+            }
+            mode = .asking(reply, output)
             session.transcript?.note(.question, question + "\n")
             // Discard type-ahead, so that it cannot answer a question that the operator has not seen.
             tcflush(STDIN_FILENO, TCIFLUSH)
             editor.prompt(printable(question, limit: 1000), isQuestion: true)
             tcflush(STDIN_FILENO, TCIFLUSH)
-        case .ended(let number): if case .running(number, _) = mode { endCommand() }
+        case .ended(let ended): if case .running(let output) = mode, output === ended { endCommand() }
         }
     }
 
     private func endCommand() {
         mode = .prompt
-        if session.state.withLockedValue({ $0.isOver }) { exitCode = 0 } else { showPrompt() }
+        if session.isOver { exitCode = 0 } else { showPrompt() }
     }
 
     /// Handles ^C while a command runs.
-    private func stop(_ number: Int, _ output: CommandOutput) {
+    private func stop(_ output: CommandOutput) {
         // The terminal has shown ^C.
         print(output.showsProgress ? "\r\u{1b}[K" : "\n")
         output.stop()
@@ -260,7 +249,7 @@ public final class ConsoleLoop {
         while !hasEnded, .now < deadline {
             wait(20)
             for message in inbox.take() {
-                if case .ended(number) = message { hasEnded = true } else { handle(message) }
+                if case .ended(let ended) = message, ended === output { hasEnded = true } else { handle(message) }
             }
         }
         // Later output would mix with that of the next line.
@@ -289,11 +278,11 @@ public final class ConsoleLoop {
         case .prompt:
             editor.drop()
             showPrompt()
-        case .asking(let reply, let number, let output):
+        case .asking(let reply, let output):
             editor.drop()
-            mode = .running(number, output)
+            mode = .running(output)
             reply.succeed(nil)
-        case .running(let number, let output): stop(number, output)
+        case .running(let output): stop(output)
         }
     }
 
@@ -324,12 +313,12 @@ public final class ConsoleLoop {
         if text != shownPrompt, editor.change(prompt: text) { shownPrompt = text }
     }
 
-    private func handle(_ observation: Watcher.Observation) {
-        if !hasObserved, observation.view.verdict == .unreachable { announce("-- \(observation.view.headline)") }
+    private func handle(_ view: ClusterView, _ events: [ClusterEvent]) {
+        if !hasObserved, view.verdict == .unreachable { announce("-- \(view.headline)") }
         hasObserved = true
         guard !session.state.withLockedValue({ $0.isFollowing }) else { return }
         let time = UTCInstant.now
-        for event in observation.events { announce(session.line(for: event, at: time)) }
+        for event in events { announce(session.line(for: event, at: time)) }
     }
 
     /// Prints above the line that is edited, or before the next prompt.
@@ -347,14 +336,6 @@ public final class ConsoleLoop {
         session.transcript?.note(.output, text)
     }
 
-}
-
-extension Session {
-    /// The watcher's API client. It ignores unreadable credentials, because the next command reports them.
-    fileprivate var watchInspector: Inspector {
-        (try? inspector(timeout: Watcher.timeout))
-            ?? Inspector(source: source, timeout: Watcher.timeout, credentials: .none, eventLoop: loop)
-    }
 }
 
 /// A pipe that wakes the loop, and never blocks.

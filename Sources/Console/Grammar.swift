@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
+import Operations
 
 /// The console's commands with their options and arguments, for completion and abbreviations.
 struct Grammar: Sendable {
@@ -34,38 +35,20 @@ struct Grammar: Sendable {
     struct Command: Hashable, Sendable {
         var name: String
         var help: String
-        var options: [Option]
-        var arguments: [Argument]
-
-        init(_ name: String, _ help: String, options: [Option] = [], arguments: [Argument] = []) {
-            self.name = name
-            self.help = help
-            self.options = options
-            self.arguments = arguments
-        }
+        var options: [Option] = []
+        var arguments: [Argument] = []
     }
 
     /// The subcommands of `prodha`, followed by the built-in commands.
     var commands: [Command]
 
-    /// An abbreviation that matches no name, or several.
-    struct Ambiguity: Error, Equatable {
-        var word: String
-        var candidates: [String]
-
-        func text(_ noun: String) -> String {
-            candidates.isEmpty
-                ? "there is no \(noun) \(printable(word, limit: 60))"
-                : "\(printable(word, limit: 60)) can be \(candidates.joined(separator: ", "))"
-        }
-    }
-
     /// Finds a command by its name or a unique prefix.
-    func command(_ word: String) throws(Ambiguity) -> Command {
+    func command(_ word: String) throws(CommandError) -> Command {
         if let exact = commands.first(where: { $0.name == word }) { return exact }
         let found = commands.filter { !word.isEmpty && $0.name.hasPrefix(word) }
+        if found.isEmpty { throw .usage("there is no command \(printable(word, limit: 60)); help lists all") }
         guard found.count == 1, let only = found.first else {
-            throw Ambiguity(word: word, candidates: found.map(\.name))
+            throw .ambiguous(word, candidates: found.map(\.name))
         }
         return only
     }
@@ -73,7 +56,7 @@ struct Grammar: Sendable {
 
 extension Grammar.Command {
     /// Expands abbreviated long options.
-    func expanded(_ words: [String]) throws(Grammar.Ambiguity) -> [String] {
+    func expanded(_ words: [String]) throws(CommandError) -> [String] {
         let longNames = options.flatMap(\.names).filter { $0.hasPrefix("--") }
         var result = words
         for (index, word) in words.prefix(while: { $0 != "--" }).enumerated() where word.hasPrefix("--") {
@@ -81,11 +64,17 @@ extension Grammar.Command {
             let found = longNames.filter { $0.hasPrefix(name) }
             // The command itself rejects an unknown option.
             if found.isEmpty || found.contains(name) { continue }
-            if found.count > 1 { throw Grammar.Ambiguity(word: name, candidates: found) }
+            if found.count > 1 { throw .ambiguous(name, candidates: found) }
             result[index] = found[0] + word.dropFirst(name.count)
         }
         return result
     }
 
     func option(_ name: String) -> Grammar.Option? { options.first { $0.names.contains(name) } }
+}
+
+extension CommandError {
+    fileprivate static func ambiguous(_ word: String, candidates: [String]) -> Self {
+        .usage("\(printable(word, limit: 60)) can be \(candidates.joined(separator: ", "))")
+    }
 }

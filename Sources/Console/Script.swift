@@ -19,7 +19,7 @@ public enum Script {
         }
         let output = CommandOutput(transcript: session.transcript)
         var reader = LineReader(STDIN_FILENO, maxBytes: maxLineBytes)
-        var given = (commands ?? []).map { LineReader.checked($0, maxBytes: maxLineBytes) }[...]
+        var given = (commands ?? []).map(checked)[...]
         var first: Int32 = 0
         while let line = commands == nil ? reader.next() : given.popFirst() {
             let code = session.report(to: output) { () throws(CommandError) in
@@ -29,11 +29,14 @@ public enum Script {
             }
             if first == 0 { first = code }
             // ^C during a switch that this process carried out also ends the session.
-            if code != 0 && !keepsGoing || Interruptions.count > 0 || session.state.withLockedValue({ $0.isOver }) {
-                break
-            }
+            if code != 0 && !keepsGoing || Interruptions.count > 0 || session.isOver { break }
         }
         return first
+    }
+
+    private static func checked(_ command: String) -> Result<String, CommandError> {
+        if command.utf8.count <= maxLineBytes { return .success(command) }
+        return .failure(.usage("a command is longer than \(maxLineBytes) bytes; nothing of it was carried out"))
     }
 }
 
@@ -48,12 +51,6 @@ struct LineReader {
     init(_ descriptor: Int32, maxBytes: Int) {
         self.descriptor = descriptor
         self.maxBytes = maxBytes
-    }
-
-    static func checked(_ command: String, maxBytes: Int) -> Result<String, CommandError> {
-        command.utf8.count <= maxBytes
-            ? .success(command)
-            : .failure(.usage("a command is longer than \(maxBytes) bytes; nothing of it was carried out"))
     }
 
     /// Nil at the end. The last line needs no newline.

@@ -6,7 +6,7 @@ import NIOPosix
 import Operations
 
 /// The state of a console session, and the execution of its lines. Lines run one at a time on the caller's thread,
-/// while the `Watcher` updates the state from the event loop.
+/// while `poll` updates the state from the event loop.
 final class Session: Sendable {
     /// Returns the operator's typed answer, or nil after ^C, ^D or pasted text.
     typealias Ask = @Sendable (_ question: String) -> String?
@@ -64,12 +64,11 @@ final class Session: Sendable {
         }
         loop = MultiThreadedEventLoopGroup(numberOfThreads: 1).next()
         let targets = options.source.targets
-        let known = options.source.with(targets)
-        let hasDiscoveredPeers = !options.source.isSeed
         state = NIOLockedValueBox(
             State(
-                connected: targets.first ?? PeerTarget(region: nil, id: nil, api: nil, origin: .given), known: known,
-                hasDiscoveredPeers: hasDiscoveredPeers, isChosen: !hasDiscoveredPeers, format: options.format,
+                connected: targets.first ?? PeerTarget(region: nil, id: nil, api: nil, origin: .given),
+                known: options.source.with(targets), hasDiscoveredPeers: !options.source.isSeed,
+                isChosen: options.source.isSeed, format: options.format,
                 grammar: Grammar(commands: options.table.names + Builtin.commands),
                 history: LineHistory(folder: isInteractive ? StateFolder.path(options.environment) : nil)))
         let code = report(to: CommandOutput(transcript: transcript)) { () throws(CommandError) in
@@ -79,6 +78,7 @@ final class Session: Sendable {
         if code != 0 { throw .silent(exitCode: code) }
     }
 
+    var isOver: Bool { state.withLockedValue { $0.isOver } }
     var grammar: Grammar { state.withLockedValue { $0.grammar } }
 
     /// Loads the options of all commands, which takes about 50 ms.
@@ -126,20 +126,20 @@ final class Session: Sendable {
         return made
     }
 
-    func update(with observation: Watcher.Observation) {
+    func update(with view: ClusterView) {
         state.withLockedValue { state in
-            state.view = observation.view
-            for region in observation.view.regions {
+            state.view = view
+            for region in view.regions {
                 if let name = region.name, let index = region.bestCommitIndex { state.commitIndexes[name] = index }
                 for peer in region.peers {
                     guard let status = peer.status else { continue }
-                    state.statuses[peer.report.target.label] = LastStatus(status: status, at: observation.at)
+                    state.statuses[peer.report.target.label] = LastStatus(status: status, at: .now)
                 }
             }
-            learnPeers(observation.view, &state)
+            learnPeers(view, &state)
             guard !state.isChosen else { return }
             state.isChosen = true
-            let leader = observation.view.region(named: state.connected.region)?.peers.first { $0.isLeader }
+            let leader = view.region(named: state.connected.region)?.peers.first { $0.isLeader }
             if let leader { state.connected = leader.report.target }
         }
     }
@@ -202,22 +202,17 @@ final class Session: Sendable {
 
     /// Runs one line, or several pasted lines until one fails. Returns the last exit code.
     func execute(_ line: String, _ output: CommandOutput, ask: Ask?) -> Int32 {
-        var code: Int32 = 0
-        for part in Self.parts(of: line) {
-            code = execute(part: part, output, ask)
-            if code != 0 || output.isStopped || state.withLockedValue({ $0.isOver }) { break }
+        for part in line.split(whereSeparator: \.isNewline) {
+            let code = execute(part: part, output, ask)
+            if code != 0 || output.isStopped || isOver { return code }
         }
-        return code
+        return 0
     }
-
-    static func parts(of line: String) -> [Substring] { line.split(whereSeparator: \.isNewline) }
 
     private func execute(part line: Substring, _ output: CommandOutput, _ ask: Ask?) -> Int32 {
         guard let first = line.first(where: { !$0.isWhitespace }), first != "#" else { return 0 }
         let start = ContinuousClock.now
-        let code = report(to: output) { () throws(CommandError) in
-            try execute(ShellWords.all(of: line), output, ask)
-        }
+        let code = report(to: output) { () throws(CommandError) in try execute(ShellWords.all(of: line), ask) }
         if !output.isStopped {
             prolongPermission()
             if state.withLockedValue({ $0.isTiming }) { printTime(.now - start, output) }
@@ -238,11 +233,11 @@ final class Session: Sendable {
         }
     }
 
-    private func execute(_ words: [String], _ output: CommandOutput, _ ask: Ask?) throws(CommandError) -> Int32 {
+    private func execute(_ words: [String], _ ask: Ask?) throws(CommandError) -> Int32 {
         guard let first = words.first else { return 0 }
         let rest = Array(words.dropFirst())
-        let command = try command(first == "?" ? "help" : first)
-        if let builtin = Builtin(rawValue: command.name) { return try execute(builtin, rest, output, ask) }
+        let command = try grammar.command(first == "?" ? "help" : first)
+        if let builtin = Builtin(rawValue: command.name) { return try execute(builtin, rest) }
         switch try parse(command, rest) {
         case .help(let text): try show(command.name, text)
         case .command(let parsed, let words): return try confirmAndRun(parsed, words, ask)
@@ -250,29 +245,16 @@ final class Session: Sendable {
         return 0
     }
 
-    /// Resolves a command's name or abbreviation.
-    func command(_ word: String) throws(CommandError) -> Grammar.Command {
-        do throws(Grammar.Ambiguity) {
-            return try grammar.command(word)
-        } catch {
-            throw .usage(error.text("command") + (error.candidates.isEmpty ? "; help lists all" : ""))
-        }
-    }
-
     func parse(_ command: Grammar.Command, _ words: [String]) throws(CommandError) -> CommandTable.Parsed {
         // A short form of an option can only be expanded when the options are known.
         if command.options.isEmpty, words.contains(where: { $0.hasPrefix("--") }) { loadGrammar() }
-        let expanded: [String]
-        do {
-            expanded = try grammar.command(command.name).expanded(words)
-        } catch {
-            throw .usage(error.text("option"))
-        }
+        let expanded = try grammar.command(command.name).expanded(words)
         return try options.table.parse([command.name] + expanded)
     }
 
     // MARK: - Output
 
+    var isStopped: Bool { Invocation.current.isStopped }
     var isJSON: Bool { Invocation.current.defaultFormat == .json }
 
     func print(_ text: String) throws(CommandError) {
@@ -294,17 +276,23 @@ final class Session: Sendable {
     }
 
     private func invocation(_ output: CommandOutput) -> Invocation {
-        let format = state.withLockedValue { $0.format }
-        let environment = options.environment
-        func terminal(_ descriptor: Int32) -> Terminal {
-            isInteractive ? .of(descriptor, environment: environment) : Terminal(kind: .none)
+        var invocation = Invocation.current
+        invocation.ownsProcess = false
+        invocation.environment = options.environment
+        if !isInteractive {
+            invocation.terminal.kind = .none
+            invocation.errorTerminal.kind = .none
         }
-        return Invocation(
-            environment: environment, terminal: terminal(1), errorTerminal: terminal(2),
-            jsonLayout: format == .json ? .oneLine : .lines, defaultFormat: format, defaultTimeout: options.timeout,
-            defaultSource: source, sink: output, ask: nil, isStopped: { output.isStopped },
-            inspector: { (source, timeout, choice, _) throws(CommandError) in
-                try self.inspector(source, timeout: timeout, credentials: choice)
-            })
+        invocation.defaultFormat = state.withLockedValue { $0.format }
+        invocation.defaultTimeout = options.timeout
+        invocation.defaultSource = source
+        invocation.sink = output
+        // The session asks for confirmation before the command runs.
+        invocation.ask = nil
+        invocation.shouldStop = { output.isStopped }
+        invocation.cachedInspector = { (source, timeout, choice) throws(CommandError) in
+            try self.inspector(source, timeout: timeout, credentials: choice)
+        }
+        return invocation
     }
 }

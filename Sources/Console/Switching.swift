@@ -23,7 +23,7 @@ extension Session {
                 throw .usage("this cannot be rehearsed")
             }
             let code = rehearsal.runInSession()
-            if code != 0 || Invocation.current.isStopped { return code }
+            if code != 0 || isStopped { return code }
             // The dry run has already reported that there is nothing to do.
             if try view().region(named: region)?.isActive == true { return code }
             try confirm(request.prompts(to: region), ask)
@@ -94,7 +94,7 @@ extension Session {
                     name: "cannot_start", exitCode: 5)
             }
             Pause.until(.now + .milliseconds(20))
-            if Invocation.current.isStopped { return stoppedFollowing() }
+            if isStopped { return stoppedFollowing() }
         }
         return try follow(path, process: child)
     }
@@ -124,7 +124,7 @@ extension Session {
                     return code
                 }
             }
-            if Invocation.current.isStopped { return stoppedFollowing() }
+            if isStopped { return stoppedFollowing() }
             if !isAlive {
                 throw CommandError(
                     "its process ended without a result; failover --resume continues the switch, history shows what was "
@@ -146,7 +146,7 @@ extension Session {
 
     /// Follows the running switch of this machine, else the one that is open in the logs; else shows the last one of
     /// this machine.
-    func attach(_ output: CommandOutput) throws(CommandError) -> Int32 {
+    func attach() throws(CommandError) -> Int32 {
         let records = StateFolder.path(options.environment, inner: "switches").map { SwitchJournal.all(in: $0) } ?? []
         let running = records.first { record in
             guard let reader = try? SwitchJournal.Reader(record) else { return false }
@@ -156,21 +156,19 @@ extension Session {
         if let running { return try follow(running) }
         let inspector = try inspector()
         let view = ClusterView(inspector.inspectAndWait())
-        if output.isStopped { return 1 }
-        if let open = view.regions.compactMap(\.openSwitch).first { return try follow(open, inspector, output) }
+        if isStopped { return 1 }
+        if let open = view.regions.compactMap(\.openSwitch).first { return try follow(open, inspector) }
         if let last = records.first { return try follow(last) }
         throw CommandError("no switch is running; history shows earlier ones", name: "no_such_switch", exitCode: 1)
     }
 
     /// Follows a switch that runs on another machine, by polling the regions.
-    private func follow(
-        _ open: OpenSwitch, _ inspector: Inspector, _ output: CommandOutput
-    ) throws(CommandError) -> Int32 {
+    private func follow(_ open: OpenSwitch, _ inspector: Inspector) throws(CommandError) -> Int32 {
         note("\(open.text) is open; from the logs:")
         var last = ""
-        while !output.isStopped {
+        while !isStopped {
             let view = ClusterView(inspector.inspectAndWait())
-            if output.isStopped { break }
+            if isStopped { break }
             let states = view.regions.map { region in
                 let epoch = region.epoch.map { " (epoch \($0))" } ?? ""
                 return "\(region.label) "

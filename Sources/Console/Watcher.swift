@@ -1,52 +1,23 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
-import NIOConcurrencyHelpers
 import NIOCore
 import Operations
 
-/// Polls the status of all peers once a second, in the background, for the prompt and for events.
-final class Watcher: Sendable {
-    static let period = TimeAmount.seconds(1)
+/// Derives events from successive rounds of status requests.
+struct Watcher {
+    static let period = Duration.seconds(1)
     /// The timeout for each peer. A later answer would be too old for the prompt.
     static let timeout = Duration.seconds(1)
 
-    struct Observation: Sendable {
-        var view: ClusterView
-        /// The changes since the previous observation.
-        var events: [ClusterEvent]
-        var at: ContinuousClock.Instant
-    }
+    /// The view with which the next round is compared.
+    var view: ClusterView?
+    var lastRound: Inspection?
 
-    private let loop: any EventLoop
-    private let inspector: @Sendable () -> Inspector
-    private let report: @Sendable (Observation) -> Void
-    private let isOver = NIOLockedValueBox(false)
-    /// The last answers, and the view that was made of them.
-    private let last: NIOLoopBoundBox<(found: Inspection, view: ClusterView)?>
-
-    /// - Parameter report: called on the event loop.
-    init(
-        _ loop: any EventLoop, inspector: @escaping @Sendable () -> Inspector,
-        report: @escaping @Sendable (Observation) -> Void
-    ) {
-        (self.loop, self.inspector, self.report) = (loop, inspector, report)
-        last = .makeBoxSendingValue(nil, eventLoop: loop)
-    }
-
-    func begin() { loop.execute { self.observe() } }
-
-    func end() { isOver.withLockedValue { $0 = true } }
-
-    private func observe() {
-        guard !isOver.withLockedValue({ $0 }) else { return }
-        let start = NIODeadline.now()
-        inspector().inspect().hop(to: loop).whenSuccess { found in
-            let before = self.last.value
-            let view = ClusterView(Self.smoothed(before?.found, found))
-            self.last.value = (found, view)
-            let events = before.map { ClusterEvent.between($0.view, view) } ?? []
-            self.report(Observation(view: ClusterView(found), events: events, at: .now))
-            self.loop.scheduleTask(deadline: start + Self.period) { self.observe() }
-        }
+    mutating func events(after round: Inspection) -> [ClusterEvent] {
+        let new = ClusterView(Self.smoothed(lastRound, round))
+        let events = view.map { ClusterEvent.between($0, new) } ?? []
+        view = new
+        lastRound = round
+        return events
     }
 
     /// A peer that misses one answer is not reported as down: its last answer counts until it misses two.
@@ -61,5 +32,25 @@ final class Watcher: Sendable {
             result.reports[index] = before
         }
         return result
+    }
+}
+
+extension Session {
+    /// Polls all peers in the background until the session ends, for the prompt and for events.
+    /// - Parameter report: called on the event loop after each round.
+    func poll(_ watcher: Watcher = Watcher(), report: @escaping @Sendable (ClusterView, [ClusterEvent]) -> Void) {
+        guard !isOver else { return }
+        let next = NIODeadline.now() + TimeAmount(Watcher.period)
+        // Unreadable credentials are ignored here, because the next command reports them.
+        let inspector =
+            (try? inspector(timeout: Watcher.timeout))
+            ?? Inspector(source: source, timeout: Watcher.timeout, credentials: .none, eventLoop: loop)
+        inspector.inspect().whenSuccess { round in
+            var watcher = watcher
+            let view = ClusterView(round)
+            self.update(with: view)
+            report(view, watcher.events(after: round))
+            self.loop.scheduleTask(deadline: next) { [watcher] in self.poll(watcher, report: report) }
+        }
     }
 }

@@ -59,17 +59,15 @@ struct WatchRequest: Equatable {
 }
 
 extension Session {
-    func watch(_ words: [String], _ output: CommandOutput, _ ask: Ask?) throws(CommandError) {
+    func watch(_ words: [String]) throws(CommandError) {
         let request = try WatchRequest(words)
-        let command = try command(request.command[0])
+        let command = try grammar.command(request.command[0])
         let rest = Array(request.command.dropFirst())
         if let builtin = Builtin(rawValue: command.name) {
             guard builtin == .peers else {
                 throw .usage("watch takes a command that shows something and ends; \(command.name) does not")
             }
-            return repeating(request, output) {
-                self.report { () throws(CommandError) in try self.execute(builtin, rest, output, ask) }
-            }
+            return repeating(request) { report { () throws(CommandError) in try execute(builtin, rest) } }
         }
         switch try parse(command, rest) {
         case .help(let text): try show(command.name, text)
@@ -78,17 +76,18 @@ extension Session {
             guard parsed.confirmation(region: region ?? "") == nil else {
                 throw .usage("watch takes a command that changes nothing; \(command.name) changes something")
             }
-            repeating(request, output, parsed.runInSession)
+            repeating(request, parsed.runInSession)
         }
     }
 
-    private func repeating(_ request: WatchRequest, _ output: CommandOutput, _ command: () -> Int32) {
-        let copy = CopyingOutput(output)
-        let invocation = Invocation.current.writing(to: copy)
+    private func repeating(_ request: WatchRequest, _ command: () -> Int32) {
+        var invocation = Invocation.current
+        let copy = CopyingOutput(invocation.sink)
+        invocation.sink = copy
         var first: String?
-        while !output.isStopped {
+        while !isStopped {
             let next = ContinuousClock.now + request.period
-            if isInteractive { output.show("-- \(UTCInstant.now.description)\n") }
+            if isInteractive { copy.show("-- \(UTCInstant.now.description)\n") }
             let code = Invocation.$current.withValue(invocation) { command() }
             let text = copy.take()
             if request.condition?.isMet(exitCode: code, output: text, first: first ?? text) ?? false { return }
@@ -97,24 +96,21 @@ extension Session {
         }
     }
 
-    func follow(_ output: CommandOutput) throws(CommandError) {
+    func follow() throws(CommandError) {
         let inspector = try inspector(timeout: Watcher.timeout)
         state.withLockedValue { $0.isFollowing = true }
         defer { state.withLockedValue { $0.isFollowing = false } }
-        var last: Inspection?
-        // Begins with what the watcher saw last, so that nothing is missed.
-        var shown = state.withLockedValue { $0.view }
-        if isInteractive { output.show("-- following; ^C ends it\n") }
-        while !output.isStopped {
-            let next = ContinuousClock.now + .seconds(1)
+        // Begins with the last background poll, so that nothing is missed.
+        var watcher = Watcher(view: state.withLockedValue { $0.view })
+        if isInteractive { Invocation.current.sink.show("-- following; ^C ends it\n") }
+        while !isStopped {
+            let next = ContinuousClock.now + Watcher.period
             let found = inspector.inspectAndWait()
-            if output.isStopped { return }
-            let view = ClusterView(Watcher.smoothed(last, found))
+            if isStopped { return }
             let time = UTCInstant.now
-            for event in shown.map({ ClusterEvent.between($0, view) }) ?? [] {
+            for event in watcher.events(after: found) {
                 try print((isJSON ? event.document(at: time).json(.oneLine) : line(for: event, at: time)) + "\n")
             }
-            (last, shown) = (found, view)
             Pause.until(next)
         }
     }

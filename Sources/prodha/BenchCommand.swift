@@ -45,8 +45,7 @@ struct BenchCommand: ParsableCommand {
                 }
             }
         } catch {
-            invocation.fail("bench_failed", "\(error)", exitCode: 1, isJSON: output == .json)
-            throw ExitCode.failure
+            throw ExitCode(CommandError("\(error)", name: "bench_failed", exitCode: 1).report(isJSON: output == .json))
         }
         guard let text else { throw ExitCode(130) }
         try invocation.sink.write(text)

@@ -62,10 +62,8 @@ extension Invocation {
         do throws(StandardOutput.Closed) {
             try sink.write(text)
         } catch {
-            if !error.isBrokenPipe {
-                fail("output_failed", "\(error)", exitCode: 1, isJSON: isJSON)
-            }
-            throw ExitCode.failure
+            if error.isBrokenPipe { throw ExitCode.failure }
+            throw ExitCode(CommandError("\(error)", name: "output_failed", exitCode: 1).report(isJSON: isJSON))
         }
     }
 }

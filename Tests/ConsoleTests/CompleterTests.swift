@@ -7,23 +7,25 @@ import Testing
 
 private let grammar = Grammar(
     commands: [
-        .init("status", "Show every peer.", options: [.init(names: ["-w", "--watch"], help: "Again.", value: nil)]),
         .init(
-            "transfer", "Move leadership.",
+            name: "status", help: "Show every peer.",
+            options: [.init(names: ["-w", "--watch"], help: "Again.", value: nil)]),
+        .init(
+            name: "transfer", help: "Move leadership.",
             options: [
                 .init(names: ["--to"], help: "The new leader.", value: .peer),
                 .init(names: ["--region"], help: "The region.", value: .region),
                 .init(names: ["--reason"], help: "Why.", value: .text),
             ]),
         .init(
-            "maintenance", "Keep a peer from leading.",
+            name: "maintenance", help: "Keep a peer from leading.",
             arguments: [
                 .init(name: "STATE", help: "Begin or end.", value: .words(["on", "off"])),
                 .init(name: "PEER", help: "The peer.", value: .peer),
             ]),
-        .init("log", "Show the log.", options: [.init(names: ["--from"], help: "First.", value: .index)]),
+        .init(name: "log", help: "Show the log.", options: [.init(names: ["--from"], help: "First.", value: .index)]),
         .init(
-            "validate", "Check files.",
+            name: "validate", help: "Check files.",
             arguments: [.init(name: "FILE", help: "Files.", value: .file, isRepeating: true)]),
     ] + Builtin.commands)
 
@@ -94,11 +96,11 @@ private func said(_ said: PeerFixture...) -> [PeerReport] { said.map(\.report) }
     @Test func shortFormsStandForOneThingOrNothing() throws {
         #expect(try grammar.command("st").name == "status")
         #expect(try grammar.command("log").name == "log")
-        #expect(throws: Grammar.Ambiguity(word: "t", candidates: ["transfer", "timing"])) { try grammar.command("t") }
-        #expect(throws: Grammar.Ambiguity(word: "", candidates: [])) { try grammar.command("") }
+        #expect(throws: CommandError.usage("t can be transfer, timing")) { try grammar.command("t") }
+        #expect(throws: CommandError.usage("there is no command ; help lists all")) { try grammar.command("") }
         let transfer = try grammar.command("transfer")
         #expect(try transfer.expanded(["--t", "2", "--reg=east"]) == ["--to", "2", "--region=east"])
-        #expect(throws: Grammar.Ambiguity.self) { try transfer.expanded(["--re", "x"]) }
+        #expect(throws: CommandError.self) { try transfer.expanded(["--re", "x"]) }
         #expect(try transfer.expanded(["--", "--re", "--unknown"]) == ["--", "--re", "--unknown"])
     }
 }

@@ -6,13 +6,15 @@ extension Array {
         let groups = Dictionary(grouping: self, by: key)
         return map(key).uniqued().map { ($0, groups[$0, default: []]) }
     }
+
+    package func uniqued<Key: Hashable>(by key: (Element) -> Key) -> [Element] {
+        var seen: Set<Key> = []
+        return filter { seen.insert(key($0)).inserted }
+    }
 }
 
 extension Array where Element: Hashable {
-    func uniqued() -> [Element] {
-        var seen: Set<Element> = []
-        return filter { seen.insert($0).inserted }
-    }
+    package func uniqued() -> [Element] { uniqued { $0 } }
 
     /// The first value wins a tie.
     var mostFrequent: Element? { grouped { $0 }.max { $0.elements.count < $1.elements.count }?.key }

@@ -16,7 +16,7 @@ public struct PeerReport: Hashable, Sendable {
     public var failure: PeerFailure? { if case .failure(let failure) = outcome { failure } else { nil } }
 
     /// The target, with the region and id from its answer.
-    var identifiedTarget: PeerTarget {
+    public var identifiedTarget: PeerTarget {
         guard let peer = answer?.status.peer else { return target }
         return PeerTarget(region: peer.region, id: peer.id, api: target.api, origin: target.origin)
     }

@@ -21,84 +21,46 @@ public protocol OutputSink: Sendable {
 /// The console runs many commands in one process, so a command must take all of these from `current`, never from the
 /// process.
 public struct Invocation: Sendable {
-    public typealias MakeInspector =
-        @Sendable (PeerSource, Duration, CredentialChoice, [String: String]) throws(CommandError) -> Inspector
+    /// The initial value describes the process. The console overrides it for each command.
+    @TaskLocal public static var current = Invocation()
 
-    @TaskLocal public static var current = ofProcess()
-
-    public let environment: [String: String]
-    public let terminal: Terminal
-    public let errorTerminal: Terminal
-    public let jsonLayout: Tree.JSONLayout
+    public var environment = ProcessInfo.processInfo.environment
+    public var terminal: Terminal
+    public var errorTerminal: Terminal
     /// The default for `--output`.
-    public let defaultFormat: OutputFormat
+    public var defaultFormat = OutputFormat.table
     /// The default for `--timeout`.
-    public let defaultTimeout: Duration
+    public var defaultTimeout = Duration.seconds(2)
     /// False in the console, which handles signals itself.
-    public private(set) var ownsProcess = false
+    public var ownsProcess = true
     /// The peers to call if neither `--config` nor `--peer` is given.
-    public let defaultSource: PeerSource?
-    public private(set) var sink: any OutputSink
+    public var defaultSource: PeerSource?
+    public var sink: any OutputSink = StandardStreams()
     /// Prompts the operator and returns the answer. Nil if the command is not interactive.
-    public let ask: (@Sendable (String) -> String?)?
-    private let stop: @Sendable () -> Bool
-    private let makeInspector: MakeInspector
+    public var ask: (@Sendable (String) -> String?)?
+    public var shouldStop: @Sendable () -> Bool = { Interruptions.isStop }
+    /// Supplies the console's API clients, whose connections stay open between commands.
+    public var cachedInspector: (@Sendable (PeerSource, Duration, CredentialChoice) throws(CommandError) -> Inspector)?
 
-    /// - Parameters:
-    ///   - isStopped: whether the operator has stopped the command.
-    ///   - inspector: creates the API client, or returns one that the console has cached.
-    public init(
-        environment: [String: String], terminal: Terminal, errorTerminal: Terminal,
-        jsonLayout: Tree.JSONLayout, defaultFormat: OutputFormat, defaultTimeout: Duration, defaultSource: PeerSource?,
-        sink: any OutputSink,
-        ask: (@Sendable (String) -> String?)?, isStopped: @escaping @Sendable () -> Bool,
-        inspector: @escaping MakeInspector
-    ) {
-        self.environment = environment
-        self.terminal = terminal
-        self.errorTerminal = errorTerminal
-        self.jsonLayout = jsonLayout
-        self.defaultFormat = defaultFormat
-        self.defaultTimeout = defaultTimeout
-        self.defaultSource = defaultSource
-        self.sink = sink
-        self.ask = ask
-        stop = isStopped
-        makeInspector = inspector
+    private init() {
+        terminal = .of(STDOUT_FILENO, environment: environment)
+        errorTerminal = .of(STDERR_FILENO, environment: environment)
+        if isatty(STDIN_FILENO) == 1, errorTerminal.kind != .none { ask = Self.askOnTerminal }
     }
 
-    private static func ofProcess() -> Invocation {
-        let environment = ProcessInfo.processInfo.environment
-        let errorTerminal = Terminal.of(STDERR_FILENO, environment: environment)
-        var invocation = Invocation(
-            environment: environment, terminal: .of(STDOUT_FILENO, environment: environment),
-            errorTerminal: errorTerminal,
-            jsonLayout: .lines, defaultFormat: .table, defaultTimeout: .seconds(2), defaultSource: nil,
-            sink: StandardStreams(),
-            ask: isatty(STDIN_FILENO) == 1 && errorTerminal.kind != .none ? askOnTerminal : nil,
-            isStopped: { Interruptions.isStop },
-            inspector: { (source, timeout, choice, environment) throws(CommandError) in
-                Inspector(
-                    source: source, timeout: timeout,
-                    credentials: try choice.credentials(for: source, environment: environment),
-                    eventLoop: MultiThreadedEventLoopGroup(numberOfThreads: 1).next())
-            })
-        invocation.ownsProcess = true
-        return invocation
-    }
-
-    public var isStopped: Bool { stop() }
-
-    public func writing(to sink: any OutputSink) -> Invocation {
-        var copy = self
-        copy.sink = sink
-        return copy
-    }
+    /// Whether the operator has stopped the command.
+    public var isStopped: Bool { shouldStop() }
+    /// A console whose format is JSON prints one document per line.
+    public var jsonLayout: Tree.JSONLayout { defaultFormat == .json ? .oneLine : .lines }
 
     public func inspector(
         _ source: PeerSource, timeout: Duration, _ choice: CredentialChoice
     ) throws(CommandError) -> Inspector {
-        try makeInspector(source, timeout, choice, environment)
+        if let cachedInspector { return try cachedInspector(source, timeout, choice) }
+        return Inspector(
+            source: source, timeout: timeout,
+            credentials: try choice.credentials(for: source, environment: environment),
+            eventLoop: MultiThreadedEventLoopGroup(numberOfThreads: 1).next())
     }
 
     /// Makes ^C set `isStopped`, as it always does in the console.
@@ -115,12 +77,6 @@ public struct Invocation: Sendable {
     public func note(_ text: String, isJSON: Bool) {
         let document: Tree = ["schema_version": 1, "note": text]
         sink.writeError(isJSON ? document.json(.oneLine) + "\n" : "\(text)\n")
-    }
-
-    /// Writes an error to standard error.
-    public func fail(_ name: String, _ message: String, exitCode: Int32, isJSON: Bool) {
-        let document = CommandError(name: name, exitCode: exitCode, description: message).document
-        sink.writeError(isJSON ? document.json(jsonLayout) + "\n" : "prodha: \(message)\n")
     }
 
     private static let askOnTerminal: @Sendable (String) -> String? = { question in

@@ -45,11 +45,6 @@ public struct Terminal: Hashable, Sendable {
     public var kind: Kind
     private let descriptor: Int32
 
-    public init(kind: Kind, descriptor: Int32 = STDOUT_FILENO) {
-        self.kind = kind
-        self.descriptor = descriptor
-    }
-
     public static func of(_ descriptor: Int32, environment: [String: String]) -> Terminal {
         guard isatty(descriptor) == 1 else { return Terminal(kind: .none, descriptor: descriptor) }
         let name = environment["TERM"] ?? ""
@@ -77,8 +72,6 @@ public struct Terminal: Hashable, Sendable {
 public enum StandardOutput {
     public struct Closed: Error, Hashable, Sendable, CustomStringConvertible {
         public var number: Int32
-
-        public init(number: Int32) { self.number = number }
 
         /// The reader has exited, which needs no error message.
         public var isBrokenPipe: Bool { number == EPIPE }

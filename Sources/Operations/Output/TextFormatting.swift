@@ -91,7 +91,7 @@ func hanging(_ head: String, _ lines: [String]) -> [String] {
     lines.enumerated().map { ($0 == 0 ? head : spaces(head.count)) + $1 }
 }
 
-func spaces(_ count: Int) -> String { String(repeating: " ", count: max(0, count)) }
+package func spaces(_ count: Int) -> String { String(repeating: " ", count: max(0, count)) }
 
 extension [String] {
     /// The elements as lines, each ending in a line break.
