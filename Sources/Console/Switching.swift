@@ -83,8 +83,9 @@ extension Session {
             unlink(peers)
             throw error
         }
-        defer { SwitchProcess.reap(child) }
-        // The process writes its record before it does anything else.
+        // If the child is still running, init reaps it after this process has ended.
+        defer { waitpid(child, nil, WNOHANG) }
+        // The process writes its journal before it does anything else.
         let deadline = ContinuousClock.now + .seconds(10)
         while access(path, R_OK) != 0 {
             if .now > deadline || SwitchProcess.hasEnded(child) {
@@ -99,30 +100,17 @@ extension Session {
         return try follow(path, process: child)
     }
 
-    /// Shows the progress in a record until the switch has ended, and returns its exit code.
+    /// Shows the progress in a journal until the switch has ended, and returns its exit code.
     private func follow(_ path: String, process: pid_t? = nil) throws(CommandError) -> Int32 {
-        var reader: SwitchJournal.Reader
-        do throws(SwitchJournal.Failure) {
-            reader = try SwitchJournal.Reader(path)
-        } catch {
-            throw CommandError("\(error)", name: "no_record", exitCode: 1)
-        }
-        defer { reader.end() }
+        let reader = try SwitchJournal.Reader(path)
         while true {
             let isAlive = process.map { !SwitchProcess.hasEnded($0) } ?? reader.isAlive
             for line in reader.next() {
-                switch line {
-                case .says(let text): note(text)
-                case .ended(let document, let text, let code):
-                    if isJSON {
-                        try print(document + "\n")
-                    } else if code == 0 {
-                        try print(text + "\n")
-                    } else {
-                        throw CommandError(text, name: "usage", exitCode: code)
-                    }
-                    return code
-                }
+                if let text = line.says { note(text) }
+                guard let document = line.ended, let text = line.words, let code = line.exitCode else { continue }
+                guard isJSON || code == 0 else { throw CommandError(text, name: "failed", exitCode: code) }
+                try print((isJSON ? document : text) + "\n")
+                return code
             }
             if isStopped { return stoppedFollowing() }
             if !isAlive {
@@ -147,18 +135,14 @@ extension Session {
     /// Follows the running switch of this machine, else the one that is open in the logs; else shows the last one of
     /// this machine.
     func attach() throws(CommandError) -> Int32 {
-        let records = StateFolder.path(options.environment, inner: "switches").map { SwitchJournal.all(in: $0) } ?? []
-        let running = records.first { record in
-            guard let reader = try? SwitchJournal.Reader(record) else { return false }
-            defer { reader.end() }
-            return reader.isAlive
-        }
+        let journals = StateFolder.path(options.environment, inner: "switches").map { SwitchJournal.all(in: $0) } ?? []
+        let running = journals.first { (try? SwitchJournal.Reader($0))?.isAlive == true }
         if let running { return try follow(running) }
         let inspector = try inspector()
         let view = ClusterView(inspector.inspectAndWait())
         if isStopped { return 1 }
         if let open = view.regions.compactMap(\.openSwitch).first { return try follow(open, inspector) }
-        if let last = records.first { return try follow(last) }
+        if let last = journals.first { return try follow(last) }
         throw CommandError("no switch is running; history shows earlier ones", name: "no_such_switch", exitCode: 1)
     }
 
@@ -210,11 +194,11 @@ enum SwitchProcess {
         var attributes = posix_spawnattr_t()
         posix_spawnattr_init(&attributes)
         defer { posix_spawnattr_destroy(&attributes) }
-        var usual = sigset_t()
-        sigfillset(&usual)
+        var all = sigset_t()
+        sigfillset(&all)
         var none = sigset_t()
         sigemptyset(&none)
-        posix_spawnattr_setsigdefault(&attributes, &usual)
+        posix_spawnattr_setsigdefault(&attributes, &all)
         posix_spawnattr_setsigmask(&attributes, &none)
         posix_spawnattr_setflags(
             &attributes, Int16(POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK) | Self.newSession)
@@ -238,6 +222,4 @@ enum SwitchProcess {
         return result != 0 || information._sifields._sigchld.si_pid == process
     }
 
-    /// If it still runs, init reaps it once this process has ended.
-    static func reap(_ process: pid_t) { waitpid(process, nil, WNOHANG) }
 }

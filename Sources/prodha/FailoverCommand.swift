@@ -99,7 +99,7 @@ struct FailoverCommand: ClientCommand, SessionCommand {
             try inspector(), who: ActOptions.whoami(), reason: reason,
             interruptions: { Interruptions.count },
             tell: { text in
-                if hasBegun { recorder?.says(text) }
+                if hasBegun { recorder?.progress(text) }
                 if showsProgress { sink.writeError(text + "\n") }
             },
             ask: Invocation.current.ask,
@@ -130,17 +130,9 @@ struct FailoverCommand: ClientCommand, SessionCommand {
     /// Opens the journal that the console follows.
     private func recorder() throws -> SwitchJournal.Writer? {
         guard let record else { return nil }
-        do throws(SwitchJournal.Failure) {
-            let writer = try SwitchJournal.Writer(record)
-            let what =
-                force
-                ? "forced switch" : drill ? "drill" : resume ? "resumption" : rollback ? "rollback" : "planned switch"
-            writer.says(
-                "\(what)\(region.map { " to \($0)" } ?? ""), begun by \(ActOptions.whoami())"
-            )
-            return writer
-        } catch {
-            throw CommandError("\(error)", name: "cannot_write", exitCode: ExitCode.cannotWrite.rawValue)
-        }
+        let writer = try SwitchJournal.Writer(record)
+        writer.progress(
+            "\(request.purpose.rawValue)\(region.map { " to \($0)" } ?? ""), begun by \(ActOptions.whoami())")
+        return writer
     }
 }

@@ -4,15 +4,16 @@ import Vocabulary
 
 /// The arguments of `prodha failover`.
 public struct FailoverRequest: Hashable, Sendable {
-    public enum Purpose: Hashable, Sendable {
-        case planned
-        case forced
+    /// The raw value is the name in the journal.
+    public enum Purpose: String, Hashable, Sendable {
+        case planned = "planned switch"
+        case forced = "forced switch"
         /// A switch, and a switch back.
         case drill
         /// Continues the open switch.
-        case resume
+        case resume = "resumption"
         /// Rolls the open switch back, if that is still possible.
-        case rollBack
+        case rollBack = "rollback"
     }
 
     public var purpose: Purpose
@@ -70,10 +71,7 @@ public struct FailoverRequest: Hashable, Sendable {
     public func prompts(to region: String) -> [ActQuestion] {
         let name = ActQuestion(
             text: "Type the name of the region that is to take over (\(region)) to begin: ", expected: region)
-        guard purpose == .forced else { return [name] }
-        return [
-            name,
-            ActQuestion(text: "Type 'accept loss' if its blocks may be lost: ", expected: "accept loss"),
-        ]
+        let loss = ActQuestion(text: "Type 'accept loss' if its blocks may be lost: ", expected: "accept loss")
+        return purpose == .forced ? [name, loss] : [name]
     }
 }

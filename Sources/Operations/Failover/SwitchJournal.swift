@@ -1,54 +1,48 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+import API
 import FoundationEssentials
-import Vocabulary
-
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+import Glibc
 
 /// The file to which a detached `prodha failover` writes its progress, so that a console can follow it or read it
 /// later. Each line is a JSON object, and the last one has the outcome.
 public enum SwitchJournal {
     /// The number of journals that are kept.
-    public static let most = 50
+    public static let maxJournals = 50
     /// A reader ignores everything beyond this size, which no journal reaches.
     static let maxBytes = 4 << 20
 
-    public enum Line: Hashable, Sendable {
-        case says(String)
-        /// The outcome as one line of JSON and as text, and the exit code.
-        case ended(document: String, words: String, exitCode: Int32)
-    }
-
-    public struct Failure: Error, Hashable, Sendable, CustomStringConvertible {
-        public var description: String
+    /// A line has either `says` or the other three members.
+    public struct Line: Document {
+        /// A progress message.
+        public var says: String?
+        /// The outcome as one line of JSON.
+        public var ended: String?
+        /// The outcome as text.
+        public var words: String?
+        public var exitCode: Int32?
     }
 
     /// Writes a journal. It holds a lock on the file, by which readers know that the switch is running.
     public final class Writer: Sendable {
         private let descriptor: Int32
 
-        public init(_ path: String) throws(Failure) { descriptor = try Self.lockedFile(path) }
+        public init(_ path: String) throws(CommandError) { descriptor = try Self.lockedFile(path) }
 
-        private static func lockedFile(_ path: String) throws(Failure) -> Int32 {
+        private static func lockedFile(_ path: String) throws(CommandError) -> Int32 {
             let descriptor = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o600)
-            guard descriptor >= 0 else {
-                throw Failure(description: "cannot write \(path): \(String(cString: strerror(errno)))")
-            }
+            guard descriptor >= 0 else { throw .cannotWrite(path, number: errno) }
             // A reader holds the lock briefly in `isAlive`.
             for _ in 0..<100 {
                 if flock(descriptor, LOCK_EX | LOCK_NB) == 0 { return descriptor }
                 usleep(2000)
             }
             close(descriptor)
-            throw Failure(description: "\(path) is another switch's")
+            throw .cannotWrite("\(path) is another switch's")
         }
 
         deinit { close(descriptor) }
 
-        public func says(_ text: String) { write(["says": text]) }
+        public func progress(_ text: String) { write(["says": text]) }
 
         public func ended(_ outcome: FailoverOutcome) {
             let document = outcome.document.json(.oneLine)
@@ -62,21 +56,21 @@ public enum SwitchJournal {
     }
 
     /// Reads a journal from its start, and follows it as it grows.
-    public struct Reader {
-        public let path: String
+    public final class Reader {
         private let descriptor: Int32
         private var rest: [UInt8] = []
         private var taken = 0
 
-        public init(_ path: String) throws(Failure) {
-            self.path = path
-            descriptor = open(path, O_RDONLY | O_CLOEXEC)
+        public init(_ path: String) throws(CommandError) {
+            let descriptor = open(path, O_RDONLY | O_CLOEXEC)
             guard descriptor >= 0 else {
-                throw Failure(description: "cannot read \(path): \(String(cString: strerror(errno)))")
+                let reason = String(cString: strerror(errno))
+                throw CommandError("cannot read \(path): \(reason)", name: "no_record", exitCode: 1)
             }
+            self.descriptor = descriptor
         }
 
-        public func end() { close(descriptor) }
+        deinit { close(descriptor) }
 
         /// Whether the writer is running. Check this before calling `next`, so that its last lines are not missed.
         public var isAlive: Bool {
@@ -86,7 +80,7 @@ public enum SwitchJournal {
         }
 
         /// Returns the lines that were added since the last call.
-        public mutating func next() -> [Line] {
+        public func next() -> [Line] {
             var bytes = [UInt8](repeating: 0, count: 16_384)
             while taken < SwitchJournal.maxBytes {
                 let count = read(descriptor, &bytes, bytes.count)
@@ -96,33 +90,19 @@ public enum SwitchJournal {
             }
             var lines: [Line] = []
             while let end = rest.firstIndex(of: UInt8(ascii: "\n")) {
-                if let line = Self.line(Array(rest[..<end])) { lines.append(line) }
+                if let line = try? Line(json: rest[..<end]) { lines.append(line) }
                 rest.removeFirst(end + 1)
             }
             return lines
         }
 
-        private struct Raw: Decodable {
-            var says: String?
-            var ended: String?
-            var words: String?
-            var exitCode: Int32?
-        }
-
-        private static func line(_ bytes: [UInt8]) -> Line? {
-            guard let raw = try? JSONDecoder.ofDocuments().decode(Raw.self, from: Data(bytes)) else { return nil }
-            if let document = raw.ended, let words = raw.words, let code = raw.exitCode {
-                return .ended(document: document, words: words, exitCode: code)
-            }
-            return raw.says.map { .says($0) }
-        }
     }
 
-    /// Lists the journals in a folder, newest first, and deletes those beyond `most`.
+    /// Lists the journals in a folder, newest first, and deletes those beyond `maxJournals`.
     public static func all(in folder: String) -> [String] {
         let names = (try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []
         let records = names.filter { $0.hasSuffix(".jsonl") }.sorted(by: >)
-        for name in records.dropFirst(most) { unlink("\(folder)/\(name)") }
-        return records.prefix(most).map { "\(folder)/\($0)" }
+        for name in records.dropFirst(maxJournals) { unlink("\(folder)/\(name)") }
+        return records.prefix(maxJournals).map { "\(folder)/\($0)" }
     }
 }
