@@ -72,7 +72,7 @@ extension Session {
     /// Resolves an id, `region/id` or an API address.
     private func peer(named name: String) throws(CommandError) -> PeerTarget {
         if state.withLockedValue({ !$0.hasDiscoveredPeers }), let inspector = try? inspector(timeout: Watcher.timeout) {
-            update(with: ClusterView(inspector.inspectAndWait()))
+            update(with: inspector.clusterView())
         }
         let known = state.withLockedValue { state in
             let all = state.known.targets

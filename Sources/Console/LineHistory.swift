@@ -15,14 +15,12 @@ struct LineHistory {
     private(set) var lines: [String] = []
     let path: String?
     /// Why the history file cannot be used, if so.
-    let failure: String?
+    private(set) var failure: String?
 
     struct Failure: Error, CustomStringConvertible {
-        var path: String
-        var why: String
-        var description: String { "lines are not kept: \(path): \(why)" }
+        let description: String
 
-        init(_ path: String, _ why: String) { (self.path, self.why) = (path, why) }
+        init(_ path: String, _ why: String) { description = "lines are not kept: \(path): \(why)" }
         init(_ path: String, number: Int32) { self.init(path, String(cString: strerror(number))) }
     }
 
@@ -34,7 +32,6 @@ struct LineHistory {
         }
         do throws(Failure) {
             lines = Self.latest(try Self.read(path))
-            failure = nil
         } catch {
             failure = "\(error)"
         }
@@ -62,7 +59,7 @@ struct LineHistory {
             if !isLocked { usleep(2000) }
         }
         guard isLocked else { throw Failure(path, "another session holds its lock") }
-        let text = latest(try read(path) + [line]).map { $0 + "\n" }.joined()
+        let text = latest(try read(path) + [line]).joinedLines
         let temporary = path + ".new"
         let descriptor = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0o600)
         guard descriptor >= 0 else { throw Failure(path, number: errno) }
@@ -80,8 +77,7 @@ struct LineHistory {
     }
 
     private static func latest(_ lines: [String]) -> [String] {
-        var seen: Set<String> = []
-        return lines.reversed().filter { !$0.isEmpty && seen.insert($0).inserted }.prefix(maxLines).reversed()
+        lines.reversed().filter { !$0.isEmpty }.uniqued().prefix(maxLines).reversed()
     }
 
     private static func read(_ path: String) throws(Failure) -> [String] {

@@ -25,7 +25,7 @@ extension Session {
             let code = rehearsal.runInSession()
             if code != 0 || isStopped { return code }
             // The dry run has already reported that there is nothing to do.
-            if try view().region(named: region)?.isActive == true { return code }
+            if try inspector().clusterView().region(named: region)?.isActive == true { return code }
             try confirm(request.prompts(to: region), ask)
             words += ["--confirm", region]
         case .resume, .rollBack:
@@ -35,11 +35,9 @@ extension Session {
         return try begin(words)
     }
 
-    private func view() throws(CommandError) -> ClusterView { ClusterView(try inspector().inspectAndWait()) }
-
     /// Finds the switch to resume or roll back. Exactly one must match.
     private func openSwitch(_ request: FailoverRequest) throws(CommandError) -> OpenSwitch {
-        let open = try view().regions.compactMap(\.openSwitch).filter {
+        let open = try inspector().clusterView().regions.compactMap(\.openSwitch).filter {
             request.region == nil || $0.to == request.region
         }
         guard let only = open.first, open.allSatisfy({ $0.id == only.id }) else {
@@ -139,7 +137,7 @@ extension Session {
         let running = journals.first { (try? SwitchJournal.Reader($0))?.isAlive == true }
         if let running { return try follow(running) }
         let inspector = try inspector()
-        let view = ClusterView(inspector.inspectAndWait())
+        let view = inspector.clusterView()
         if isStopped { return 1 }
         if let open = view.regions.compactMap(\.openSwitch).first { return try follow(open, inspector) }
         if let last = journals.first { return try follow(last) }
@@ -151,7 +149,7 @@ extension Session {
         note("\(open.text) is open; from the logs:")
         var last = ""
         while !isStopped {
-            let view = ClusterView(inspector.inspectAndWait())
+            let view = inspector.clusterView()
             if isStopped { break }
             let states = view.regions.map { region in
                 let epoch = region.epoch.map { " (epoch \($0))" } ?? ""
@@ -162,7 +160,7 @@ extension Session {
             last = states
             let isOpen = view.regions.contains { $0.openSwitch?.id == open.id }
             if !isOpen, view.regions.contains(where: { $0.up > 0 }) {
-                let entries = ((try? ActRunner(inspector).histories(region: nil)) ?? []).flatMap(\.entries)
+                let entries = ((try? inspector.histories(region: nil)) ?? []).flatMap(\.entries)
                 let result = entries.last {
                     $0.event == .failover && $0.act?.operation.hasPrefix(open.id) == true && $0.result != .open
                 }

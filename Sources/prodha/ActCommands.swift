@@ -79,14 +79,13 @@ struct ActOptions: ParsableArguments {
                 return answer
             }
         }
-        let inspector = try target.inspector()
-        let actor = ActRunner(inspector, progress: progress.show, ask: question)
+        let runner = ActRunner(try target.inspector(), progress: progress.show, ask: question)
         let metadata = RequestMetadata(
             operation: "\(name)-\(String(UInt64.random(in: 0 ... .max), radix: 36))", who: Self.whoami(), reason: reason
         )
         if question == nil { invocation.stopsOnInterrupt() }
         let isPlain = target.output == .table || target.output == .tsv
-        let outcome = try body(actor, metadata) { text in
+        let outcome = try body(runner, metadata) { text in
             progress.clear()
             // A result in JSON or YAML is one document.
             if isPlain { try? invocation.sink.write(text) } else { target.note(text) }
@@ -204,7 +203,7 @@ struct TransferCommand: ActCommand {
         if to != nil, site != nil { throw ValidationError("--to and --site exclude each other") }
     }
 
-    var act: Act { .transfer(to: to.map { PeerName($0) }, site: site) }
+    var act: Act { .transfer(to: to, site: site) }
 }
 
 struct MaintenanceCommand: ActCommand {
@@ -236,7 +235,7 @@ struct MaintenanceCommand: ActCommand {
 
     @OptionGroup var options: ActOptions
 
-    var act: Act { .maintenance(PeerName(peer), isOn: state == .on) }
+    var act: Act { .maintenance(peer, isOn: state == .on) }
 }
 
 struct HistoryCommand: ClientCommand, SessionCommand {
@@ -265,15 +264,15 @@ struct HistoryCommand: ClientCommand, SessionCommand {
     var loss = false
 
     func execute() throws {
-        let runner = ActRunner(try target.inspector())
+        let inspector = try target.inspector()
         if loss {
-            let losses = try runner.losses(region: region)
+            let losses = try inspector.losses(region: region)
             try target.print(target.report(of: RegionLoss.self).text(losses))
             if losses.contains(where: \.isDenied) { throw ExitCode.denied }
             if losses.contains(where: { $0.document == nil }) { throw ExitCode.unreachable }
             return
         }
-        let histories = try runner.histories(region: region)
+        let histories = try inspector.histories(region: region)
         try target.print(target.report(of: RegionHistory.self).text(histories))
         if histories.contains(where: \.isDenied) { throw ExitCode.denied }
         if histories.contains(where: { $0.peerID == nil }) { throw ExitCode.unreachable }

@@ -91,19 +91,18 @@ struct LogCommand: ClientCommand, SessionCommand {
         if incident { return try showIncident() }
         if let dataDir { return try readOffline(dataDir, &report) }
         let range = LogRange(from: from, to: to, limit: limit ?? (from == nil ? Self.tail : nil))
-        let feed = LogFeed(try target.inspector())
+        let inspector = try target.inspector()
         if follow { Invocation.current.endsOnInterrupt() }
-        try feed.read(
-            range, region: region, peer: peer.map { PeerName($0) }, follows: follow,
-            note: { target.note($0) },
-            body: { try target.print(report.text($0)) })
+        try inspector.readLog(
+            range, region: region, peer: peer, follows: follow,
+            note: target.note, body: { try target.print(report.text($0)) })
     }
 
     private func showIncident() throws {
         let progress = ProgressLine()
-        let runner = ActRunner(try target.inspector(), progress: progress.show)
         defer { progress.clear() }
-        let incident = try runner.incident(region: region, lastSeconds: since?.seconds)
+        let incident = try target.inspector().incident(
+            region: region, lastSeconds: since?.seconds, progress: progress.show)
         progress.clear()
         let report = target.report(of: Incident.self)
         try target.print(report.text(incident))

@@ -48,7 +48,7 @@ struct MemberListCommand: ClientCommand, SessionCommand {
 
     func execute() throws {
         let report = target.report(of: RegionMembers.self)
-        let view = ClusterView(try target.inspector().inspectAndWait())
+        let view = try target.inspector().clusterView()
         let groups = try view.regions(named: region).map { RegionMembers($0) }
         try target.print(report.text(groups))
         if view.isDenied { throw ExitCode.denied }
@@ -156,7 +156,7 @@ struct MemberRemoveCommand: ActCommand {
 
     @OptionGroup var options: ActOptions
 
-    var act: Act { .removeMember(PeerName(peer), isForced: force) }
+    var act: Act { .removeMember(peer, isForced: force) }
 
     func execute() throws {
         if force, options.isUnconfirmed {
@@ -187,14 +187,14 @@ struct MemberReplaceCommand: ActCommand {
 
     @OptionGroup var options: ActOptions
 
-    var act: Act { get throws { .addMember(try new.request, replacing: PeerName(old)) } }
+    var act: Act { get throws { .addMember(try new.request, replacing: old) } }
     var canBeWatched: Bool { false }
 
     func execute() throws {
         let request = try new.request
         try options.conclude("member-replace") { runner, metadata, tell in
             runner.replace(
-                PeerName(old), with: request, region: options.region, metadata, isNow: now,
+                old, with: request, region: options.region, metadata, isNow: now,
                 waitMS: Int64(new.wait.milliseconds)
             ) { tell(new.instructions($0, file: try? target.source().file)) }
         }

@@ -29,7 +29,7 @@ struct StatusCommand: ClientCommand, SessionCommand {
         let inspector = try target.inspector()
         let report = target.report(of: ClusterView.self)
         guard watch else {
-            let view = ClusterView(inspector.inspectAndWait())
+            let view = inspector.clusterView()
             try target.print(report.text(view))
             throw ExitCode(view.exitCode)
         }
@@ -48,7 +48,7 @@ struct StatusCommand: ClientCommand, SessionCommand {
         let clock = ContinuousClock()
         while !invocation.isStopped {
             let next = clock.now + .seconds(1)
-            let view = ClusterView(inspector.inspectAndWait())
+            let view = inspector.clusterView()
             if invocation.isStopped { return }
             Cursor.setExitCode(view.exitCode)
             let report = target.report(of: ClusterView.self)

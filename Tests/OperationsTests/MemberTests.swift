@@ -139,17 +139,17 @@ private final class FakeGroup: Sendable {
         let added = try await group.run { [four] in $0.add(four, region: nil, $1, waitMS: 100) }
         #expect(added.kind.exitCode == 0 && added.message.contains("gets its vote by itself"), "\(added)")
         let replaced = try await group.run { [four] in
-            $0.replace(PeerName("1"), with: four, region: nil, $1, isNow: false, waitMS: 100)
+            $0.replace("1", with: four, region: nil, $1, isNow: false, waitMS: 100)
         }
         #expect(replaced.kind == .failed && replaced.message.contains("Peer 1 stays"), "\(replaced)")
         #expect(group.requests == ["add 4"])
         // The same command goes on from there.
         group.state.withLockedValue { $0.looksUntilVote = 2 }
-        let last = try await group.run { [four] in $0.replace(PeerName("1"), with: four, region: nil, $1, isNow: false)
+        let last = try await group.run { [four] in $0.replace("1", with: four, region: nil, $1, isNow: false)
         }
         #expect(
             last.kind == .done && group.requests == ["add 4", "transfer to 2", "remove 1"], "\(last) \(group.requests)")
-        let again = try await group.run { [four] in $0.replace(PeerName("1"), with: four, region: nil, $1, isNow: false)
+        let again = try await group.run { [four] in $0.replace("1", with: four, region: nil, $1, isNow: false)
         }
         #expect(again.kind == .unchanged && group.requests.count == 3, "\(again)")
     }
@@ -160,25 +160,25 @@ private final class FakeGroup: Sendable {
         let added = try await group.run { [four] in $0.add(four, region: nil, $1) }
         #expect(added.kind == .done && group.requests == ["add 4"], "\(added)")
         group.state.withLockedValue { $0.losesAnswer = "member/remove" }
-        let removed = try await group.run { $0.carryOut(.removeMember(PeerName("3")), region: nil, $1) }
+        let removed = try await group.run { $0.carryOut(.removeMember("3"), region: nil, $1) }
         #expect(removed.kind == .done && group.requests == ["add 4", "remove 3"], "\(removed)")
     }
 
     @Test func theLeaderOfThreeKeepsItsPlace() async throws {
         let group = try await FakeGroup()
-        let refused = try await group.run { $0.carryOut(.removeMember(PeerName("1")), region: nil, $1) }
+        let refused = try await group.run { $0.carryOut(.removeMember("1"), region: nil, $1) }
         #expect(refused.kind == .refused && refused.message.contains("add another one first"), "\(refused)")
         #expect(group.requests == [])
         let unknown = try await group.run { [four] in
-            $0.replace(PeerName("9"), with: four, region: nil, $1, isNow: false)
+            $0.replace("9", with: four, region: nil, $1, isNow: false)
         }
         #expect(unknown.kind == .usage && group.requests == [], "\(unknown)")
     }
 
     @Test func onlyAForcedRemovalWantsTheName() {
-        let usual = Act.removeMember(PeerName("3")).question(region: "east")
+        let usual = Act.removeMember("3").question(region: "east")
         #expect(usual.expected == nil && usual.text.contains("for good"))
-        let forced = Act.removeMember(PeerName("3"), isForced: true).question(region: "east")
+        let forced = Act.removeMember("3", isForced: true).question(region: "east")
         #expect(forced.expected == "3" && forced.text.contains("stops producing"))
     }
 }

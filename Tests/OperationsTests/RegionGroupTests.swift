@@ -173,7 +173,7 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
         let net = net
         return await withCheckedContinuation { continuation in
             Thread.detachNewThread {
-                continuation.resume(returning: (try? ActRunner(net.inspector(source)).losses(region: nil)) ?? [])
+                continuation.resume(returning: (try? net.inspector(source).losses(region: nil)) ?? [])
             }
         }
     }

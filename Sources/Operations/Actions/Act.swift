@@ -30,10 +30,7 @@ public enum Act: Hashable, Sendable {
 }
 
 /// A peer as the operator names it: by id, by `region/id`, or by address.
-public struct PeerName: Hashable, Sendable {
-    public var text: String
-    public init(_ text: String) { self.text = text }
-}
+public typealias PeerName = String
 
 /// The result of an act.
 public struct ActOutcome: Hashable, Sendable {
@@ -64,15 +61,5 @@ extension OperatorAct {
         let name = who.isEmpty ? from : who
         return "by \(printable(name.isEmpty ? "somebody" : name))" + (isDated ? " at \(at)" : "")
             + (reason.isEmpty ? "" : " (\(printable(reason)))")
-    }
-}
-
-extension Tree {
-    /// The members of an object.
-    var fields: [Field] { if case .map(let fields) = self { fields } else { [] } }
-
-    /// Appends the members of `other` to this object, replacing those with the same key.
-    func updated(with other: Tree) -> Tree {
-        .map(fields.filter { field in !other.fields.contains { $0.key == field.key } } + other.fields)
     }
 }

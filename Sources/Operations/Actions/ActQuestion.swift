@@ -24,7 +24,7 @@ extension Act {
     /// - Parameter region: the region that is to be changed.
     public func question(region: String) -> ActQuestion {
         let region = printable(region, limit: 80)
-        func named(_ peer: PeerName) -> String { "peer \(printable(peer.text, limit: 80))" }
+        func named(_ peer: PeerName) -> String { "peer \(printable(peer, limit: 80))" }
         switch self {
         case .pause: return ActQuestion(text: "Pause \(region)? It produces nothing until it is resumed.")
         case .resume: return ActQuestion(text: "Resume \(region)? It produces again if it is active.")
@@ -51,8 +51,8 @@ extension Act {
             return ActQuestion(
                 text:
                     "If too few of the other peers answer, \(region) stops producing until more of them are back. Type the "
-                    + "name of the peer (\(printable(peer.text, limit: 80))) to remove it all the same: ",
-                expected: peer.text)
+                    + "name of the peer (\(printable(peer, limit: 80))) to remove it all the same: ",
+                expected: peer)
         case .confirm:
             return ActQuestion(
                 text: "If another region is producing, the chain forks. Type the name of the region (\(region)) to "
@@ -67,10 +67,7 @@ extension ClusterView {
     public func activeRegion(seenFrom region: RegionView) -> String? {
         if region.isActive == true { return region.name }
         if let active = regions.first(where: { $0.isActive == true }) { return active.name }
-        let heard = region.heard?.first { heard in
-            heard.report?.state == .active && heard.age.map { $0 <= Preflight.recentlyHeard } ?? false
-        }
-        return heard?.name
+        return region.heard?.first { $0.report?.state == .active && $0.isRecent }?.name
     }
 
     /// A warning if `region` is not the active one, because the operator may have meant the other.

@@ -2,7 +2,6 @@
 
 import API
 import NIOCore
-import Vocabulary
 
 // Turns the leader's answer, or the history's record if the answer was lost, into an outcome for the operator.
 
@@ -115,14 +114,10 @@ extension ActRunner {
         return nil
     }
 
-    func history(of peer: PeerView) -> HistoryDocument? {
-        try? inspector.document(HistoryDocument.self, "/v1/prodha/history", of: peer.report.target)
-    }
-
     /// Looks for the request in the peers' histories. One peer's record proves that it was committed.
     func findInHistory(_ region: RegionView, _ run: Run) -> Step? {
         for peer in region.peers where peer.status != nil {
-            guard let history = history(of: peer),
+            guard let history = inspector.history(of: peer),
                 let entry = history.entries.last(where: { $0.act?.operation == run.metadata.operation })
             else { continue }
             let facts: Tree = ["index": entry.index, "epoch": entry.epoch]

@@ -3,7 +3,6 @@ import API
 import HTTP
 import NIOCore
 import NIOHTTP1
-import Vocabulary
 
 /// Finds the leader of a group and sends it an act. It blocks the calling thread.
 ///
@@ -47,7 +46,7 @@ public final class ActRunner: Sendable {
             isConfirmed: ask == nil || isConfirmed, isNow: isNow, waits: isNow ? TurnWait.most : 0)
         progress("asking the peers who leads")
         while true {
-            let view = ClusterView(inspector.inspectAndWait())
+            let view = inspector.clusterView()
             if Invocation.current.isStopped { return run.stopped() }
             // A rejected token would be rejected again.
             if view.isDenied { return run.giveUp(view) }
@@ -153,7 +152,7 @@ public final class ActRunner: Sendable {
         let request: Call
         do { request = try call(for: run.act, in: region) } catch {
             // This very request may have removed the peer.
-            return run.mayBeApplied ? .again : run.end(.usage, reason: "unknown_peer", error.message)
+            return run.mayBeApplied ? .again : run.end(.usage, reason: "unknown_peer", error.description)
         }
         if !run.isConfirmed, region.up > 0 { return confirm(region, &run) }
         // A request to a leader that did not answer just now would only time out.
@@ -196,17 +195,15 @@ public final class ActRunner: Sendable {
         return true
     }
 
-    /// The act names a peer or a site that the region does not have.
-    private struct UnknownName: Error { var message: String }
-
     /// A route below `/v1/prodha/`, and the change to request there.
     private typealias Call = (route: String, change: any DocumentPart)
 
-    private func call(for act: Act, in region: RegionView) throws(UnknownName) -> Call {
-        func id(_ name: PeerName) throws(UnknownName) -> Int {
+    /// Fails if the act names a peer or a site that the region does not have.
+    private func call(for act: Act, in region: RegionView) throws(CommandError) -> Call {
+        func id(_ name: PeerName) throws(CommandError) -> Int {
             if let id = region.peer(named: name) { return id }
             let ids = enumeration(region.peers.compactMap(\.id).map(String.init))
-            throw UnknownName(message: "there is no peer \(printable(name.text)) in \(region.label); there is \(ids)")
+            throw .usage("there is no peer \(printable(name)) in \(region.label); there is \(ids)")
         }
         switch act {
         case .pause: return ("region/pause", RegionRequest())
@@ -223,14 +220,13 @@ public final class ActRunner: Sendable {
         }
     }
 
-    private func fullName(ofSite site: String, _ region: RegionView) throws(UnknownName) -> String {
+    private func fullName(ofSite site: String, _ region: RegionView) throws(CommandError) -> String {
         guard let known = region.site(named: site) else {
             let hint = region.sites.isEmpty ? "" : "; there is \(enumeration(region.sites.map { printable($0.name) }))"
-            throw UnknownName(message: "there is no site \(printable(site)) in \(region.label)\(hint)")
+            throw .usage("there is no site \(printable(site)) in \(region.label)\(hint)")
         }
         if let leader = region.peers.first(where: \.isLeader), let status = leader.status, status.peer.witness == nil {
-            throw UnknownName(
-                message: "\(leader.name) leads and runs a version that knows no sites: give --to, or update it")
+            throw .usage("\(leader.name) leads and runs a version that knows no sites: give --to, or update it")
         }
         return known.name
     }
@@ -248,18 +244,12 @@ public final class ActRunner: Sendable {
         } catch is Inspector.Stopped {
             run.mayBeApplied = true
             return .end(run.stopped())
-        } catch let error as HTTPClientError {
-            switch error.conclusion {
-            case .nothingWasSent:
-                run.obstacle = ("unreachable", "\(target.name) leads, and \(error)")
-            case .outcomeUnknown:
-                run.mayBeApplied = true
-            }
-            return .again
+        } catch let error as HTTPClientError where error.conclusion == .outcomeUnknown {
+            run.mayBeApplied = true
         } catch {
-            run.obstacle = ("unreachable", "\(error)")
-            return .again
+            run.obstacle = ("unreachable", "\(target.name) leads, and \(error)")
         }
+        return .again
     }
 
     private func interpret(_ answer: HTTPAnswer, from target: PeerTarget, _ region: RegionView, _ run: inout Run)

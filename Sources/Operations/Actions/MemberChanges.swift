@@ -25,7 +25,7 @@ extension ActRunner {
         var hasShownLines = false
         var unknown = 0
         while true {
-            let region = ClusterView(inspector.inspectAndWait()).region(named: region)
+            let region = inspector.clusterView().region(named: region)
             var text = region?.headline ?? "no peer answers"
             if let region, let status = region.leaderStatus {
                 let members = MembersDocument(status)
@@ -40,7 +40,7 @@ extension ActRunner {
                     outcome.hasVote = true
                     return outcome
                 case false?:
-                    if !hasShownLines { tell(MemberLines(members, new: (region.label, member.id))) }
+                    if !hasShownLines { tell(MemberLines(members: members, new: (region.label, member.id))) }
                     hasShownLines = true
                     text = status.progress(ofLearner: member.id)
                     unknown = 0
@@ -76,13 +76,13 @@ extension ActRunner {
         guard added.hasVote else {
             added.kind = .failed
             added.reason = "no_vote_yet"
-            added.message += ". Peer \(printable(old.text)) stays until then: give the same command again to go on"
+            added.message += ". Peer \(printable(old)) stays until then: give the same command again to go on"
             return added
         }
-        let view = ClusterView(inspector.inspectAndWait())
+        let view = inspector.clusterView()
         if let region = view.region(named: region), region.leaderStatus != nil, region.peer(named: old) == nil {
             added.message =
-                "peer \(new.id) has its vote, and there is no peer \(printable(old.text)) in \(region.label); nothing was done"
+                "peer \(new.id) has its vote, and there is no peer \(printable(old)) in \(region.label); nothing was done"
             added.kind = .unchanged
             return added
         }
@@ -90,7 +90,7 @@ extension ActRunner {
             .removeMember(old), region: region, metadata.with(suffix: "remove"), isNow: isNow, isConfirmed: true)
         if removed.kind.exitCode != 0 {
             removed.message =
-                "peer \(new.id) has its vote, and peer \(printable(old.text)) was not removed: \(removed.message)"
+                "peer \(new.id) has its vote, and peer \(printable(old)) was not removed: \(removed.message)"
         }
         return removed
     }
@@ -159,7 +159,7 @@ extension ActRunner.Run {
     func removed(_ peer: PeerName, _ members: MembersDocument) -> ActOutcome {
         outcome(
             .done,
-            "peer \(printable(peer.text)) is removed from \(region?.label ?? "the group") and its process ends: disable its service "
+            "peer \(printable(peer)) is removed from \(region?.label ?? "the group") and its process ends: disable its service "
                 + "(systemctl disable); \(members.text)",
             members.facts)
     }

@@ -19,10 +19,7 @@ extension Report<RegionMembers> {
     }
 
     private func table(_ group: RegionMembers) -> String {
-        guard let members = group.members else {
-            return wrapped("! \(group.region.headline)", width: width, indent: 2).map { style.yellow($0) + "\n" }
-                .joined()
-        }
+        guard let members = group.members else { return warningLines(group.region.headline).joinedLines }
         let heading =
             "\(printable(group.region.label)): \(counted(members.members.count, "peer")), \(members.quorumSize) are a quorum"
         let listing = Listing(
@@ -33,7 +30,7 @@ extension Report<RegionMembers> {
                     member.state(leader: members.leaderID),
                 ]
             }, width: width)
-        return (wrapped(heading, width: width).map(style.bold) + listing.lines(style)).map { $0 + "\n" }.joined()
+        return (wrapped(heading, width: width).map(style.bold) + listing.lines(style)).joinedLines
     }
 
     private func document(_ groups: [RegionMembers]) -> Tree {
@@ -48,14 +45,11 @@ extension Report<RegionMembers> {
 
     private func tsv(_ groups: [RegionMembers]) -> String {
         let rows = groups.flatMap { group in
-            (group.members?.members ?? []).map { member in
-                [
-                    group.region.name ?? "", "\(member.id)", member.address, member.api, member.site ?? "",
-                    "\(member.witness)", "\(member.voter)",
-                ]
+            (group.members?.members ?? []).map { member -> TSVRow in
+                [group.region.name, member.id, member.address, member.api, member.site, member.witness, member.voter]
             }
         }
-        return ([["region", "id", "address", "api", "site", "witness", "voter"]] + rows).map(tsvRow).joined()
+        return tsvTable(["region", "id", "address", "api", "site", "witness", "voter"], rows)
     }
 }
 

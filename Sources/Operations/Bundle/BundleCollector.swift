@@ -107,7 +107,7 @@ public struct BundleCollector: Sendable {
     private func fetchLog(before newer: [LogEntryDocument], from target: PeerTarget, by deadline: NIODeadline)
         -> EventLoopFuture<Log>
     {
-        let limit = min(logEntries - UInt64(newer.count), LogFeed.pageEntries)
+        let limit = min(logEntries - UInt64(newer.count), LogRange.pageEntries)
         let range = LogRange(to: newer.first.map { $0.index - 1 }, limit: limit)
         let page = get(range.pagePath, from: target, by: deadline).flatMapThrowing { try LogDocument(json: $0) }
         return page.flatMap { page in

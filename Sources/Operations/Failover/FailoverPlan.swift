@@ -1,7 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
 import Failover
-import Vocabulary
 
 /// The description of a switch that the operator sees before it begins.
 public struct FailoverPlan: Hashable, Sendable {

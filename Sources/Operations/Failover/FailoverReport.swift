@@ -24,6 +24,14 @@ public struct FailoverOutcome: Hashable, Sendable {
         /// Time slots without a block.
         public var missedSlots: Int64 { max(0, gapMS / Incident.slot - 1) }
 
+        var document: Tree {
+            [
+                "last_block_num": last.blockNum, "last_block_id": last.blockID, "first_block_num": first.blockNum,
+                "first_block_id": first.blockID, "gap_ms": gapMS, "missed_slots": missedSlots, "seen_at": source,
+                "independent": isIndependent,
+            ]
+        }
+
         public var text: String {
             let by = isIndependent ? source : "\(source), which leads: no other peer was asked in time"
             return
@@ -86,16 +94,6 @@ extension Preflight.Finding {
     }
 }
 
-extension FailoverOutcome.Proof {
-    var document: Tree {
-        [
-            "last_block_num": last.blockNum, "last_block_id": last.blockID, "first_block_num": first.blockNum,
-            "first_block_id": first.blockID, "gap_ms": gapMS, "missed_slots": missedSlots, "seen_at": source,
-            "independent": isIndependent,
-        ]
-    }
-}
-
 extension FailoverPlan {
     var document: Tree {
         let steps: [Tree] = lines.map {
@@ -118,7 +116,7 @@ extension FailoverPlan {
         lines += wrapped("\(missed ?? "How many time slots will go without a block is not known").", width: width)
         lines += wrapped("Could be lost: \(loss).", width: width, indent: 2)
         for peer in tried { lines += wrapped("- \(peer)", width: width, indent: 2) }
-        return lines.map { $0 + "\n" }.joined()
+        return lines.joinedLines
     }
 }
 
@@ -134,21 +132,21 @@ extension Report<FailoverOutcome> {
             let findings = outcome.findings.flatMap(\.lines).flatMap { wrapped($0, width: width, indent: 2) }
             let plan = outcome.plan.map { $0.text(width: width) } ?? ""
             let verdict = outcome.kind == .wouldBegin ? style.bold(outcome.message) + "\n" : ""
-            return plan + findings.map { $0 + "\n" }.joined() + verdict
-        case .done, .unchanged: return wrapped(outcome.message, width: width).map { $0 + "\n" }.joined()
+            return plan + findings.joinedLines + verdict
+        case .done, .unchanged: return wrapped(outcome.message, width: width).joinedLines
         default: return ""
         }
     }
 
     private func tsv(_ outcome: FailoverOutcome) -> String {
         let proof = outcome.proof
-        let fields: KeyValuePairs<String, String?> = [
-            "outcome": outcome.kind.rawValue, "exit_code": String(outcome.kind.exitCode), "reason": outcome.reason,
-            "region": outcome.region, "switch": outcome.id, "gap_ms": proof?.gapMS.description,
-            "last_block_num": proof?.last.blockNum.description, "first_block_num": proof?.first.blockNum.description,
+        let fields: KeyValuePairs<String, TSVRow.Element> = [
+            "outcome": outcome.kind.rawValue, "exit_code": outcome.kind.exitCode, "reason": outcome.reason,
+            "region": outcome.region, "switch": outcome.id, "gap_ms": proof?.gapMS,
+            "last_block_num": proof?.last.blockNum, "first_block_num": proof?.first.blockNum,
             "message": outcome.message,
         ]
-        return tsvRow(fields.map(\.key)) + tsvRow(fields.map { $0.value ?? "" })
+        return tsvTable(fields.map(\.key), [fields.map(\.value)])
     }
 }
 

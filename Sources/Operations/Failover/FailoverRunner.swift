@@ -1,7 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
 import Failover
-import Vocabulary
 
 /// Runs `prodha failover`: checks the regions, shows the plan, asks for confirmation, and starts a `SwitchRun`. It
 /// blocks the calling thread.
@@ -45,7 +44,7 @@ public final class FailoverRunner {
 
     public func run(_ request: FailoverRequest) -> FailoverOutcome {
         if let mistake = request.mistake { return FailoverOutcome(.usage, reason: "usage", mistake) }
-        let view = ClusterView(inspector.inspectAndWait())
+        let view = inspector.clusterView()
         if view.isDenied {
             return FailoverOutcome(
                 .denied, reason: "unauthorized",
@@ -119,7 +118,7 @@ public final class FailoverRunner {
     /// Waits until the region's producer has finished its turn. ^C ends the wait, and the switch then rolls back.
     func waitForTurn(of region: String?) {
         for _ in 0..<TurnWait.most {
-            let view = ClusterView(inspector.inspectAndWait())
+            let view = inspector.clusterView()
             guard interruptions() == 0, let region = view.region(named: region), let wait = TurnWait(region) else {
                 return
             }
@@ -210,7 +209,7 @@ public final class FailoverRunner {
         let deadline = timing.now() + Self.readyMS
         tell("the way back: waiting until \(old) is ready")
         while true {
-            let view = ClusterView(inspector.inspectAndWait())
+            let view = inspector.clusterView()
             if interruptions() > 0 {
                 return incompleteDrill(there, to: old, view, "not_back", "interrupted before the way back began")
             }
@@ -237,7 +236,7 @@ public final class FailoverRunner {
         result.id = back.id
         switch back.kind {
         case .refused, .denied, .rolledBack:
-            return incompleteDrill(result, to: old, ClusterView(inspector.inspectAndWait()), "not_back", back.message)
+            return incompleteDrill(result, to: old, inspector.clusterView(), "not_back", back.message)
         default:
             result.kind = back.kind
             result.reason = back.reason

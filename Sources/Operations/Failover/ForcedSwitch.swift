@@ -1,7 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
 import Failover
-import Vocabulary
 
 // A switch without the old region, which cannot be reached.
 
@@ -19,7 +18,7 @@ extension FailoverRunner {
         resumed.isSeen = true
         let ended = carryOut(resumed)
         // A rollback may have sealed the region against that switch. Then it is closed now, and a new one can begin.
-        let view = ClusterView(inspector.inspectAndWait())
+        let view = inspector.clusterView()
         guard ended.kind == .rolledBack || ended.kind == .halfway, let now = view.region(named: job.record.to),
             now.leaderStatus != nil, now.isActive == false, now.openSwitch == nil
         else { return ended }

@@ -1,6 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
-import Vocabulary
 
 /// Checks, from one round of statuses, whether a region could take over now. `prodha failover` uses it before it
 /// begins, and `prodha status` to show whether a standby region is ready.
@@ -264,7 +263,7 @@ public struct Preflight: Sendable {
             return
         }
         let age = entry.age.map { "for \(span($0.value))" } ?? "yet"
-        guard entry.age.map({ $0 > Self.recentlyHeard }) ?? true else { return }
+        if entry.isRecent { return }
         warn(
             "region_not_heard", region, "\(region.label) has not heard \(other.label) \(age)",
             "see that its peers reach the APIs that the files name, and with https trust their certificates "
@@ -359,12 +358,8 @@ public struct Preflight: Sendable {
         let answers = concerned.flatMap { region in
             region.peers.compactMap { peer in peer.report.answer.map { ("\(peer.name) of \(region.label)", $0) } }
         }
-        let versions = Dictionary(grouping: answers, by: \.1.status.peer.version)
-        if versions.count > 1 {
-            let words = versions.sorted { $0.key < $1.key }.map { version, peers in
-                "\(enumeration(peers.map(\.0))) \(peers.count == 1 ? "runs" : "run") \(printable(version, limit: 30))"
-            }
-            warn("versions_differ", nil, "versions differ: \(words.joined(separator: "; "))", "finish the update")
+        if let text = versionDifference(answers, naming: enumeration) {
+            warn("versions_differ", nil, text, "finish the update")
         }
         if let clocks = ClockSpread(answers), clocks.apart > LiveCheck.maxClockOffset {
             let severity: Severity = clocks.apart > Self.maxClockOffset ? .refusal : .warning

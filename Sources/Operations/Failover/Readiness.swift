@@ -4,38 +4,28 @@ import API
 
 /// Whether a standby region could take over now.
 public struct Readiness: Hashable, Sendable {
-    /// Planned; forced while the region that is active cannot be reached.
-    public var kind: SwitchKind
-    /// Empty if the region is ready.
-    public var obstacles: [String]
-    public var lastDrill: StatusDocument.Drill?
-    /// The time since the last drill, by this machine's clock.
-    public var sinceDrill: Milliseconds?
-
-    public var isReady: Bool { obstacles.isEmpty }
+    public let isReady: Bool
+    /// "ready, last drill 12 days ago: 0.8 s", "not ready: west: peer 5's chain is 1,200 blocks behind".
+    public let text: String
 
     /// Returns nil unless the region is reachable and standby, and another region may be active.
     init?(of region: RegionView, among regions: [RegionView]) {
         guard let name = region.name, region.standing == .standby, region.up > 0 else { return nil }
         let others = regions.filter { $0.name != name }
         guard others.contains(where: { $0.isActive != false }) else { return nil }
-        kind = others.contains { $0.isActive == true } ? .planned : .forced
-        obstacles = Preflight(regions, to: name, kind: kind).refusals.map(\.what)
-        lastDrill = region.lastDrill
-        let now = region.peers.compactMap(\.report.answer?.at.unixMilliseconds).max()
-        sinceDrill = lastDrill.flatMap { drill in
-            now.map { Milliseconds(Double(max(0, $0 - drill.at.unixMilliseconds))) }
-        }
+        let kind: SwitchKind = others.contains { $0.isActive == true } ? .planned : .forced
+        let obstacles = Preflight(regions, to: name, kind: kind).refusals.map(\.what)
+        let ready = kind == .forced ? "ready for a forced switch" : "ready"
+        isReady = obstacles.isEmpty
+        text = isReady ? "\(ready), \(Self.lastDrill(of: region))" : "not ready: " + obstacles.joined(separator: "; ")
     }
 
-    /// "ready, last drill 12 days ago: 0.8 s", "not ready: west: peer 5's chain is 1,200 blocks behind".
-    public var text: String {
-        guard isReady else { return "not ready: " + obstacles.joined(separator: "; ") }
-        let state = kind == .forced ? "ready for a forced switch" : "ready"
-        guard let lastDrill, let sinceDrill else { return "\(state), never rehearsed" }
-        let days = Int(min(sinceDrill.value / 86_400_000, 1e9))
-        let ago = days >= 2 ? "\(days) days ago" : "\(span(sinceDrill.value)) ago"
-        let gap = lastDrill.gapMS.map { ": " + tenths($0.value) } ?? ""
-        return "\(state), last drill \(ago)\(gap)"
+    /// The age of the drill is measured with this machine's clock.
+    private static func lastDrill(of region: RegionView) -> String {
+        guard let drill = region.lastDrill, let now = region.answers.map(\.at).max() else { return "never rehearsed" }
+        let age = Double(max(0, now.unixMilliseconds - drill.at.unixMilliseconds))
+        let days = Int(min(age / 86_400_000, 1e9))
+        let gap = drill.gapMS.map { ": " + tenths($0.value) } ?? ""
+        return "last drill \(days >= 2 ? "\(days) days" : span(age)) ago\(gap)"
     }
 }

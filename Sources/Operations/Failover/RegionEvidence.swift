@@ -23,7 +23,7 @@ extension RegionView {
 
     /// True if the peers of `other` have heard this region recently.
     func isHeard(by other: RegionView) -> Bool {
-        other.heard?.contains { $0.name == name && $0.age.map { $0 <= Preflight.recentlyHeard } ?? false } ?? false
+        other.heard?.contains { $0.name == name && $0.isRecent } ?? false
     }
 
     /// The region's highest known block, according to its own peers or to what others have `heard` from it.
@@ -50,12 +50,10 @@ extension RegionView {
 
     func lastHeard(of other: RegionView) -> HeardRegion? { heard?.first { $0.name == other.name } }
 
-    /// The other regions as each of its peers heard them.
+    /// The reports of all its peers about other regions.
     var heardEverywhere: [HeardRegion] {
-        peers.compactMap(\.status).flatMap { status in
-            (status.regions ?? []).prefix(ClusterView.maxReported).map { other in
-                HeardRegion(other, by: status.peer.id)
-            }
+        answers.flatMap { answer in
+            (answer.status.regions ?? []).prefix(ClusterView.maxReported).map { HeardRegion(region: $0, by: answer.id) }
         }
     }
 
@@ -80,4 +78,8 @@ extension StatusDocument {
 
 extension StatusDocument.Head {
     var reference: BlockReference { BlockReference(blockNum: blockNum, blockID: blockID) }
+}
+
+extension StatusDocument.OtherRegion {
+    var isRecent: Bool { ageMS.map { $0 <= Preflight.recentlyHeard } ?? false }
 }

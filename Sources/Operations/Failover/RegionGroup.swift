@@ -36,16 +36,12 @@ struct RegionGroup: Sendable {
         var statuses: [StatusDocument] { reports.compactMap(\.answer?.status) }
         var isDenied: Bool { statuses.isEmpty && reports.contains { $0.failure?.isDenial == true } }
 
-        /// Nothing came back from any peer, not even what cannot be read.
+        /// True if no peer sent any response, not even a malformed one.
         var isSilent: Bool { reports.allSatisfy { $0.failure?.isSilence == true } }
 
         /// True if a peer has heard the given region recently.
         func hears(_ region: String) -> Bool {
-            statuses.contains { status in
-                (status.regions ?? []).contains {
-                    $0.name == region && $0.ageMS.map { $0 <= Preflight.recentlyHeard } ?? false
-                }
-            }
+            statuses.flatMap { $0.regions ?? [] }.contains { $0.name == region && $0.isRecent }
         }
 
         /// Explains why there is no `leader`.
@@ -122,8 +118,7 @@ struct RegionGroup: Sendable {
         func take(_ report: PeerReport) {
             look.reports.append(report)
             guard isEnough || look.reports.count == expected else { return }
-            promise?.succeed(look)
-            promise = nil
+            promise.take()?.succeed(look)
         }
 
         var isOver: Bool { promise == nil }
@@ -149,12 +144,8 @@ struct RegionGroup: Sendable {
             case ErrorKind.outcomeUnknown.name: return .unknown(message)
             default: return .refused(name: error.error.name, message: message)
             }
-        } catch let error as HTTPClientError {
-            let message = "\(target.name) of \(name): \(error)"
-            switch error.conclusion {
-            case .nothingWasSent: return .notSent(message)
-            case .outcomeUnknown: return .unknown(message)
-            }
+        } catch let error as HTTPClientError where error.conclusion == .outcomeUnknown {
+            return .unknown("\(target.name) of \(name): \(error)")
         } catch {
             return .notSent("\(target.name) of \(name): \(error)")
         }

@@ -42,11 +42,6 @@ public struct MemberLines: Sendable {
     /// The region and id of a new peer, if the lines are for its file.
     public var new: (region: String, id: Int)?
 
-    public init(_ members: MembersDocument, new: (region: String, id: Int)? = nil) {
-        self.members = members
-        self.new = new
-    }
-
     /// Formats the lines as JSON if the file's name ends in `.json`, otherwise as YAML.
     public func text(for file: String?) -> String {
         let isJSON = file?.hasSuffix(".json") == true
@@ -94,7 +89,7 @@ public struct OutdatedFile: TreeValue, Hashable, Sendable {
         guard !differences.isEmpty else { return nil }
         file = directory.file
         difference = differences.joined(separator: "; ")
-        lines = MemberLines(group).text(for: directory.file)
+        lines = MemberLines(members: group).text(for: directory.file)
     }
 
     public var document: Tree { ["file": file, "difference": difference, "lines": lines] }

@@ -46,6 +46,9 @@ public final class Inspector: Sendable {
     /// Blocks like `wait(for:)`. The result is empty if the command is stopped.
     public func inspectAndWait() -> Inspection { (try? wait(for: inspect())) ?? Inspection(reports: []) }
 
+    /// Runs one round of status requests and evaluates it. Blocks like `inspectAndWait`.
+    public func clusterView() -> ClusterView { ClusterView(inspectAndWait()) }
+
     /// The operator has stopped the command.
     struct Stopped: Error, CustomStringConvertible {
         var description: String { "stopped waiting" }

@@ -54,8 +54,12 @@ public struct LiveCheck: Hashable, Sendable {
         if let timings, timings.isUrgent {
             add(.warning, nil, timings.text, "write them into every file, and restart the peers one after the other")
         }
-        compareVersions(answers)
-        compareClocks(answers)
+        if let text = versionDifference(answers.map { ($0.id, $0) }, naming: peerNames) {
+            add(.warning, nil, text, "finish the update")
+        }
+        if let clocks = ClockSpread(answers.map { ("peer \($0.id)", $0) }), clocks.apart > Self.maxClockOffset {
+            add(.warning, nil, clocks.text, "synchronize their clocks")
+        }
         compareState(answers, configuration)
         compareMembers(directory)
     }
@@ -101,21 +105,6 @@ public struct LiveCheck: Hashable, Sendable {
         }
     }
 
-    private mutating func compareVersions(_ answers: [PeerAnswer]) {
-        let versions = Dictionary(grouping: answers, by: \.status.peer.version)
-        guard versions.count > 1 else { return }
-        let parts = versions.sorted { $0.key < $1.key }.map { version, peers in
-            "\(peerNames(peers.map(\.id))) \(peers.count == 1 ? "runs" : "run") \(printable(version, limit: 30))"
-        }
-        add(.warning, nil, "versions differ: \(parts.joined(separator: "; "))", "finish the update")
-    }
-
-    private mutating func compareClocks(_ answers: [PeerAnswer]) {
-        guard let clocks = ClockSpread(answers.map { ("peer \($0.id)", $0) }), clocks.apart > Self.maxClockOffset
-        else { return }
-        add(.warning, nil, clocks.text, "synchronize their clocks")
-    }
-
     private mutating func compareState(_ answers: [PeerAnswer], _ configuration: Configuration?) {
         // The peer that has applied the most entries has the latest state.
         guard let configuration,
@@ -156,4 +145,12 @@ struct ClockSpread {
         apart = last.offset - first.offset - first.uncertainty - last.uncertainty
         text = "the clock of \(last.name) is \(span(last.offset - first.offset)) ahead of that of \(first.name)"
     }
+}
+
+/// Says which peers run which version. Returns nil if all run the same.
+func versionDifference<Name>(_ answers: [(Name, PeerAnswer)], naming: ([Name]) -> String) -> String? {
+    let parts = answers.grouped(by: \.1.status.peer.version).sorted { $0.key < $1.key }.map { version, peers in
+        "\(naming(peers.map(\.0))) \(peers.count == 1 ? "runs" : "run") \(printable(version, limit: 30))"
+    }
+    return parts.count > 1 ? "versions differ: \(parts.joined(separator: "; "))" : nil
 }

@@ -74,18 +74,28 @@ public enum PeerFailure: Error, Hashable, Sendable {
     case notListed
 
     /// The name in JSON and TSV output.
-    public var name: String {
+    public var name: String { texts.name }
+    public var message: String { texts.message }
+    /// Describes the peer in the headline.
+    var adjective: String { texts.adjective }
+
+    private var texts: (name: String, adjective: String, message: String) {
         switch self {
-        case .refused: "connection_refused"
-        case .cannotConnect: "cannot_connect"
-        case .noAnswer: "no_answer"
-        case .brokenOff: "broken_off"
-        case .garbage: "garbage"
-        case .httpError: "http_error"
-        case .otherSchemaVersion: "other_schema_version"
-        case .someoneElse: "someone_else"
-        case .cannotBeCalled: "cannot_be_called"
-        case .notListed: "not_listed"
+        case .refused: ("connection_refused", "unreachable", "connection refused")
+        case .cannotConnect(let text): ("cannot_connect", "unreachable", text)
+        case .noAnswer(let limit): ("no_answer", "unreachable", "no answer within \(limit) ms")
+        case .brokenOff: ("broken_off", "unreadable", "the answer broke off; is it http or https?")
+        case .garbage(let what): ("garbage", "unreadable", "not a status: \(what)")
+        case .httpError(let status, let name?, _): ("http_error", "unreadable", "HTTP \(status) \(name)")
+        case .httpError(let status, nil, _): ("http_error", "unreadable", "HTTP \(status)")
+        case .otherSchemaVersion(let number):
+            (
+                "other_schema_version", "unreadable",
+                "it speaks schema version \(number), this tool \(SchemaVersion.current.number)"
+            )
+        case .someoneElse(let region, let id): ("someone_else", "not found", "peer \(id) of \(region) answers there")
+        case .cannotBeCalled(let text): ("cannot_be_called", "not asked", text)
+        case .notListed: ("not_listed", "not asked", "the file does not list it")
         }
     }
 
@@ -105,32 +115,6 @@ public enum PeerFailure: Error, Hashable, Sendable {
         }
     }
 
-    /// Describes the peer in the headline.
-    var adjective: String {
-        switch self {
-        case .refused, .cannotConnect, .noAnswer: "unreachable"
-        case .brokenOff, .garbage, .httpError, .otherSchemaVersion: "unreadable"
-        case .someoneElse: "not found"
-        case .cannotBeCalled, .notListed: "not asked"
-        }
-    }
-
-    public var message: String {
-        switch self {
-        case .refused: "connection refused"
-        case .cannotConnect(let text): text
-        case .noAnswer(let limit): "no answer within \(limit) ms"
-        case .brokenOff: "the answer broke off; is it http or https?"
-        case .garbage(let what): "not a status: \(what)"
-        case .httpError(let status, let name?, _): "HTTP \(status) \(name)"
-        case .httpError(let status, nil, _): "HTTP \(status)"
-        case .otherSchemaVersion(let number):
-            "it speaks schema version \(number), this tool \(SchemaVersion.current.number)"
-        case .someoneElse(let region, let id): "peer \(id) of \(region) answers there"
-        case .cannotBeCalled(let text): text
-        case .notListed: "the file does not list it"
-        }
-    }
 }
 
 extension PeerFailure: CustomStringConvertible {

@@ -1,6 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
-import Vocabulary
 
 /// The problems of a region, by severity: alarms, concerns and notices.
 extension RegionView {

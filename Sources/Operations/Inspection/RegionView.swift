@@ -1,6 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
-import Vocabulary
 
 /// The state of one region, derived from its peers' answers. `RegionHealth.swift` finds the problems in it.
 public struct RegionView: Hashable, Sendable {
@@ -143,9 +142,9 @@ public struct RegionView: Hashable, Sendable {
     /// Finds a peer by its id, `REGION/ID`, address or host. Returns nil unless exactly one peer matches.
     public func peer(named name: PeerName) -> Int? {
         // An id takes precedence over a host of the same name.
-        if let id = peers.compactMap(\.id).first(where: { "\($0)" == name.text }) { return id }
+        if let id = peers.compactMap(\.id).first(where: { "\($0)" == name }) { return id }
         let matches = peers.filter { peer in
-            peer.id.map { name.text == "\(label)/\($0)" || peer.isAt(name.text) } ?? false
+            peer.id.map { name == "\(label)/\($0)" || peer.isAt(name) } ?? false
         }
         return matches.count == 1 ? matches[0].id : nil
     }
@@ -182,10 +181,7 @@ public struct RegionView: Hashable, Sendable {
     /// The most recent report about each other region. Nil if no peer's status has such reports.
     public var heard: [HeardRegion]? {
         guard answers.contains(where: { $0.status.regions != nil }) else { return nil }
-        let all = answers.flatMap { answer in
-            (answer.status.regions ?? []).prefix(ClusterView.maxReported).map { HeardRegion($0, by: answer.id) }
-        }
-        return all.grouped(by: \.name).compactMap { _, reports in
+        return heardEverywhere.grouped(by: \.name).compactMap { _, reports in
             reports.min { $0.age?.value ?? .infinity < $1.age?.value ?? .infinity }
         }
     }
@@ -238,17 +234,13 @@ public struct RegionView: Hashable, Sendable {
 
 /// What one peer last heard from another region.
 public struct HeardRegion: Hashable, Sendable {
-    private let region: StatusDocument.OtherRegion
+    let region: StatusDocument.OtherRegion
     /// The id of the peer that reports this.
     let by: Int
 
-    init(_ region: StatusDocument.OtherRegion, by peer: Int) {
-        self.region = region
-        by = peer
-    }
-
     var name: String { region.name }
     var age: Milliseconds? { region.ageMS }
+    var isRecent: Bool { region.isRecent }
     var report: RegionReportDocument? { region.report }
     var held: BlockReference? { region.held }
     var contacts: [StatusDocument.OtherRegion.Contact]? { region.peers }

@@ -67,7 +67,7 @@ public struct TargetChoice: Hashable, Sendable {
     }
 
     private static func usage(_ message: String) -> CommandError {
-        CommandError(name: "usage", exitCode: 64, description: message, findings: [])
+        CommandError(message, name: "usage", exitCode: 64, findings: [])
     }
 
     private static func read(_ file: String, _ environment: [String: String]) throws(CommandError) -> PeerSource {

@@ -1,6 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
-import Vocabulary
 
 /// Recommended timings for the round trip that the leader measures.
 public struct TimingAdvice: Hashable, Sendable {

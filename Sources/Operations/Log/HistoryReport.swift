@@ -15,10 +15,14 @@ public struct RegionHistory: TreeValue, Hashable, Sendable {
     public var document: Tree { ["name": region, "told_by": peerID, "note": note, "entries": Tree(encoding: entries)] }
 }
 
-extension ActRunner {
+extension Inspector {
+    func history(of peer: PeerView) -> HistoryDocument? {
+        try? document(HistoryDocument.self, "/v1/prodha/history", of: peer.report.target)
+    }
+
     /// - Parameter regionName: nil for all.
     public func histories(region regionName: String?) throws(CommandError) -> [RegionHistory] {
-        let view = ClusterView(inspector.inspectAndWait())
+        let view = clusterView()
         return try view.regions(named: regionName).map { region in
             for peer in region.respondents {
                 guard let history = history(of: peer) else { continue }

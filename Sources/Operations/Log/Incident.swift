@@ -168,20 +168,22 @@ extension RegionView {
     }
 }
 
-extension ActRunner {
-    public func incident(region name: String?, lastSeconds: Int64?) throws(CommandError) -> Incident {
+extension Inspector {
+    public func incident(region name: String?, lastSeconds: Int64?, progress: (String) -> Void) throws(CommandError)
+        -> Incident
+    {
         let since = lastSeconds.map { UTCInstant(unixMilliseconds: UTCInstant.now.unixMilliseconds - $0 * 1000) }
-        let view = ClusterView(inspector.inspectAndWait())
+        let view = clusterView()
         guard let region = view.region(named: name) else { throw view.unknown(name ?? "") }
         var notes: [String] = []
         let events = region.collectEvents(notes: &notes) { target in
             progress("asking \(target.name) for its events")
-            return try inspector.document(EventsDocument.self, "/v1/prodha/events?once=true", of: target)
+            return try document(EventsDocument.self, "/v1/prodha/events?once=true", of: target)
         }
         progress("reading the log")
         var log: [LogEntryDocument] = []
         do {
-            try LogFeed(inspector).read(
+            try readLog(
                 LogRange(limit: Self.incidentEntries), region: name, peer: nil, follows: false,
                 note: { notes.append($0) },
                 body: { log += $0 })

@@ -3,6 +3,8 @@ import API
 
 /// A range of log indices.
 public struct LogRange: Hashable, Sendable {
+    static let pageEntries: UInt64 = 1000
+
     /// Nil selects the newest `limit` entries.
     public var from: UInt64?
     public var to: UInt64?
@@ -16,34 +18,29 @@ public struct LogRange: Hashable, Sendable {
 
     /// The request for one page of this range.
     var pagePath: String {
-        var path = "/v1/prodha/log?limit=\(min(limit ?? .max, LogFeed.pageEntries))"
+        var path = "/v1/prodha/log?limit=\(min(limit ?? .max, LogRange.pageEntries))"
         if let from { path += "&from=\(from)" }
         if let to { path += "&to=\(to)" }
         return path
     }
 }
 
-/// Reads a region's committed log page by page. Any peer can supply it, because committed entries never differ.
-public final class LogFeed: Sendable {
-    public static let pageEntries: UInt64 = 1000
-    private static let pauseMS = 200
+extension Inspector {
+    private static let logPollInterval = Duration.milliseconds(200)
 
-    private let inspector: Inspector
-
-    public init(_ inspector: Inspector) { self.inspector = inspector }
-
+    /// Reads a region's committed log page by page. Any peer can supply it, because committed entries never differ.
     /// - Parameters:
     ///   - peer: nil selects the most up-to-date peer.
     ///   - follows: waits for new entries until the command is stopped, and switches peers if one fails.
     ///   - note: receives remarks for standard error.
-    public func read(
+    public func readLog(
         _ range: LogRange, region: String?, peer: PeerName?, follows: Bool, note: (String) -> Void,
         body: ([LogEntryDocument]) throws -> Void
     ) throws {
         var (source, firstPage): (PeerTarget, LogDocument?) = try choose(region, peer, range)
         var next = range.from
         var remaining = range.from == nil && follows ? nil : range.limit
-        if range.from == nil, let limit = range.limit, limit > Self.pageEntries, let page = firstPage {
+        if range.from == nil, let limit = range.limit, limit > LogRange.pageEntries, let page = firstPage {
             // The first page holds only the newest entries, so start again further back.
             let end = min(range.to ?? .max, page.commitIndex)
             next = max(page.firstIndex, end - min(limit, end) + 1)
@@ -75,21 +72,20 @@ public final class LogFeed: Sendable {
             if let to = range.to, let next, next > to { return }
             if page.entries.isEmpty || (next ?? 0) > page.commitIndex {
                 guard follows else { return }
-                Pause.until(.now + .milliseconds(Self.pauseMS))
+                Pause.until(.now + Self.logPollInterval)
             }
         }
     }
 
     /// Returns the most up-to-date peer that delivers the first page, together with that page.
     private func choose(_ region: String?, _ peer: PeerName?, _ range: LogRange) throws -> (PeerTarget, LogDocument) {
-        let view = ClusterView(inspector.inspectAndWait())
+        let view = clusterView()
         guard let region = view.region(named: region) else { throw view.unknown(region ?? "") }
         var candidates = region.respondents
         if let peer {
             guard let id = region.peer(named: peer), let found = region.peers.first(where: { $0.id == id }) else {
                 throw CommandError(
-                    name: "unknown_peer", exitCode: 64,
-                    description: "there is no peer \(printable(peer.text)) in the region")
+                    "there is no peer \(printable(peer)) in the region", name: "unknown_peer", exitCode: 64)
             }
             guard found.status != nil else { throw unavailable("\(found.name): \(found.failureText)") }
             candidates = [found]
@@ -112,7 +108,7 @@ public final class LogFeed: Sendable {
             do {
                 return try choose(region, peer, LogRange(limit: 1)).0
             } catch let error as CommandError where error.name == "unreachable" {
-                Pause.until(.now + .milliseconds(Self.pauseMS))
+                Pause.until(.now + Self.logPollInterval)
             }
         }
     }
@@ -123,6 +119,6 @@ public final class LogFeed: Sendable {
     }
 
     private func fetch(_ range: LogRange, from target: PeerTarget) throws -> LogDocument {
-        try inspector.document(LogDocument.self, range.pagePath, of: target)
+        try document(LogDocument.self, range.pagePath, of: target)
     }
 }

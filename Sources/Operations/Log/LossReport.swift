@@ -23,18 +23,16 @@ public struct RegionLoss: Hashable, Sendable {
     }
 }
 
-extension ActRunner {
+extension Inspector {
     /// - Parameter regionName: nil for all.
     public func losses(region regionName: String?) throws(CommandError) -> [RegionLoss] {
-        let view = ClusterView(inspector.inspectAndWait())
+        let view = clusterView()
         return try view.regions(named: regionName).map { region in
             var best: (peerID: Int?, document: LossDocument)?
             for peer in region.respondents {
-                let target = peer.report.target
-                guard
-                    let loss = try? inspector.document(
-                        LossDocument.self, "/v1/prodha/loss", of: target, maxBytes: Inspector.maxLossBytes)
-                else { continue }
+                let answer = try? document(
+                    LossDocument.self, "/v1/prodha/loss", of: peer.report.target, maxBytes: Self.maxLossBytes)
+                guard let loss = answer else { continue }
                 // A peer with a shorter log lists fewer blocks.
                 if best.map({ loss.isBetter(than: $0.document) }) ?? true { best = (peer.id, loss) }
                 if loss.forkKnown, !loss.truncated { break }

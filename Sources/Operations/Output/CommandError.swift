@@ -11,38 +11,32 @@ public struct CommandError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The warnings and errors of the configuration file. Only errors of peer discovery have this list.
     public var findings: [Diagnostic]?
 
-    package static func usage(_ message: String) -> Self { Self(name: "usage", exitCode: 64, description: message) }
-    package static func unreachable(_ message: String) -> Self {
-        Self(name: "unreachable", exitCode: 69, description: message)
+    package init(_ message: String, name: String, exitCode: Int32, findings: [Diagnostic]? = nil) {
+        description = message
+        self.name = name
+        self.exitCode = exitCode
+        self.findings = findings
     }
-    static func denied(_ message: String) -> Self { Self(name: "unauthorized", exitCode: 77, description: message) }
-    static func credentials(_ message: String) -> Self { Self(name: "credentials", exitCode: 78, description: message) }
 
-    package static func cannotWrite(_ message: String) -> Self {
-        Self(name: "cannot_write", exitCode: 74, description: message)
-    }
+    package static func usage(_ message: String) -> Self { Self(message, name: "usage", exitCode: 64) }
+    package static func unreachable(_ message: String) -> Self { Self(message, name: "unreachable", exitCode: 69) }
+    package static func cannotWrite(_ message: String) -> Self { Self(message, name: "cannot_write", exitCode: 74) }
+    static func denied(_ message: String) -> Self { Self(message, name: "unauthorized", exitCode: 77) }
+    static func credentials(_ message: String) -> Self { Self(message, name: "credentials", exitCode: 78) }
 
     static func badConfiguration(_ message: String, findings: [Diagnostic]? = nil) -> Self {
-        Self(name: "bad_configuration", exitCode: 78, description: message, findings: findings)
+        Self(message, name: "bad_configuration", exitCode: 78, findings: findings)
     }
 
     static func unknownRegion(_ name: String, known: [String]) -> Self {
         let hint = known.isEmpty ? "" : "; there is \(enumeration(known.map { printable($0) }))"
-        return Self(name: "unknown_region", exitCode: 64, description: "there is no region \(printable(name))\(hint)")
+        return Self("there is no region \(printable(name))\(hint)", name: "unknown_region", exitCode: 64)
     }
 
     public var document: Tree {
-        let error: Tree =
-            findings == nil
-            ? ["name": name, "message": description, "exit_code": exitCode]
-            : ["name": name, "message": description, "exit_code": exitCode, "findings": findings]
+        var error: Tree = ["name": name, "message": description, "exit_code": exitCode]
+        if let findings { error = error.updated(with: ["findings": findings]) }
         return ["schema_version": 1, "error": error]
-    }
-}
-
-extension CommandError {
-    package init(_ message: String, name: String, exitCode: Int32) {
-        self.init(name: name, exitCode: exitCode, description: message)
     }
 
     /// Ends a command without a message, because it is already printed or cannot be.

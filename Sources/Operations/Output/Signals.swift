@@ -10,9 +10,7 @@ public enum Pause {
     public static func until(_ instant: ContinuousClock.Instant) {
         // A signal may end a sleep early.
         while case let rest = instant - .now, rest > .zero, !Invocation.current.isStopped {
-            let (_, attoseconds) = min(rest, pollInterval).components
-            var time = timespec(tv_sec: 0, tv_nsec: Int(attoseconds / 1_000_000_000))
-            _ = nanosleep(&time, nil)
+            usleep(UInt32((min(rest, pollInterval) / .microseconds(1)).rounded(.up)))
         }
     }
 }

@@ -1,7 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
 import FoundationEssentials
-import Vocabulary
 
 /// A JSON or YAML document whose members keep their order. `TreeValue.swift` shows how to build one.
 public indirect enum Tree: Hashable, Sendable {
@@ -22,6 +21,14 @@ public indirect enum Tree: Hashable, Sendable {
 
     public func json(_ layout: JSONLayout = Invocation.current.jsonLayout) -> String { json(layout, margin: "") }
     public func yaml() -> String { (yamlBlock ?? [yamlInline]).joinedLines }
+
+    /// The members of an object.
+    var fields: [Field] { if case .map(let fields) = self { fields } else { [] } }
+
+    /// Appends the members of `other` to this object, replacing those with the same key.
+    func updated(with other: Tree) -> Tree {
+        .map(fields.filter { field in !other.fields.contains { $0.key == field.key } } + other.fields)
+    }
 
     /// Converts an API document, or a part of one, to its wire form, with the members in alphabetical order.
     init(encoding part: some Encodable) {
