@@ -267,6 +267,7 @@ extension CommittedBlock {
         let outcome = try await alice(planned)
         check(fakes, outcome, "in a turn")
         let waits = alice.told.withLockedValue { $0.filter { $0.contains("until after its turn") } }
+        #expect(!waits.contains { $0.contains(" s s") })
         #expect(waits.count == 1 && waits[0].contains("waits 3.0 s") && waits[0].contains("--now"), "\(waits)")
     }
 

@@ -17,6 +17,6 @@ struct TurnWait {
     }
 
     var text: String {
-        "\(region) makes blocks, or is about to: waits \(tenths(Double(milliseconds))) s, until after its turn (--now does not wait)"
+        "\(region) makes blocks, or is about to: waits \(tenths(Double(milliseconds))), until after its turn (--now does not wait)"
     }
 }
