@@ -110,23 +110,7 @@ private struct CommandLineWords {
 
     /// Removes quotes and backslashes and expands a leading `~/`, as the shell would.
     private static func literal(_ word: String, home: String?) -> String {
-        var result = ""
-        var quote: Character?
-        var isEscaped = false
-        for character in word {
-            if isEscaped {
-                result.append(character)
-                isEscaped = false
-            } else if character == "\\", quote != "'" {
-                isEscaped = true
-            } else if character == quote {
-                quote = nil
-            } else if quote == nil, character == "'" || character == "\"" {
-                quote = character
-            } else {
-                result.append(character)
-            }
-        }
+        let result = ShellWords(partOf: word, isOneWord: true).last ?? ""
         guard word.hasPrefix("~/"), let home else { return result }
         return home + result.dropFirst()
     }

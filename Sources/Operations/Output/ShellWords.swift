@@ -1,22 +1,21 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import Operations
-
 /// A line, split into words as shells do it: at blanks that are not within '...' or "...". Outside '...' a backslash
 /// quotes the next character.
-struct ShellWords: Equatable {
+package struct ShellWords: Equatable {
     /// Words that are followed by a blank.
-    var complete: [String] = []
+    package var complete: [String] = []
     /// The word at the end of the line, without its quotes. Nil if there is none.
-    var last: String?
+    package var last: String?
     /// The quote that is open at the end.
-    var openQuote: Character?
+    package var openQuote: Character?
 
     /// Whether the last character was a backslash that quotes the next one.
     private var isEscaped = false
 
     /// Splits a line that may still be incomplete.
-    init(partOf line: some StringProtocol) {
+    /// - Parameter isOneWord: only removes quotes and backslashes, from a word that a shell has already split off.
+    package init(partOf line: some StringProtocol, isOneWord: Bool = false) {
         for character in line {
             if isEscaped {
                 last = (last ?? "") + String(character)
@@ -29,7 +28,7 @@ struct ShellWords: Equatable {
                 openQuote = character
                 // An empty pair of quotes is a word.
                 last = last ?? ""
-            } else if openQuote == nil, character.isWhitespace {
+            } else if openQuote == nil, character.isWhitespace, !isOneWord {
                 if let word = last.take() { complete.append(word) }
             } else {
                 last = (last ?? "") + String(character)
@@ -38,7 +37,7 @@ struct ShellWords: Equatable {
     }
 
     /// Splits a complete line.
-    static func all(of line: some StringProtocol) throws(CommandError) -> [String] {
+    package static func all(of line: some StringProtocol) throws(CommandError) -> [String] {
         let words = ShellWords(partOf: line)
         if let quote = words.openQuote { throw .usage("the quote \(quote) has no end") }
         if words.isEscaped { throw .usage("the line ends with a backslash") }
