@@ -14,7 +14,7 @@ struct Completer {
         /// File names are also accepted.
         var takesFile = false
         /// Describes a value that cannot be listed.
-        var wanted: [Candidate] = []
+        var placeholders: [Candidate] = []
         /// The word is the value of an option.
         var isOptionsValue = false
     }
@@ -50,7 +50,7 @@ struct Completer {
         if let mark = rest.lastIndex(of: "until"), mark > 0 {
             guard mark == rest.count - 1 else { return Offer() }
             var offer = matching(WatchRequest.Condition.words.map { Candidate(word: $0.word, help: $0.help) }, partial)
-            offer.wanted = [Candidate(word: "TEXT", help: "until the output holds this text")]
+            offer.placeholders = [Candidate(word: "TEXT", help: "until the output holds this text")]
             return offer
         }
         var offer = offer(rest, partial: partial)
@@ -96,8 +96,8 @@ struct Completer {
         var offer = Offer()
         if let argument = arguments.first, !partial.hasPrefix("-") {
             offer = values(argument.value, partial, help: argument.help, of: region)
-            if offer.candidates.isEmpty, offer.wanted.isEmpty, !offer.takesFile {
-                offer.wanted = [Candidate(word: argument.name, help: argument.help)]
+            if offer.candidates.isEmpty, offer.placeholders.isEmpty, !offer.takesFile {
+                offer.placeholders = [Candidate(word: argument.name, help: argument.help)]
             }
         }
         // There are many options, so they are offered only after a hyphen or at the start of a word.
@@ -132,11 +132,11 @@ struct Completer {
             candidates = Self.indexSteps.filter { $0 < last }.map { step in
                 Candidate(word: "\(last - step)", help: step == 0 ? "the newest entry" : "\(step) before it")
             }
-        case .file: return Offer(takesFile: true, wanted: [Candidate(word: "FILE", help: help)])
-        case .text: return Offer(wanted: [Candidate(word: "TEXT", help: help)])
+        case .file: return Offer(takesFile: true, placeholders: [Candidate(word: "FILE", help: help)])
+        case .text: return Offer(placeholders: [Candidate(word: "TEXT", help: help)])
         }
         var offer = matching(candidates, partial)
-        if candidates.isEmpty { offer.wanted = [Candidate(word: "VALUE", help: help)] }
+        if candidates.isEmpty { offer.placeholders = [Candidate(word: "VALUE", help: help)] }
         return offer
     }
 
@@ -160,7 +160,7 @@ struct Completer {
     /// - Parameter line: up to the cursor.
     func help(_ line: some StringProtocol, width: Int) -> String {
         let offer = offer(line)
-        let all = offer.wanted + offer.candidates
+        let all = offer.placeholders + offer.candidates
         guard !all.isEmpty else { return "  nothing known can come next\n" }
         let longest = min(28, all.map(\.word.count).max() ?? 0)
         return all.map { candidate in

@@ -37,7 +37,6 @@ final class LineEditor {
         le_prompt(text, isQuestion)
     }
 
-    /// Restores the terminal's settings.
     func restoreTerminal() {
         isEditing = false
         le_rest()

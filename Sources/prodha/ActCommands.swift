@@ -65,7 +65,7 @@ struct ActOptions: ParsableArguments {
     ///   - name: the prefix of the operation id.
     ///   - body: does the work. It can print intermediate text through the closure that it receives.
     func conclude(
-        _ name: String, _ body: (ActRunner, RequestMetadata, _ tell: (String) -> Void) throws -> ActOutcome
+        _ name: String, _ body: (ActRunner, RequestMetadata, _ show: (String) -> Void) throws -> ActOutcome
     ) throws {
         let progress = ProgressLine()
         let invocation = Invocation.current

@@ -98,12 +98,12 @@ struct FailoverCommand: ClientCommand, SessionCommand {
         let runner = FailoverRunner(
             try inspector(), who: ActOptions.whoami(), reason: reason,
             interruptions: { Interruptions.count },
-            tell: { text in
+            progress: { text in
                 if hasBegun { recorder?.progress(text) }
                 if showsProgress { sink.writeError(text + "\n") }
             },
             ask: Invocation.current.ask,
-            begins: {
+            willBegin: {
                 hasBegun = true
                 Interruptions.startCounting()
             })

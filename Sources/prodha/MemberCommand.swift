@@ -128,9 +128,9 @@ struct MemberAddCommand: ActCommand {
 
     func execute() throws {
         let request = try new.request
-        try options.conclude("member-add") { runner, metadata, tell in
+        try options.conclude("member-add") { runner, metadata, show in
             runner.add(request, region: options.region, metadata, waitMS: Int64(new.wait.milliseconds)) {
-                tell(new.instructions($0, file: try? target.source().file))
+                show(new.instructions($0, file: try? target.source().file))
             }
         }
     }
@@ -192,11 +192,11 @@ struct MemberReplaceCommand: ActCommand {
 
     func execute() throws {
         let request = try new.request
-        try options.conclude("member-replace") { runner, metadata, tell in
+        try options.conclude("member-replace") { runner, metadata, show in
             runner.replace(
                 old, with: request, region: options.region, metadata, isNow: now,
                 waitMS: Int64(new.wait.milliseconds)
-            ) { tell(new.instructions($0, file: try? target.source().file)) }
+            ) { show(new.instructions($0, file: try? target.source().file)) }
         }
     }
 }

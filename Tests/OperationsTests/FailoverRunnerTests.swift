@@ -28,7 +28,7 @@ struct Operator: Sendable {
                 let runner = FailoverRunner(
                     fakes.net.inspector(source), who: who, reason: "drill of the test",
                     interruptions: interruptions,
-                    tell: { line in told.withLockedValue { $0.append(line) } },
+                    progress: { line in told.withLockedValue { $0.append(line) } },
                     ask: typed == nil ? nil : { _ in answers.isEmpty ? nil : answers.removeFirst() })
                 runner.limits = .init(lookMS: 2_000, answerMS: 60)
                 runner.timing = Timing(now: { time }, pause: { time += 5 * $0 })

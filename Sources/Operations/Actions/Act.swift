@@ -15,7 +15,6 @@ public enum Act: Hashable, Sendable {
     /// - Parameter isForced: proceeds even if the remaining reachable peers are not a quorum.
     case removeMember(PeerName, isForced: Bool = false)
 
-    /// The name of the command.
     public var name: String {
         switch self {
         case .pause: "pause"
@@ -32,7 +31,6 @@ public enum Act: Hashable, Sendable {
 /// A peer as the operator names it: by id, by `region/id`, or by address.
 public typealias PeerName = String
 
-/// The result of an act.
 public struct ActOutcome: Hashable, Sendable {
     public var kind: OutcomeKind
     /// The error's name; nil when all is well.

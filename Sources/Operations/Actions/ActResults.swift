@@ -121,13 +121,15 @@ extension ActRunner {
                 let entry = history.entries.last(where: { $0.act?.operation == run.metadata.operation })
             else { continue }
             let facts: Tree = ["index": entry.index, "epoch": entry.epoch]
-            let words = "its answer was lost, and the history has it as entry \(entry.index)"
+            let evidence = "its answer was lost, and the history has it as entry \(entry.index)"
             switch entry.result {
             case .done:
-                return run.end(.done, "it was done: \(words)\(entry.outcome.map { "; \(printable($0))" } ?? "")", facts)
+                return run.end(
+                    .done, "it was done: \(evidence)\(entry.outcome.map { "; \(printable($0))" } ?? "")", facts)
             case .failed:
                 return run.end(
-                    .failed, reason: "transfer_failed", "\(words): \(printable(entry.outcome ?? "it failed"))", facts)
+                    .failed, reason: "transfer_failed", "\(evidence): \(printable(entry.outcome ?? "it failed"))", facts
+                )
             default: return .again
             }
         }

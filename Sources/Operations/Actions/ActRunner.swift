@@ -43,7 +43,7 @@ public final class ActRunner: Sendable {
     ) -> ActOutcome {
         var run = Run(
             act: act, metadata: metadata, deadline: clock.now + .milliseconds(patienceMS),
-            isConfirmed: ask == nil || isConfirmed, isNow: isNow, waits: isNow ? TurnWait.most : 0)
+            isConfirmed: ask == nil || isConfirmed, isNow: isNow, waits: isNow ? TurnWait.maxWaits : 0)
         progress("asking the peers who leads")
         while true {
             let view = inspector.clusterView()
@@ -84,7 +84,7 @@ public final class ActRunner: Sendable {
         var activeRegion: String?
         /// The warning that a different region is the active one.
         var remark: String?
-        /// The region when the act was first sent.
+        /// The region's state when the act was first sent.
         var before: RegionView?
 
         func end(_ kind: OutcomeKind, reason: String? = nil, _ message: String, _ facts: Tree = [:]) -> Step {
@@ -187,7 +187,7 @@ public final class ActRunner: Sendable {
         case .maintenance(let peer, isOn: true) where region.peer(named: peer) == leader: break
         case .maintenance, .pause, .resume, .confirm, .addMember, .removeMember: return false
         }
-        guard !run.mayBeApplied, run.waits < TurnWait.most, let wait = TurnWait(region) else { return false }
+        guard !run.mayBeApplied, run.waits < TurnWait.maxWaits, let wait = TurnWait(region) else { return false }
         run.waits += 1
         progress(wait.text)
         Pause.until(clock.now + .milliseconds(wait.milliseconds))

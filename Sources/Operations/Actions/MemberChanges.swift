@@ -1,6 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
-import Configuration
 
 // Adds, removes and replaces members. A new member gets its vote only after it has caught up, so these commands wait
 // longer than others. They can be repeated, and then skip what is already done.
@@ -8,16 +7,15 @@ import Configuration
 extension ActRunner {
     /// How long to wait for a new member to get its vote.
     public static let joiningMS: Int64 = 300_000
-    /// The polling interval.
-    private static let lookMS = 500
+    private static let pollIntervalMS = 500
     /// How many polls in a row may miss the member. A new leader may not have applied the latest change yet.
-    private static let mostUnknown = 6
+    private static let maxMissingPolls = 6
 
     /// Adds a peer and waits until it has its vote. After a timeout, the peer remains a member.
-    /// - Parameter tell: is called once the group knows the new peer, with the lines for its configuration file.
+    /// - Parameter show: is called once the group knows the new peer, with the lines for its configuration file.
     public func add(
         _ member: MemberAddRequest, replacing old: PeerName? = nil, region: String?, _ metadata: RequestMetadata,
-        waitMS: Int64 = joiningMS, tell: (MemberLines) -> Void = { _ in }
+        waitMS: Int64 = joiningMS, show: (MemberLines) -> Void = { _ in }
     ) -> ActOutcome {
         var outcome = carryOut(.addMember(member, replacing: old), region: region, metadata)
         guard outcome.kind.exitCode == 0 else { return outcome }
@@ -40,11 +38,11 @@ extension ActRunner {
                     outcome.hasVote = true
                     return outcome
                 case false?:
-                    if !hasShownLines { tell(MemberLines(members: members, new: (region.label, member.id))) }
+                    if !hasShownLines { show(MemberLines(members: members, new: (region.label, member.id))) }
                     hasShownLines = true
                     text = status.progress(ofLearner: member.id)
                     unknown = 0
-                case nil where unknown < Self.mostUnknown: unknown += 1
+                case nil where unknown < Self.maxMissingPolls: unknown += 1
                 case nil:
                     outcome.kind = .failed
                     outcome.reason = "member_removed"
@@ -62,16 +60,16 @@ extension ActRunner {
                 return outcome
             }
             progress("waiting: \(text)")
-            Pause.until(min(deadline, clock.now + .milliseconds(Self.lookMS)))
+            Pause.until(min(deadline, clock.now + .milliseconds(Self.pollIntervalMS)))
         }
     }
 
     /// Adds a peer, waits for its vote, and only then removes another one.
     public func replace(
         _ old: PeerName, with new: MemberAddRequest, region: String?, _ metadata: RequestMetadata, isNow: Bool,
-        waitMS: Int64 = joiningMS, tell: (MemberLines) -> Void = { _ in }
+        waitMS: Int64 = joiningMS, show: (MemberLines) -> Void = { _ in }
     ) -> ActOutcome {
-        var added = add(new, replacing: old, region: region, metadata, waitMS: waitMS, tell: tell)
+        var added = add(new, replacing: old, region: region, metadata, waitMS: waitMS, show: show)
         guard added.kind.exitCode == 0 else { return added }
         guard added.hasVote else {
             added.kind = .failed
@@ -124,7 +122,7 @@ extension ActRunner {
                 .refused, reason: ErrorKind.memberRefused.name,
                 "a group has at least \(Self.fewestVoters) peers with a vote: add another one first; nothing was done")
         }
-        guard run.handOvers < TurnWait.most else {
+        guard run.handOvers < TurnWait.maxWaits else {
             return run.end(
                 .refused, reason: ErrorKind.memberRefused.name,
                 "leadership returned to the peer that is to be removed: keep it from leading, with prodha maintenance on"

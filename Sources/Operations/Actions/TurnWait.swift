@@ -4,7 +4,7 @@ import API
 /// On a chain with several producers, a planned change waits until the region's producer has finished its turn.
 struct TurnWait {
     /// How often a command waits, since it may miss the gap between two turns.
-    static let most = 3
+    static let maxWaits = 3
 
     let milliseconds: Int64
     private let region: String

@@ -20,7 +20,7 @@ public struct BundleCollector: Sendable {
     private let limits: SupportBundle.Limits
     private let progress: @Sendable (String) -> Void
 
-    /// - Parameter logEntries: from each peer.
+    /// - Parameter logEntries: the number of entries to fetch from each peer.
     public init(
         _ inspector: Inspector, logEntries: Int = defaultLogEntries, toolVersion: String,
         limits: SupportBundle.Limits = .usual, progress: @escaping @Sendable (String) -> Void = { _ in }

@@ -18,7 +18,7 @@ public struct SupportBundle: Sendable {
         var sha256: String? { bytes.map { Hex.encode(Array(SHA256.hash(data: $0))) } }
     }
 
-    /// In bytes.
+    /// Size limits in bytes.
     public struct Limits: Hashable, Sendable {
         /// For one file.
         public var part: Int
@@ -34,7 +34,6 @@ public struct SupportBundle: Sendable {
     public let folder: String
     public let made: UTCInstant
     public let toolVersion: String
-    /// In the order in which they were added.
     public private(set) var items: [Item] = []
     private let scrubber: Scrubber
     private let limits: Limits

@@ -3,7 +3,6 @@ import API
 
 /// The result of `prodha failover`. This file also renders it, and the plan, as text, JSON and TSV.
 public struct FailoverOutcome: Hashable, Sendable {
-    /// One step that was taken.
     public struct FinishedStep: Hashable, Sendable {
         public var step: String
         /// Empty for a step that only waits.

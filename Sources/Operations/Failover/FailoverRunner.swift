@@ -12,28 +12,28 @@ public final class FailoverRunner {
     let who: String
     let reason: String?
     let interruptions: () -> Int
-    let tell: (String) -> Void
+    let progress: (String) -> Void
     private let ask: ((String) -> String?)?
-    let begins: () -> Void
+    let willBegin: () -> Void
     /// Tests replace these two.
     var timing = Timing.real
     var limits = RegionGroup.Limits()
 
-    /// - Parameter interruptions: how often the operator has pressed ^C since `begins` was called.
-    /// - Parameter tell: receives the plan and the progress, line by line.
+    /// - Parameter interruptions: how often the operator has pressed ^C since `willBegin` was called.
+    /// - Parameter progress: receives the plan and the progress, line by line.
     /// - Parameter ask: asks the operator a question. Nil without a terminal.
-    /// - Parameter begins: is called before the first request.
+    /// - Parameter willBegin: is called before the first request.
     public init(
         _ inspector: Inspector, who: String, reason: String?, interruptions: @escaping () -> Int,
-        tell: @escaping (String) -> Void, ask: ((String) -> String?)?, begins: @escaping () -> Void = {}
+        progress: @escaping (String) -> Void, ask: ((String) -> String?)?, willBegin: @escaping () -> Void = {}
     ) {
         self.inspector = inspector
         self.who = who
         self.reason = reason
         self.interruptions = interruptions
-        self.tell = tell
+        self.progress = progress
         self.ask = ask
-        self.begins = begins
+        self.willBegin = willBegin
     }
 
     func newID() -> String { "failover-\(String(UInt64.random(in: .min ... .max), radix: 36))" }
@@ -103,10 +103,10 @@ public final class FailoverRunner {
             return outcome
         }
         if request.isDryRun { return outcome }
-        for line in (outcome.plan?.text(width: 100) ?? "").split(separator: "\n") { tell(String(line)) }
-        for line in outcome.findings.flatMap(\.lines) { tell(line) }
+        for line in (outcome.plan?.text(width: 100) ?? "").split(separator: "\n") { progress(String(line)) }
+        for line in outcome.findings.flatMap(\.lines) { progress(line) }
         if let objection = confirm(request, region) { return objection }
-        begins()
+        willBegin()
         if request.purpose != .forced, !request.isNow, let from = preflight.from?.label { waitForTurn(of: from) }
         let job = SwitchJob(record: preflight.record(id: newID()), regions: view.regions, givenUp: preflight.givenUp)
         var ended = request.purpose == .forced ? force(job, to: to) : carryOut(job)
@@ -117,12 +117,12 @@ public final class FailoverRunner {
 
     /// Waits until the region's producer has finished its turn. ^C ends the wait, and the switch then rolls back.
     func waitForTurn(of region: String?) {
-        for _ in 0..<TurnWait.most {
+        for _ in 0..<TurnWait.maxWaits {
             let view = inspector.clusterView()
             guard interruptions() == 0, let region = view.region(named: region), let wait = TurnWait(region) else {
                 return
             }
-            tell(wait.text)
+            progress(wait.text)
             let end = timing.now() + wait.milliseconds
             while timing.now() < end, interruptions() == 0 { timing.pause(min(50, end - timing.now())) }
         }
@@ -169,8 +169,8 @@ public final class FailoverRunner {
                 "\(document.text) concerns \(printable(unknown)), which is not known here; give --config with a file "
                     + "that lists it")
         }
-        begins()
-        tell("\(document.text): \(goal == .forward ? "going on with it" : "undoing it")")
+        willBegin()
+        progress("\(document.text): \(goal == .forward ? "going on with it" : "undoing it")")
         return carryOut(SwitchJob(record: record, regions: view.regions, goal: goal, isSeen: true))
     }
 
@@ -207,7 +207,7 @@ public final class FailoverRunner {
     private func switchBack(_ there: FailoverOutcome) -> FailoverOutcome {
         guard let old = there.plan?.from else { return there }
         let deadline = timing.now() + Self.readyMS
-        tell("the way back: waiting until \(old) is ready")
+        progress("the way back: waiting until \(old) is ready")
         while true {
             let view = inspector.clusterView()
             if interruptions() > 0 {

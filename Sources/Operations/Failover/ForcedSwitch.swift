@@ -115,7 +115,7 @@ extension FailoverRunner {
         for (head, peer) in new.held(of: old.label).prefix(ClusterView.maxReported) where head.blockNum > own {
             guard let target = new.target(of: peer) else { continue }
             if let found = group(new).block(head, from: [target]) { return found }
-            tell("\(target.name) of \(new.label) no longer gives block \(head.blockNum)")
+            progress("\(target.name) of \(new.label) no longer gives block \(head.blockNum)")
         }
         return nil
     }

@@ -50,9 +50,9 @@ extension FailoverRunner {
         }
         let plan = "Leadership of \(group.label) goes to \(name), without a loss and without a gap."
         if request.isDryRun { return ended(.wouldBegin, "\(plan) This would begin; so far nothing was done.") }
-        tell(plan)
+        progress(plan)
         if let objection = confirm(request, site.name) { return objection }
-        begins()
+        willBegin()
         let metadata = metadata(newID())
         if !request.isNow { waitForTurn(of: group.name) }
         let outcome = ActRunner(inspector).carryOut(

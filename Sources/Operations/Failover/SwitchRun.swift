@@ -170,11 +170,11 @@ final class SwitchRun {
 
     private func report(_ step: Step, _ text: String) {
         let timeOfDay = UTCInstant.now.description.dropFirst(11)
-        runner.tell("\(timeOfDay) \(step.rawValue): \(text)")
+        runner.progress("\(timeOfDay) \(step.rawValue): \(text)")
     }
 
     private func note(_ text: String) {
-        if text != lastNote { runner.tell("  \(text)") }
+        if text != lastNote { runner.progress("  \(text)") }
         lastNote = text
     }
 

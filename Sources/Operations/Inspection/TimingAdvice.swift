@@ -3,7 +3,7 @@ import API
 
 /// Recommended timings for the round trip that the leader measures.
 public struct TimingAdvice: Hashable, Sendable {
-    /// From the leader to a quorum.
+    /// The round trip from the leader to a quorum.
     public var roundTrip: Milliseconds
     public var leadershipExpiry: Milliseconds
     public var electionLower: Milliseconds

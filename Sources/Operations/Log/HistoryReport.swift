@@ -20,7 +20,7 @@ extension Inspector {
         try? document(HistoryDocument.self, "/v1/prodha/history", of: peer.report.target)
     }
 
-    /// - Parameter regionName: nil for all.
+    /// - Parameter regionName: nil selects all regions.
     public func histories(region regionName: String?) throws(CommandError) -> [RegionHistory] {
         let view = clusterView()
         return try view.regions(named: regionName).map { region in

@@ -24,7 +24,7 @@ public struct RegionLoss: Hashable, Sendable {
 }
 
 extension Inspector {
-    /// - Parameter regionName: nil for all.
+    /// - Parameter regionName: nil selects all regions.
     public func losses(region regionName: String?) throws(CommandError) -> [RegionLoss] {
         let view = clusterView()
         return try view.regions(named: regionName).map { region in
