@@ -335,7 +335,6 @@ public final class ConsoleLoop {
         try? StandardOutput.write(text)
         session.transcript?.note(.output, text)
     }
-
 }
 
 /// A pipe that wakes the loop, and never blocks.

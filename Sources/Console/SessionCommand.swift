@@ -35,5 +35,4 @@ public enum Confirmation: Hashable, Sendable {
     case question(ActQuestion)
     /// A switch between regions. It continues when the session ends.
     case `switch`(FailoverRequest)
-
 }

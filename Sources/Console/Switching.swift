@@ -219,5 +219,4 @@ enum SwitchProcess {
         let result = waitid(P_PID, id_t(process), &information, WEXITED | WNOHANG | WNOWAIT)
         return result != 0 || information._sifields._sigchld.si_pid == process
     }
-
 }

@@ -175,5 +175,4 @@ struct ValidateCommand: Command, SessionCommand {
         let regions = checks.map { $0.document.json(.oneLine) }.joined(separator: ", ")
         try print("{\"schema_version\": 1, \"files\": \(list), \"live\": [\(regions)]}")
     }
-
 }

@@ -4,6 +4,8 @@ import API
 
 /// Whether a standby region could take over now.
 public struct Readiness: Hashable, Sendable {
+    /// Forced while the active region is unreachable, and otherwise planned.
+    let kind: SwitchKind
     public let isReady: Bool
     /// "ready, last drill 12 days ago: 0.8 s", "not ready: west: peer 5's chain is 1,200 blocks behind".
     public let text: String
@@ -13,7 +15,7 @@ public struct Readiness: Hashable, Sendable {
         guard let name = region.name, region.standing == .standby, region.up > 0 else { return nil }
         let others = regions.filter { $0.name != name }
         guard others.contains(where: { $0.isActive != false }) else { return nil }
-        let kind: SwitchKind = others.contains { $0.isActive == true } ? .planned : .forced
+        kind = others.contains { $0.isActive == true } ? .planned : .forced
         let obstacles = Preflight(regions, to: name, kind: kind).refusals.map(\.what)
         let ready = kind == .forced ? "ready for a forced switch" : "ready"
         isReady = obstacles.isEmpty

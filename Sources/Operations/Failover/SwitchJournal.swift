@@ -95,7 +95,6 @@ public enum SwitchJournal {
             }
             return lines
         }
-
     }
 
     /// Lists the journals in a folder, newest first, and deletes those beyond `maxJournals`.

@@ -114,7 +114,6 @@ public enum PeerFailure: Error, Hashable, Sendable {
         case .brokenOff, .garbage, .httpError, .otherSchemaVersion, .someoneElse, .cannotBeCalled: false
         }
     }
-
 }
 
 extension PeerFailure: CustomStringConvertible {

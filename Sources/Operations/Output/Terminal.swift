@@ -43,7 +43,7 @@ public struct Terminal: Hashable, Sendable {
     }
 
     public var kind: Kind
-    private let descriptor: Int32
+    var descriptor = STDOUT_FILENO
 
     public static func of(_ descriptor: Int32, environment: [String: String]) -> Terminal {
         guard isatty(descriptor) == 1 else { return Terminal(kind: .none, descriptor: descriptor) }
