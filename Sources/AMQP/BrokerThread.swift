@@ -1,9 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import CRabbitMQ
-import Configuration
 import Glibc
 import Logging
-import NIOCore
 import Queue
 
 /// A thread of a session. It connects, and then alternately reads from the broker and carries out the event loop's

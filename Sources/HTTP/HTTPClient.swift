@@ -1,6 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import NIOCore
-import NIOHTTP1
 import NIOPosix
 
 /// TLS for `HTTPClient`. The caller supplies it, so that this module does not depend on a TLS library.

@@ -1,7 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import Glibc
-import NIOCore
-import NIOHTTP1
 
 /// The names by which clients may address a server. A web page can point a host name of its own at this server's
 /// address and then read its responses ("DNS rebinding"), but its requests contain that host name. Addresses are always

@@ -2,10 +2,8 @@
 
 import Configuration
 import Glibc
-import NIOCore
 import ProducerHA
 import Raft
-import Transport
 
 // The members of the group: those of the configuration file until they change, then those of the log.
 

@@ -1,6 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import Antelope
 import Raft
 
 /// One peer: the consensus core, the replicated state, and the callers that wait for it. A value without I/O; the

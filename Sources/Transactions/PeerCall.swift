@@ -1,7 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import Antelope
-
 /// A call from one peer to another over their link. The first byte is the kind and must never change its meaning.
 public enum PeerCall: Hashable, Sendable {
     /// A transaction for the other peer's nodeos, if that produces for the group. One byte for the kind of call, then

@@ -1,7 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
-import DequeModule
 import Raft
 
 /// Decides from committed blocks which waiting transactions are committed, rejected or expired.

@@ -1,7 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import NIOCore
-import Raft
 
 // A frame: u32 length of the body, u8 type, body. All integers are little endian.
 

@@ -7,7 +7,6 @@
 // Read in this order: LinkSettings, Greeting, Frame, WireFormat, CallParts, Calls, PeerLinks, Dialing, Connection,
 // ConnectionEvents, PeerCertificate.
 import Configuration
-import NIOCore
 import Raft
 
 /// Region, members and quorum are the same on all peers of a group.

@@ -1,8 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import NIOCore
-import Raft
-
 /// The state and history of the link to one peer, for status and metrics.
 public struct LinkStatus: Hashable, Sendable {
     /// In milliseconds since 1970; nil without a link.

@@ -1,7 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import Antelope
-
 /// The address and login of a message broker: `amqp://user:password@host:port/vhost`.
 public struct BrokerAddress: Hashable, Sendable, CustomStringConvertible {
     public var isTLS = false

@@ -4,7 +4,6 @@ import Antelope
 import HTTP
 import Keys
 import NIOCore
-import NIOHTTP1
 
 /// A block of the group that nodeos is to receive.
 public struct FeedBlock: Hashable, Sendable {

@@ -3,7 +3,6 @@ import API
 import Antelope
 import HTTP
 import NIOCore
-import Vocabulary
 
 /// A block that `BlockProducer` has built.
 struct MadeBlock: Hashable, Sendable {

@@ -15,7 +15,6 @@ import HTTP
 import NIOCore
 import NIOPosix
 import Operations
-import Vocabulary
 
 public actor Demo {
     private static let pollInterval = Duration.milliseconds(20)

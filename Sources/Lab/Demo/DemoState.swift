@@ -2,7 +2,6 @@
 import API
 import Glibc
 import Operations
-import Vocabulary
 
 /// The observed state of the demonstration. Events update it; the script, the screen and the summary read it. All times
 /// are relative to the start.

@@ -4,7 +4,6 @@ import Antelope
 import Gate
 import HTTP
 import NIOCore
-import NIOHTTP1
 
 /// Calls to the HTTP API of one peer.
 struct PeerAPI: Sendable {

@@ -3,7 +3,6 @@
 import API
 import Configuration
 import HTTP
-import Logging
 import NIOCore
 import Raft
 import Transport

@@ -2,7 +2,6 @@
 
 import HTTP
 import NIOCore
-import NIOHTTP1
 
 /// Proxies nodeos's read-only API, so that a wallet or client library needs one address for reads and transactions.
 ///

@@ -3,7 +3,6 @@
 import API
 import Configuration
 import HTTP
-import NIOCore
 import ProducerHA
 import Raft
 import Transport

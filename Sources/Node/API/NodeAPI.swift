@@ -3,10 +3,8 @@
 import API
 import Glibc
 import HTTP
-import NIOCore
 import NIOHTTP1
 import ProducerHA
-import Raft
 import Storage
 import Transactions
 

@@ -1,7 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import API
-import Raft
 import Storage
 
 /// Reads the log of a stopped peer. It works on a copy of the data, so not even crash recovery changes the original.

@@ -3,9 +3,7 @@
 import API
 import Antelope
 import HTTP
-import NIOCore
 import NIOHTTP1
-import Raft
 import Transactions
 
 // The routes for transactions and the message queue. Responses have nodeos's format, so that existing clients work.

@@ -1,7 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import ProducerHA
-import Raft
 
 extension Node {
     /// Every metric that a peer serves. A test compares this table with Documentation/reference.md. As is usual for

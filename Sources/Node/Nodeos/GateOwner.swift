@@ -3,7 +3,6 @@
 import Antelope
 import Gate
 import ProducerHA
-import Raft
 
 // Supplies the facts on which the signature gate and the p2p gate decide. All of them come from memory.
 

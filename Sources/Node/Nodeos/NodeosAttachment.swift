@@ -2,11 +2,9 @@
 
 import API
 import Antelope
-import Configuration
 import Gate
 import HTTP
 import Keys
-import Logging
 import NIOCore
 import ProducerHA
 import Raft

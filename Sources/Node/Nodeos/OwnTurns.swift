@@ -1,8 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
-import Gate
-import NIOCore
 import Raft
 
 /// When the guarded producers make blocks, on a chain with several producers. Planned hand-overs happen between their

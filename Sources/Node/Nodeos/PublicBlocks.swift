@@ -2,7 +2,6 @@
 
 import Antelope
 import Gate
-import NIOCore
 
 /// Blocks that are known to be part of the chain, whichever region made them: they arrived while another region
 /// produced, or are ancestors of such a block or of the group's head. The log lacks other regions' blocks. As long as

@@ -1,6 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import Gate
 import NIOCore
 
 /// Checks whether finalizers' votes still arrive while there are blocks to vote for. Without votes, a Spring nodeos

@@ -2,7 +2,6 @@
 
 import Configuration
 import ProducerHA
-import Raft
 
 // Lets the region follow `is_active_raft_cluster` in the configuration files. `FileFlags` has the rules.
 

@@ -1,10 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import API
-import Antelope
 import NIOCore
 import ProducerHA
-import Raft
 import Transactions
 
 extension Node {

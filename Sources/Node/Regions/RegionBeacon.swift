@@ -4,9 +4,7 @@ import API
 import Antelope
 import Configuration
 import HTTP
-import Logging
 import NIOCore
-import NIOHTTP1
 import NIOSSL
 import ProducerHA
 import Raft

@@ -8,7 +8,6 @@ import Gate
 import NIOCore
 import Queue
 import Raft
-import Transactions
 
 /// Consumes the message queue while this peer may produce, with one broker session after the other. `OrderedQueue`
 /// decides what happens to the messages. Runs on the node's event loop.

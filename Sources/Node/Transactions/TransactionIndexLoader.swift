@@ -1,9 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import NIOCore
 import ProducerHA
 import Raft
-import Transactions
 
 /// Fills the index of committed transactions from the log when the peer starts.
 extension TransactionService {

@@ -1,8 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
 import HTTP
-import NIOCore
-import NIOHTTP1
 
 /// Finds the leader of a group and sends it an act. It blocks the calling thread.
 ///

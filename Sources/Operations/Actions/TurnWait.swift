@@ -1,5 +1,4 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
-import API
 
 /// On a chain with several producers, a planned change waits until the region's producer has finished its turn.
 struct TurnWait {

@@ -1,6 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
-import HTTP
 import NIOCore
 
 /// Collects the files of `prodha bundle`. It asks all peers for their status, and then those that answered for

@@ -3,7 +3,6 @@ import API
 import Failover
 import HTTP
 import NIOCore
-import NIOHTTP1
 
 /// The client with which a switch talks to one region's peers. It finds the leader again in every round, and does not
 /// wait for silent peers once a quorum has answered. It blocks the calling thread.

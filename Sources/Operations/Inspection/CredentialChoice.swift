@@ -3,7 +3,6 @@
 import FoundationEssentials
 import HTTP
 import NIOConcurrencyHelpers
-import NIOCore
 
 // The fuzzers build this module without TLS; they make no calls.
 #if canImport(NIOSSL)

@@ -5,7 +5,6 @@
 // answers, and `Report` formats the result.
 
 import API
-import Configuration
 import FoundationEssentials
 import HTTP
 import NIOConcurrencyHelpers
