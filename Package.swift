@@ -18,6 +18,7 @@ func product(_ name: String, _ package: String) -> Target.Dependency { .product(
 
 // The layers, bottom to top. A layer depends on layers above it in this list only; Tests/LayersTests checks that.
 let layers: [Target] = [
+    .target(name: "POSIX"),
     .target(name: "Vocabulary"),
     .target(name: "API", dependencies: ["Vocabulary"]),
     .target(name: "Raft", dependencies: [product("DequeModule", "swift-collections")]),
@@ -30,7 +31,7 @@ let layers: [Target] = [
     .systemLibrary(name: "CSQLite", providers: [.apt(["libsqlite3-dev"])]),
     .target(
         name: "Storage",
-        dependencies: ["CSQLite", "ProducerHA", "Raft", product("NIOConcurrencyHelpers", "swift-nio")]),
+        dependencies: ["CSQLite", "POSIX", "ProducerHA", "Raft", product("NIOConcurrencyHelpers", "swift-nio")]),
     .target(
         name: "Transport",
         dependencies: [
@@ -68,16 +69,16 @@ let layers: [Target] = [
     .target(
         name: "AMQP",
         dependencies: [
-            "CRabbitMQ", "Configuration", "Queue", product("Logging", "swift-log"),
+            "CRabbitMQ", "Configuration", "POSIX", "Queue", product("Logging", "swift-log"),
             product("NIOConcurrencyHelpers", "swift-nio"),
             product("NIOCore", "swift-nio"),
         ]),
     .target(
         name: "Node",
         dependencies: [
-            "AMQP", "API", "Antelope", "Configuration", "Gate", "HTTP", "Keys", "ProducerHA", "Queue",
-            "Raft", "Storage", "Transactions", "Transport", "Vocabulary",
-            product("DequeModule", "swift-collections"), product("Logging", "swift-log"),
+            "AMQP", "API", "Antelope", "Configuration", "Gate", "HTTP", "Keys", "POSIX", "ProducerHA", "Queue", "Raft",
+            "Storage", "Transactions", "Transport", "Vocabulary", product("DequeModule", "swift-collections"),
+            product("Logging", "swift-log"),
             product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"), product("NIOSSL", "swift-nio-ssl"),
             product("NIOConcurrencyHelpers", "swift-nio"),
         ]),
@@ -85,14 +86,15 @@ let layers: [Target] = [
     .target(
         name: "Operations",
         dependencies: [
-            "API", "CZlib", "Configuration", "Failover", "HTTP", "Vocabulary", product("Crypto", "swift-crypto"),
+            "API", "CZlib", "Configuration", "Failover", "HTTP", "POSIX", "Vocabulary",
+            product("Crypto", "swift-crypto"),
             product("NIOConcurrencyHelpers", "swift-nio"), product("NIOCore", "swift-nio"),
             product("NIOPosix", "swift-nio"), product("NIOHTTP1", "swift-nio"), product("NIOSSL", "swift-nio-ssl"),
         ]),
     .target(
         name: "Lab",
         dependencies: [
-            "API", "Antelope", "Gate", "HTTP", "Keys", "Operations", "Vocabulary",
+            "API", "Antelope", "Gate", "HTTP", "Keys", "Operations", "POSIX", "Vocabulary",
             product("ArgumentParser", "swift-argument-parser"), product("NIOConcurrencyHelpers", "swift-nio"),
             product("NIOCore", "swift-nio"), product("NIOHTTP1", "swift-nio"), product("NIOPosix", "swift-nio"),
         ],
@@ -104,7 +106,8 @@ let layers: [Target] = [
     .target(
         name: "Console",
         dependencies: [
-            "API", "CLineEditor", "Operations", "Vocabulary", product("ArgumentParser", "swift-argument-parser"),
+            "API", "CLineEditor", "Operations", "POSIX", "Vocabulary",
+            product("ArgumentParser", "swift-argument-parser"),
             product("NIOConcurrencyHelpers", "swift-nio"),
             product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"),
         ]),

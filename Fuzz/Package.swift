@@ -25,6 +25,7 @@ func layer(_ name: String, _ dependencies: [Target.Dependency], without: [String
 let package = Package(
     name: "prodha-fuzz",
     targets: [
+        layer("POSIX", []),
         layer("Vocabulary", []),
         layer("Raft", []),
         layer("Antelope", ["Vocabulary"]),
@@ -47,7 +48,7 @@ let package = Package(
         layer("Queue", ["Antelope", "Keys", "Raft", "Transactions", "Vocabulary"]),
         layer("API", ["Vocabulary"]),
         layer("Failover", ["API", "Vocabulary"]),
-        layer("Operations", ["Vocabulary", "API", "CZlib", "Configuration", "Failover", "HTTP"]),
+        layer("Operations", ["API", "CZlib", "Configuration", "Failover", "HTTP", "POSIX", "Vocabulary"]),
         .executableTarget(
             name: "fuzz",
             dependencies: [

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import Logging
 import NIOCore
+import POSIX
 
 /// A session with an AMQP 0-9-1 broker: one connection with an exclusive consumer of one queue and, after the first
 /// reply, another connection for replies. It connects when it is created, and lives until it reports `.closed`. Use it

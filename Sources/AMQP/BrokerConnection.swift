@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import CRabbitMQ
-import Glibc
 import NIOCore
+import POSIX
 
 /// A connection to a broker through librabbitmq. Used by one thread.
 ///
@@ -75,7 +75,7 @@ final class BrokerConnection {
         let status = amqp_socket_open_noblock(socket, host, Int32(settings.address.endpoint.port), &time)
         guard status == AMQP_STATUS_OK.rawValue else { throw .cannotConnect(whyNotConnected(status)) }
         guard link.adopt(amqp_get_sockfd(state)) else {
-            throw .cannotConnect("no file descriptor is left: \(String(cString: strerror(errno)))")
+            throw .cannotConnect("no file descriptor is left: \(errorText())")
         }
     }
 

@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import CRabbitMQ
-import Glibc
 import Logging
+import POSIX
 import Queue
 
 /// A thread of a session. It connects, and then alternately reads from the broker and carries out the event loop's
@@ -34,28 +34,11 @@ struct BrokerThread: Sendable {
 
     func start() {
         func fail(_ code: Int32) {
-            let reason = "no thread or no file descriptor is left: \(String(cString: strerror(code)))"
+            let reason = "no thread or no file descriptor is left: \(errorText(code))"
             report([.closed(.cannotConnect(reason))])
         }
         guard link.wakeDescriptor >= 0 else { return fail(errno) }
-        final class Box {
-            let thread: BrokerThread
-            init(_ thread: BrokerThread) { self.thread = thread }
-        }
-        let argument = Unmanaged.passRetained(Box(self))
-        var thread = pthread_t()
-        let code = pthread_create(
-            &thread, nil,
-            { argument in
-                guard let argument else { return nil }
-                Unmanaged<Box>.fromOpaque(argument).takeRetainedValue().thread.run()
-                return nil
-            }, argument.toOpaque())
-        guard code == 0 else {
-            argument.release()
-            return fail(code)
-        }
-        pthread_detach(thread)
+        do { try startThread { run() } } catch { fail(error.number) }
     }
 
     private func run() {

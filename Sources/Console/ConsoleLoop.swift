@@ -1,10 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
 import CLineEditor
-import Glibc
 import NIOConcurrencyHelpers
 import NIOCore
 import Operations
+import POSIX
 
 /// The main loop of an interactive session. It handles keys, signals, observations of the group, and the thread that
 /// carries out a line. It never waits for a peer.
@@ -91,7 +91,7 @@ public final class ConsoleLoop {
         let (session, inbox) = (session, inbox)
         session.loop.execute { session.poll { inbox.put(.observation($0, $1)) } }
         defer { session.state.withLockedValue { $0.isOver = true } }
-        DetachedThread.start { session.loadGrammar() }
+        inBackground { session.loadGrammar() }
         let version = session.options.table.root.configuration.version
         print("\(version), read-only (enable allows changes). ? shows what can be typed.\n")
         if let failure = session.state.withLockedValue({ $0.history.failure }) { print("\(failure)\n") }
@@ -165,7 +165,7 @@ public final class ConsoleLoop {
             inbox.put(.question(question, from: output, reply))
             return try? reply.futureResult.wait()
         }
-        DetachedThread.start {
+        inBackground {
             _ = session.execute(line, output, ask: ask)
             inbox.put(.ended(output))
         }
@@ -197,7 +197,7 @@ public final class ConsoleLoop {
         }
         // If a writer thread is already running, it also writes this line.
         guard isOnlyOne else { return }
-        DetachedThread.start {
+        inBackground {
             var next: String? = line
             while let line = next {
                 do throws(LineHistory.Failure) {
@@ -359,4 +359,8 @@ private struct Pipe: Sendable {
         let count = Glibc.read(reader, &bytes, bytes.count)
         return Array(bytes.prefix(max(0, count)))
     }
+}
+
+private func inBackground(_ body: @escaping @Sendable () -> Void) {
+    do { try startThread(body) } catch { fatalError("no thread can be started: \(error)") }
 }

@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import FoundationEssentials
-import Glibc
 import Operations
+import POSIX
 
 /// The command history, in a file that only its owner can read. Only the latest of equal lines is kept.
 struct LineHistory {
@@ -21,7 +21,7 @@ struct LineHistory {
         let description: String
 
         init(_ path: String, _ why: String) { description = "lines are not kept: \(path): \(why)" }
-        init(_ path: String, number: Int32) { self.init(path, String(cString: strerror(number))) }
+        init(_ path: String, number: Int32) { self.init(path, errorText(number)) }
     }
 
     init(folder: String?) {

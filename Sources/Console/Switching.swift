@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
-import Glibc
 import Operations
+import POSIX
 
 // The console commands `failover` and `attach`. A region switch must survive the session that started it, so a separate
 // process runs it and writes a journal, which sessions follow.
@@ -178,39 +178,16 @@ extension Session {
 /// The process that carries out a switch. It has a POSIX session of its own, so neither ^C nor the end of the terminal
 /// reaches it.
 enum SwitchProcess {
-    /// glibc's POSIX_SPAWN_SETSID, which Swift does not import.
-    private static let newSession: Int16 = 0x80
-
     /// - Parameter words: without `prodha`.
     static func start(_ words: [String], environment: [String: String]) throws(CommandError) -> pid_t {
-        var actions = posix_spawn_file_actions_t()
-        posix_spawn_file_actions_init(&actions)
-        defer { posix_spawn_file_actions_destroy(&actions) }
-        posix_spawn_file_actions_addopen(&actions, 0, "/dev/null", O_RDONLY, 0)
-        posix_spawn_file_actions_addopen(&actions, 1, "/dev/null", O_WRONLY, 0)
-        posix_spawn_file_actions_adddup2(&actions, 1, 2)
-        var attributes = posix_spawnattr_t()
-        posix_spawnattr_init(&attributes)
-        defer { posix_spawnattr_destroy(&attributes) }
-        var all = sigset_t()
-        sigfillset(&all)
-        var none = sigset_t()
-        sigemptyset(&none)
-        posix_spawnattr_setsigdefault(&attributes, &all)
-        posix_spawnattr_setsigmask(&attributes, &none)
-        posix_spawnattr_setflags(
-            &attributes, Int16(POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK) | Self.newSession)
-        let arguments = (["prodha"] + words).map { strdup($0) } + [nil]
-        let variables = environment.map { strdup("\($0.key)=\($0.value)") } + [nil]
-        defer { for pointer in arguments + variables { free(pointer) } }
-        var process: pid_t = 0
-        let number = posix_spawn(&process, "/proc/self/exe", &actions, &attributes, arguments, variables)
-        guard number == 0 else {
+        do {
+            return try spawn(
+                ["prodha"] + words, program: "/proc/self/exe", environment: environment, isolation: .session,
+                output: .file("/dev/null", flags: O_WRONLY))
+        } catch {
             throw CommandError(
-                "nothing was done: its process cannot be started: \(String(cString: strerror(number)))",
-                name: "cannot_start", exitCode: 1)
+                "nothing was done: its process cannot be started: \(error)", name: "cannot_start", exitCode: 1)
         }
-        return process
     }
 
     /// Does not reap the process.

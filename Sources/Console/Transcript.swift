@@ -1,8 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
-import Glibc
 import NIOConcurrencyHelpers
 import Operations
+import POSIX
 
 /// A file with all that was typed and printed in a session, each line with its time.
 final class Transcript: Sendable {
@@ -30,7 +30,7 @@ final class Transcript: Sendable {
     init(_ path: String, secrets: [String], onError: @escaping @Sendable (String) -> Void) throws(CommandError) {
         let descriptor = Glibc.open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o600)
         guard descriptor >= 0 else {
-            throw .cannotWrite("cannot write \(path): \(String(cString: strerror(errno)))")
+            throw .cannotWrite("cannot write \(path): \(errorText())")
         }
         state = NIOLockedValueBox(State(descriptor: descriptor))
         self.secrets = secrets.filter { $0.count >= 4 }
@@ -63,7 +63,7 @@ final class Transcript: Sendable {
             }
         }
         if let failure {
-            onError("the transcript can no longer be written: \(String(cString: strerror(failure)))")
+            onError("the transcript can no longer be written: \(errorText(failure))")
         }
     }
 

@@ -1,6 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import Glibc
+import POSIX
 
 /// A temporary copy of one peer's files, because SQLite writes to a database even if it only reads it.
 struct StoreCopy {
@@ -45,7 +45,7 @@ struct StoreCopy {
             if count == 0 { return }
             if count > 0 || errno == EINTR { continue }
             if errno == ENOSPC || errno == EDQUOT { throw .full(path: target) }
-            throw .failed(operation: "copying \(source)", reason: String(cString: strerror(errno)))
+            throw .failed(operation: "copying \(source)", reason: errorText())
         }
     }
 }

@@ -4,7 +4,7 @@
 // it, and each batch of writes takes one sync. Documentation/performance.md shows why it is SQLite, and
 // Documentation/design-lease.md has the rules for syncs.
 
-import Glibc
+import POSIX
 
 public enum StoreError: Error, Hashable, Sendable, CustomStringConvertible {
     case inUse(directory: String)
@@ -21,7 +21,7 @@ public enum StoreError: Error, Hashable, Sendable, CustomStringConvertible {
 
     /// `cannotOpen`, for the system call that has just failed.
     static func fromErrno(_ path: String) -> StoreError {
-        .cannotOpen(path: path, reason: String(cString: strerror(errno)))
+        .cannotOpen(path: path, reason: errorText())
     }
 
     public var description: String {

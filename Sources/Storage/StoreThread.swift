@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import Glibc
 import NIOConcurrencyHelpers
+import POSIX
 import ProducerHA
 import Raft
 
@@ -58,20 +58,12 @@ public final class StoreThread: Sendable {
 
     public init(store: sending Store, deliver: @escaping @Sendable (Report) -> Void) {
         self.deliver = deliver
-        let handOver = HandOver(store: store, owner: self)
-        let argument = Unmanaged.passRetained(handOver).toOpaque()
-        var thread = pthread_t()
-        let code = pthread_create(
-            &thread, nil,
-            { argument in
-                guard let argument else { return nil }
-                let handOver = Unmanaged<HandOver>.fromOpaque(argument).takeRetainedValue()
-                StoreThread.nameThread("store")
-                handOver.owner.run(handOver)
-                return nil
-            }, argument)
-        precondition(code == 0, "no thread for the store: \(String(cString: strerror(code)))")
-        pthread_detach(thread)
+        var store: Store? = store
+        do {
+            try startThread { self.run(&store) }
+        } catch {
+            impossible("no thread for the store: \(error)")
+        }
     }
 
     /// `ps -L` shows this name.
@@ -80,17 +72,6 @@ public final class StoreThread: Sendable {
         guard file >= 0 else { return }
         _ = Glibc.write(file, name, name.utf8.count)
         close(file)
-    }
-
-    /// Passes the store to the thread, which releases it before it signals its end.
-    private final class HandOver {
-        var store: Store?
-        let owner: StoreThread
-
-        init(store: Store, owner: StoreThread) {
-            self.store = store
-            self.owner = owner
-        }
     }
 
     public func write(_ writes: [StoreWrite]) {
@@ -166,10 +147,11 @@ public final class StoreThread: Sendable {
         var retryAt = SuspendingClock.now
     }
 
-    private func run(_ handOver: HandOver) {
+    private func run(_ store: inout Store?) {
+        Self.nameThread("store")
         var backlog = Backlog()
         do {
-            if let store = handOver.store { try serve(store, &backlog) }
+            if let store { try serve(store, &backlog) }
         } catch {
             let left = box.withLockedValue { shared in
                 shared.end = error
@@ -180,7 +162,7 @@ public final class StoreThread: Sendable {
             deliver(.failed(error))
         }
         // The caller of `stop` may open the data again.
-        handOver.store = nil
+        store = nil
         hasEnded.lock()
         hasEnded.unlock(withValue: true)
     }

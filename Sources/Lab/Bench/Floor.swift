@@ -1,6 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
-import Glibc
 import NIOPosix
+import POSIX
 
 /// Measures the lower bound of commit latency. A durable commit needs at least one round trip, and one sync while the
 /// other members sync at the same time.

@@ -1,5 +1,5 @@
-import Operations
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+import Operations
 import Vocabulary
 
 /// Decides what the demonstration does next, and when. It repeats a sequence of acts. First the leader is killed and

@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
 import FoundationEssentials
-import Glibc
+import POSIX
 
 /// A Raft group of the demonstration. Peer ids are unique across regions.
 struct DemoRegion: Hashable, Sendable {

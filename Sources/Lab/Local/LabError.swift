@@ -1,7 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import Glibc
-
 /// Why a demonstration, a benchmark or a test cannot start or continue.
 package struct LabError: Error, CustomStringConvertible {
     package let description: String
@@ -13,6 +11,3 @@ package struct LabError: Error, CustomStringConvertible {
         log = logFile.map { lastLines(of: $0) } ?? []
     }
 }
-
-/// The system's message for an error number.
-func errorText(_ code: Int32 = errno) -> String { String(cString: strerror(code)) }

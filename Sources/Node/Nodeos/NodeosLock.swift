@@ -1,8 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Configuration
-import Glibc
 import HTTP
+import POSIX
 
 /// Prevents a second process on this machine from using the same nodeos. It binds a socket name, which the system
 /// releases with the process.

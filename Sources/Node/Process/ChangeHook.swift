@@ -1,10 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import API
-import Glibc
 import Logging
 import NIOConcurrencyHelpers
 import NIOPosix
+import POSIX
 import Raft
 
 /// Runs the operator's command once for each event, with the event on its standard input, for example to notify a pager
@@ -65,7 +65,7 @@ final class ChangeHook: Sendable {
         close(input.write)
         let output = try Self.makePipe()
         defer { close(output.read) }
-        let child = try spawn(input: input.read, output: output.write, type: event.type.rawValue)
+        let child = try start(input: input.read, output: output.write, type: event.type.rawValue)
         let (printed, status) = wait(for: child, output: output.read)
         let text = String(decoding: printed, as: UTF8.self).split(whereSeparator: \.isNewline).joined(separator: " | ")
         let suffix = text.isEmpty ? "" : "; it says: \(text)"
@@ -116,38 +116,15 @@ final class ChangeHook: Sendable {
     }
 
     /// Starts the command, and closes `output` in this process.
-    private func spawn(input: Int32, output: Int32, type: String) throws -> pid_t {
-        var actions = posix_spawn_file_actions_t()
-        var attributes = posix_spawnattr_t()
-        posix_spawn_file_actions_init(&actions)
-        posix_spawnattr_init(&attributes)
-        defer {
-            close(output)
-            posix_spawn_file_actions_destroy(&actions)
-            posix_spawnattr_destroy(&attributes)
-        }
-        posix_spawn_file_actions_adddup2(&actions, input, STDIN_FILENO)
-        posix_spawn_file_actions_adddup2(&actions, output, STDOUT_FILENO)
-        posix_spawn_file_actions_adddup2(&actions, output, STDERR_FILENO)
-        // A process group of its own, and default signals, because the daemon blocks some.
-        var none = sigset_t()
-        var all = sigset_t()
-        sigemptyset(&none)
-        sigfillset(&all)
-        posix_spawnattr_setsigmask(&attributes, &none)
-        posix_spawnattr_setsigdefault(&attributes, &all)
-        posix_spawnattr_setpgroup(&attributes, 0)
-        posix_spawnattr_setflags(
-            &attributes,
-            Int16(POSIX_SPAWN_SETPGROUP) | Int16(POSIX_SPAWN_SETSIGMASK) | Int16(POSIX_SPAWN_SETSIGDEF))
-        var arguments = command.map { strdup($0) } + [nil]
+    private func start(input: Int32, output: Int32, type: String) throws -> pid_t {
+        defer { close(output) }
         let path = getenv("PATH").map { String(cString: $0) } ?? "/usr/bin:/bin"
-        let variables: [String] = ["PATH=\(path)", "PRODHA_EVENT=\(type)"]
-        var environment = variables.map { strdup($0) } + [nil]
-        defer { for text in arguments + environment { free(text) } }
-        var pid: pid_t = 0
-        let number = posix_spawn(&pid, command[0], &actions, &attributes, &arguments, &environment)
-        guard number == 0 else { throw DaemonError("cannot run \(command[0]): \(errorText(number))") }
-        return pid
+        do {
+            return try spawn(
+                command, environment: ["PATH": path, "PRODHA_EVENT": type], isolation: .processGroup,
+                input: .descriptor(input), output: .descriptor(output))
+        } catch {
+            throw DaemonError("cannot run \(command[0]): \(error)")
+        }
     }
 }

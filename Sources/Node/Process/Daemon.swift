@@ -205,6 +205,3 @@ struct DaemonError: Error, CustomStringConvertible {
 
     init(_ description: String) { self.description = description }
 }
-
-/// The system's message for an error number.
-func errorText(_ number: Int32 = errno) -> String { String(cString: strerror(number)) }

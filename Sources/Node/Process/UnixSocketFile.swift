@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Configuration
-import Glibc
+import POSIX
 
 // Manages the file of the API's unix socket. A process that crashes leaves it behind, and then nobody can listen there.
 

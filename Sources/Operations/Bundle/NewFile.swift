@@ -1,5 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
-import Glibc
+import POSIX
 
 /// Writes a new file, completely or not at all, that only its owner can read. It never replaces a file.
 ///
@@ -54,7 +54,7 @@ public enum NewFile {
 
 extension CommandError {
     static func cannotWrite(_ path: String, number: Int32) -> Self {
-        .cannotWrite("cannot write \(path): \(String(cString: strerror(number)))")
+        .cannotWrite("cannot write \(path): \(errorText(number))")
     }
 
     fileprivate static func exists(_ path: String) -> Self {

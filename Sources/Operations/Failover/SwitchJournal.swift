@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
 import FoundationEssentials
-import Glibc
+import POSIX
 
 /// The file to which a detached `prodha failover` writes its progress, so that a console can follow it or read it
 /// later. Each line is a JSON object, and the last one has the outcome.
@@ -64,7 +64,7 @@ public enum SwitchJournal {
         public init(_ path: String) throws(CommandError) {
             let descriptor = open(path, O_RDONLY | O_CLOEXEC)
             guard descriptor >= 0 else {
-                let reason = String(cString: strerror(errno))
+                let reason = errorText()
                 throw CommandError("cannot read \(path): \(reason)", name: "no_record", exitCode: 1)
             }
             self.descriptor = descriptor

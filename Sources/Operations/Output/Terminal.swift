@@ -1,5 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
-import Glibc
+import POSIX
 
 /// Colours text with ANSI escape sequences, or leaves it plain.
 public struct Style: Hashable, Sendable {
@@ -76,7 +76,7 @@ public enum StandardOutput {
         /// The reader has exited, which needs no error message.
         public var isBrokenPipe: Bool { number == EPIPE }
         public var description: String {
-            "cannot write the result to standard output: \(String(cString: strerror(number)))"
+            "cannot write the result to standard output: \(errorText(number))"
         }
     }
 

@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import FoundationEssentials
-import Glibc
+import POSIX
 
 /// A group's own certificate authority, kept in a folder: `ca.pem`, its key `ca.key`, and an openssl configuration for
 /// each peer.
@@ -101,20 +101,13 @@ public struct CertificateAuthority: Sendable {
     private func openssl(_ arguments: [String]) throws(CommandError) {
         let output = file(".openssl.log")
         defer { unlink(output) }
-        var actions = posix_spawn_file_actions_t()
-        posix_spawn_file_actions_init(&actions)
-        defer { posix_spawn_file_actions_destroy(&actions) }
-        posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0)
-        posix_spawn_file_actions_addopen(&actions, STDOUT_FILENO, output, O_WRONLY | O_CREAT | O_TRUNC, 0o600)
-        posix_spawn_file_actions_adddup2(&actions, STDOUT_FILENO, STDERR_FILENO)
-        var argv = (["openssl"] + arguments).map { strdup($0) } + [nil]
-        defer { for argument in argv { free(argument) } }
-        var pid: pid_t = 0
-        let number = posix_spawnp(&pid, "openssl", &actions, nil, &argv, environ)
-        guard number == 0 else {
-            throw .cannotWrite(
-                "prodha needs openssl for certificates, and it cannot be run (\(String(cString: strerror(number)))); install it"
-            )
+        let pid: pid_t
+        do {
+            pid = try spawn(
+                ["openssl"] + arguments, environment: Invocation.current.environment, isolation: .none,
+                output: .file(output, flags: O_WRONLY | O_CREAT | O_TRUNC, mode: 0o600))
+        } catch {
+            throw .cannotWrite("prodha needs openssl for certificates, and it cannot be run (\(error)); install it")
         }
         var status: Int32 = 0
         while waitpid(pid, &status, 0) < 0, errno == EINTR {}

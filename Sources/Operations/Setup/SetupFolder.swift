@@ -2,7 +2,7 @@
 
 import Configuration
 import FoundationEssentials
-import Glibc
+import POSIX
 
 /// The folder that `prodha setup` creates. It holds the group's certificate authority, and for each machine an archive
 /// to unpack in `/etc/prodha`.
@@ -19,7 +19,7 @@ public struct SetupFolder: Sendable {
         guard mkdir(path, 0o700) == 0 else {
             let why =
                 errno == EEXIST
-                ? "it already exists; choose another one with --directory" : String(cString: strerror(errno))
+                ? "it already exists; choose another one with --directory" : errorText()
             throw .cannotWrite("cannot make the folder \(path): \(why)")
         }
         try authority.create()
