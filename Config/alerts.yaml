@@ -30,7 +30,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "only {{ $value }} peers of region {{ $labels.region }} answer: too few to produce"
-          action: "start the others, or mend the network to them"
+          action: "start the others, or repair the network to them"
       - alert: ProdhaSeveralMayProduce
         expr: sum by (region) (prodha_can_produce) > 1
         for: 1m
@@ -64,7 +64,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "peer {{ $labels.region }}/{{ $labels.peer }} hears {{ $value }} other regions"
-          action: "it would not hear that another region has taken over: mend the network, or see api in regions and api.tls.ca_file"
+          action: "it would not hear that another region has taken over: repair the network, or see api in regions and api.tls.ca_file"
       - alert: ProdhaPaused
         expr: max by (region) (prodha_region_paused) == 1
         for: 1m

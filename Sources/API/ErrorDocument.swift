@@ -57,7 +57,7 @@ extension ErrorKind {
         "no_quorum", 409, "The group has no quorum; nothing was done; bring back the peers that are down.")
     public static let epochChanged = Self(
         "epoch_changed", 409,
-        "The region's epoch is not the expected one; nothing was done; look at what changed and decide anew.")
+        "The region's epoch is not the expected one; nothing was done; look at what changed and decide again.")
     public static let busy = Self(
         "busy", 409,
         "Another change, or a hand-over, is under way; nothing was done; wait for its end and send it again.")
@@ -94,7 +94,7 @@ extension ErrorKind {
     public static let internalError = Self(
         "internal_error", 500, "This peer could not serve the request; its log says why.")
     public static let overloaded = Self(
-        "overloaded", 503, "This peer has too much on its hands; nothing was done; send it again.")
+        "overloaded", 503, "This peer is overloaded; nothing was done; send it again.")
     public static let tooManyConnections = Self(
         "too_many_connections", 503,
         "All connections of this peer are taken; nothing was done; close some and try again.")
@@ -107,7 +107,7 @@ extension ErrorKind {
         "This peer cannot reach the one that was asked for; nothing was done; ask that one, or by way of another.")
     public static let peerSilent = Self(
         "peer_silent", 504,
-        "The peer that was asked for gave no answer; whether it was done is unknown; look at how things stand.")
+        "The peer that was asked for gave no answer; whether it was done is unknown; check prodha status.")
 
     /// All errors, for the reference. Those of `commit_block` come last, and repeat three of the names.
     public static let catalogue: [ErrorKind] =

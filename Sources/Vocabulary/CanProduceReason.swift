@@ -46,7 +46,7 @@ public struct CanProduceReason: Word {
         "The group has no leader yet; if this lasts, see which peers are down or cannot reach each other.")
     public static let noQuorum = Self(
         "no_quorum", .trouble, clause: "but hears too few",
-        "This peer leads but cannot reach a quorum; start the peers that are down or mend the network between them.")
+        "This peer leads but cannot reach a quorum; start the peers that are down or repair the network between them.")
     public static let leaseExpired = Self(
         "lease_expired", .trouble, clause: "but its lease has run out",
         "This peer leads, but a quorum has not confirmed its lease in time; if this lasts, look for slow peers, "
@@ -74,7 +74,7 @@ public struct CanProduceReason: Word {
             + "and both have stopped, then failover --region NAME --accept-loss says which one goes on.")
     public static let nodeosUnreachable = Self(
         "nodeos_unreachable", .trouble, clause: "but its nodeos does not answer",
-        "The local nodeos does not answer; see that it runs and that its address is right.")
+        "The local nodeos does not answer; check that it runs and that its address is right.")
     public static let nodeosBehind = Self(
         "nodeos_behind", .passing, clause: "and its nodeos is behind",
         "The local nodeos has not reached the committed head yet; it is being fed and needs time.")
@@ -101,7 +101,7 @@ public struct CanProduceReason: Word {
         "The local nodeos is of a version that prodha cannot guard; use Spring 1.x, or Leap 4 or 5.")
     public static let nodeosWithoutVotes = Self(
         "nodeos_without_votes", .trouble, clause: "but its nodeos gets no finalizers' votes",
-        "The local nodeos has stopped producing since no finalizers' votes come in; see that it has p2p links to the "
+        "The local nodeos has stopped producing since no finalizers' votes come in; check that it has p2p links to the "
             + "chain. It goes on by itself once they come.")
     public static let witness = Self(
         "witness", .passing, clause: "but has no nodeos",

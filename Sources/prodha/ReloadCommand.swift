@@ -28,7 +28,7 @@ struct ReloadCommand: Command {
             CommandError("process \(process) \(reason)", name: "no_peer", exitCode: ExitCode.unreachable.rawValue)
         }
         guard process > 1, let words = ProgramArguments.read(from: "/proc/\(process)/cmdline") else {
-            throw refuse("is not there, or tells nothing to this user")
+            throw refuse("does not exist, or this user cannot inspect it")
         }
         guard let command = try? Prodha.parseAsRoot(words) as? RunCommand else { throw refuse("is no `prodha run`") }
         // Resolve relative paths from the peer's working directory, if it is accessible.

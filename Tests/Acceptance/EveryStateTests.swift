@@ -145,7 +145,7 @@ extension Acceptance {
             let live = try await desk.validateLive()
             try #require(live.ending == .exit(desk.silent.isEmpty && !desk.drifts ? 0 : 2), "\(live)")
             for id in desk.silent {
-                try #require(incident.everything.contains("peer \(id) tells nothing"), "\(incident)")
+                try #require(incident.everything.contains("peer \(id) does not answer"), "\(incident)")
                 try #require(live.everything.contains("peer \(id) gave no status"), "\(live)")
             }
         }

@@ -229,7 +229,7 @@ extension Acceptance {
                 try #require(
                     try place(nil, "peer \(first.id) leads") < leads && leads < drill && drill < end, "\(told)")
                 _ = try place(now.id, "the link to peer \(first.id) is down")
-                try #require(json["notes"]?.text.contains("peer \(first.id) tells nothing") == true, "\(told)")
+                try #require(json["notes"]?.text.contains("peer \(first.id) does not answer") == true, "\(told)")
                 try #require(json["clocks"]?.array?.count == 2, "\(told)")
                 let recent = try await run(cluster, ["--incident", "--since", "1s", "-o", "tsv"])
                 try #require(recent.output.split(separator: "\n").count < items.count, "\(recent)")

@@ -66,7 +66,7 @@ tests:
           - exp_labels: {severity: critical, region: east}
             exp_annotations:
               summary: "only 1 peers of region east answer: too few to produce"
-              action: "start the others, or mend the network to them"
+              action: "start the others, or repair the network to them"
 
   - name: three peers take turns at leading
     interval: 15s

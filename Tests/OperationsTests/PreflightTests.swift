@@ -258,7 +258,7 @@ let flaws: [Flaw] = [
         attach(&$0)
         $0.west[0].reason = .nodeosSignerFailed
     },
-    .init("keys_differ", .warning, "west signs with EOS7other", "see that the chain takes that key") {
+    .init("keys_differ", .warning, "west signs with EOS7other", "check that the chain takes that key") {
         attach(&$0)
         $0.eachOfWest { $0.nodeos = nodeos(1034, key: "EOS7other") }
     },

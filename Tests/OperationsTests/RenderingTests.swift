@@ -384,7 +384,7 @@ private enum Scene: String, CaseIterable {
                         event(2, 5, .peer, "the link to peer 1 is down: no answer within 1500 ms", 1),
                         event(2, 6, .role, "peer 2 leads", 12),
                     ], missed: true)
-            ], log: entries, since: nil, notes: ["peer 1 tells nothing: connection refused; last heard 5.2 s ago"])
+            ], log: entries, since: nil, notes: ["peer 1 does not answer: connection refused; last heard 5.2 s ago"])
     }
 
     @Test(arguments: [60, 100])

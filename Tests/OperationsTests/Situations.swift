@@ -96,13 +96,13 @@ let situations: [Situation] = [
     .init(
         "a leader that does not answer may produce or not",
         said(.follower(1)) + [missing(2, silence)] + said(.follower(3)), .degraded, "unknown",
-        "whether east produces is unknown: peer 2 leads, as others say, but tells nothing itself, 2 of 3 up, peer 2 "
+        "whether east produces is unknown: peer 2 leads, as others say, but does not answer itself, 2 of 3 up, peer 2 "
             + "unreachable (no answer within 2000 ms, though other peers hear it)"),
     .init(
         "a dead leader whom the others still follow is not called producing",
         said(.follower(1) { $0.cutOff = [2] }) + [missing(2)] + said(.follower(3) { $0.cutOff = [2] }), .degraded,
         "unknown",
-        "whether east produces is unknown: peer 2 leads, as others say, but tells nothing itself, 2 of 3 up, peer 2 "
+        "whether east produces is unknown: peer 2 leads, as others say, but does not answer itself, 2 of 3 up, peer 2 "
             + "unreachable (connection refused)"),
     .init(
         "an election: three up, nobody leads",
@@ -269,7 +269,7 @@ let situations: [Situation] = [
                 $0.cutOff = [2, 3]
             })
             + [missing(2, silence)] + said(.follower(3) { $0.cutOff = [1] }), .degraded, "unknown",
-        "whether east produces is unknown: peer 2 leads, as others say, but tells nothing itself, 2 of 3 up, peer 2 "
+        "whether east produces is unknown: peer 2 leads, as others say, but does not answer itself, 2 of 3 up, peer 2 "
             + "unreachable (no answer within 2000 ms, though other peers hear it), peer 1 has no link to peer 3, "
             + "they disagree about the leader"),
     .init(

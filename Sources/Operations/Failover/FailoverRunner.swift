@@ -187,7 +187,7 @@ public final class FailoverRunner {
         if !silent.isEmpty {
             return FailoverOutcome(
                 .unknown, reason: "outcome_unknown",
-                "no switch is open in the logs that can be read, and the leader of \(enumeration(silent)) tells nothing; "
+                "no switch is open in the logs that can be read, and the leader of \(enumeration(silent)) does not answer; "
                     + states.joined(separator: ", "), region: request.region)
         }
         let isActive = request.region.map { name in

@@ -45,7 +45,7 @@ extension FailoverRunner {
         case .timedOut(let last, let hasSent):
             return FailoverOutcome(
                 hasSent ? .unknown : .failed, reason: "not_activated",
-                "\(region.label) does not say that it was activated anew (\(last)); prodha status tells, and prodha "
+                "\(region.label) does not say that it was activated again (\(last)); prodha status tells, and prodha "
                     + "history", region: region.label)
         }
     }

@@ -266,7 +266,7 @@ public struct Preflight: Sendable {
         if entry.isRecent { return }
         warn(
             "region_not_heard", region, "\(region.label) has not heard \(other.label) \(age)",
-            "see that its peers reach the APIs that the files name, and with https trust their certificates "
+            "check that its peers reach the APIs that the files name, and with https trust their certificates "
                 + "(api.tls.ca_file)")
     }
 
@@ -299,7 +299,7 @@ public struct Preflight: Sendable {
                     ? "\(new.label): \(troubles[0])"
                     : "\(counted(max(0, ready), "nodeos", "nodeos")) of \(new.label) stand ready, and the quorum is "
                         + "\(quorum)\(why)",
-                "bring them up and let them catch up; one that does not, or is on another branch, is started anew from a "
+                "bring them up and let them catch up; one that does not, or is on another branch, must be restarted from a "
                     + "snapshot")
         } else {
             for trouble in troubles { warn("nodeos_not_ready", new, "\(new.label): \(trouble)", "let it catch up") }
@@ -339,7 +339,7 @@ public struct Preflight: Sendable {
                 warn(
                     "keys_differ", new,
                     "\(new.label) signs with \(enumeration(newKeys)), which the old region does not",
-                    "see that the chain takes that key from the producer")
+                    "check that the chain takes that key from the producer")
             }
             return
         }

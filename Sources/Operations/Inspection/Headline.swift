@@ -55,7 +55,7 @@ extension RegionView {
         case .stopped(.noLeader), .stopped(.notLeader): return ("\(cannot): no leader", true)
         case .stopped(let reason): return ("\(cannot): \(leads) \(printable(reason.clause, limit: 60))", true)
         case .unknown:
-            let follows = leader.map { "peer \($0.id) leads, as others say, but tells nothing itself" }
+            let follows = leader.map { "peer \($0.id) leads, as others say, but does not answer itself" }
             return ("whether \(label) produces is unknown: \(follows ?? "nobody can tell")", true)
         case .unreachable: return ("\(label) is unreachable", true)
         }

@@ -153,7 +153,7 @@ extension RegionView {
         peers.compactMap { peer in
             guard let id = peer.id else { return nil }
             guard let answer = peer.report.answer else {
-                notes.append("peer \(id) tells nothing: \(peer.failureText)")
+                notes.append("peer \(id) does not answer: \(peer.failureText)")
                 return nil
             }
             guard let page = try? fetch(peer.report.target) else {

@@ -95,7 +95,7 @@ extension LossDocument.Superseded {
     fileprivate var text: String {
         let base = base.map { " and went on from block \($0.blockNum)" } ?? ""
         let head = head.map { " its own last one is block \($0.blockNum);" } ?? ""
-        return "it gave way: \(printable(by, limit: 64)) is active since epoch \(epoch)\(base);\(head) "
+        return "it was superseded: \(printable(by, limit: 64)) is active since epoch \(epoch)\(base);\(head) "
             + "prodha history --loss lists the blocks that only this region has"
     }
 }

@@ -5,7 +5,7 @@ clocks:
     offset_ms: -12.5
     uncertainty_ms: 0.6
 notes:
-  - "peer 1 tells nothing: connection refused; last heard 5.2 s ago"
+  - "peer 1 does not answer: connection refused; last heard 5.2 s ago"
   - "peer 2 keeps no events from before its latest ones or its last start"
 items:
   - at: "2026-09-21T14:13:25.013Z"
