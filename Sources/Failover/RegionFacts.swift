@@ -14,8 +14,8 @@ public enum Chain: Hashable, Sendable {
     case none
     /// Too few nodeos answered.
     case unknown
-    /// A quorum of the nodeos is `behind` blocks below the old region's head. `holders` of them have the block `of`,
-    /// and `needed` must have it.
+    /// A quorum of the nodeos is `behind` blocks below the old region's head. `of` is the block that was looked up:
+    /// `holders` nodeos have it, and the switch requires `needed`.
     case nodeos(behind: UInt32, holders: Int, of: BlockReference?, needed: Int)
 
     /// Whether the nodeos are close enough to the old region's head for that region to stop.
@@ -38,7 +38,7 @@ public enum Chain: Hashable, Sendable {
 }
 
 /// A region's state as its leader reports it while holding the lease, so it includes every earlier commit. Stale facts
-/// are safe, but the reported ending may then not match the logs.
+/// do no harm, because each request names the epoch that it expects; but the switch may report a wrong result.
 public struct RegionFacts: Hashable, Sendable {
     public var name: String
     /// Grows with every change of the region's state.
@@ -52,7 +52,7 @@ public struct RegionFacts: Hashable, Sendable {
     public var base: BlockReference?
     public var openSwitch: OpenSwitch?
     public var chain = Chain.unknown
-    /// The lowest block above `base` that was seen on a follower.
+    /// The lowest block above `base` that was seen on a follower. It proves that the new region produces.
     public var witnessed: BlockReference?
     /// The time between the slots of `base` and the next block, once a follower has that block.
     public var gapMS: Int64?

@@ -17,7 +17,7 @@ extension Node {
                 if case .held(let rest) = $0.replica.raft.lease(at: Clock.now()) { rest } else { Duration.zero }
             },
             Metric("prodha_in_maintenance", "1 if this peer is in maintenance.") { $0.replica.isInMaintenance($0.id) },
-            Metric("prodha_regions_in_conflict", "1 if this region is active and another was activated no earlier.") {
+            Metric("prodha_regions_in_conflict", "1 if this active region conflicts with another activation.") {
                 $0.replica.regions.isContested($0.replica.state.region)
             },
             Metric("prodha_regions_heard", "Other regions heard in the last 3 s.") { $0.regionsHeard(at: Clock.now()) },
@@ -53,7 +53,7 @@ extension Node {
             \.counters,
             Metric("prodha_blocks_committed_total", "Blocks applied.", \.blocksCommitted),
             Metric("prodha_entries_applied_total", "Entries applied.", \.entriesApplied),
-            Metric("prodha_entries_refused_total", "Entries that did not fit and changed nothing.", \.entriesRefused),
+            Metric("prodha_entries_refused_total", "Committed entries that the state rejected.", \.entriesRefused),
             Metric("prodha_commits_refused_total", "Blocks submitted and not committed.", \.commitsRefused),
             Metric("prodha_commit_seconds", "Time from a block's submission to its commit.", \.commitTime),
             Metric("prodha_elections_won_total", "Elections that this peer won.", \.electionsWon),
@@ -94,7 +94,9 @@ extension Node {
             Metric("prodha_p2p_blocks_dropped_total", "Blocks from outside dropped.") {
                 $0.status.dropped.values.reduce(0, +)
             },
-            Metric("prodha_p2p_transactions_withheld_total", "Queue transactions not relayed.", \.withheldTransactions),
+            Metric(
+                "prodha_p2p_transactions_withheld_total",
+                "Queue transactions kept from other nodes to preserve their order.", \.withheldTransactions),
             Metric("prodha_p2p_turned_away_total", "Connections from outside that did not become a link.", \.turnedAway)
         )
         all += group(

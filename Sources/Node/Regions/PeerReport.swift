@@ -7,8 +7,9 @@ import Raft
 
 /// What each peer reports to the others once a second, outside the Raft protocol.
 struct PeerReport {
+    /// The last change of `is_active_raft_cluster` in the peer's configuration file.
     var edit: FlagRecord.Edit?
-    /// nil without an attached nodeos, and from older versions.
+    /// nil until an attached nodeos has answered.
     var nodeos: Nodeos?
     var regions: [SecondHandReport] = []
 
@@ -46,6 +47,7 @@ struct PeerReport {
         for region in regions.prefix(Self.mostRegions) {
             let report = region.report.encoded()
             out.writeMultipleIntegers(Int64(region.sourcePeer.value), region.ageMS, endianness: .little)
+            // The released format has this one number in big-endian order.
             out.writeInteger(UInt16(report.count), endianness: .big)
             out.writeBytes(report)
         }
@@ -90,7 +92,7 @@ extension PeerReport.Nodeos {
         let status = attachment.driver.status
         guard let chainID = status.chainID else { return nil }
         self.init(
-            // A peer whose file forbids it to produce must not be chosen as a successor.
+            // A peer with `is_active_raft_cluster: false` must not be chosen as a successor.
             isHealthy: attachment.isHealthy && status.isReachable && !attachment.node.replica.isForbidden(),
             chainID: chainID,
             irreversible: status.irreversible?.blockNumber ?? 0, recentBlocks: attachment.recentBlocks.ids)
