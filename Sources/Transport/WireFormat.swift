@@ -127,6 +127,7 @@ extension Message {
             let term = try reader.counter("term")
             let isKnown = try reader.flag("lease release")
             let rest = version >= 4 ? try reader.nanoseconds("earlier lease") : 0
+            guard isKnown || rest == 0 else { throw .invalid(field: "earlier lease") }
             self = .timeoutNow(TimeoutNow(term: term, earlierLease: isKnown ? .nanoseconds(rest) : nil))
         case .transferRequest: self = .transferRequest(term: try reader.counter("term"))
         }
