@@ -105,6 +105,17 @@ private struct Hand {
         #expect(hand.control.status.pausedAt == five)
     }
 
+    @Test func aNodeosThatMayNoLongerProduceIsPausedAtOnce() throws {
+        var hand = Hand(head: five, committed: five)
+        try hand.pause()
+        hand.order { $0.mayProduce = true }
+        while hand.isAsked(.info) { try hand.answerInfo() }
+        try hand.answer(.resume, .done)
+        #expect(!hand.isAsked(.pause))
+        hand.order { $0.mayProduce = false }
+        #expect(hand.isAsked(.pause), "\(hand.calls)")
+    }
+
     @Test func aPausedNodeosOnAnotherBlockConfirmsNothing() throws {
         var hand = Hand(head: other, committed: five)
         try hand.pause()
