@@ -13,7 +13,7 @@ import Testing
     @Test(arguments: [1, 2, 3] as [UInt64])
     func whatWasAcknowledgedSurvivesKilling(seed: UInt64) async throws {
         let place = try Place()
-        var random = SeededGenerator(seed: seed)
+        var random = SplitMix64(seed: seed)
         var acknowledged: UInt64 = 0
         for round in 0..<6 * rounds {
             let lifetime = UInt32.random(in: 1_000...120_000, using: &random)
@@ -32,7 +32,7 @@ import Testing
 
     /// The `number`th write, counted from 1: appends, overwrites and snapshots by turns.
     private static func write(_ number: Int64, after model: Model) -> StoreWrite {
-        var random = SeededGenerator(seed: UInt64(number))
+        var random = SplitMix64(seed: UInt64(number))
         // Within the log's bounds, that a model of it is quick to make.
         if number % 50 == 0 {
             let drop = model.base + (model.lastIndex - model.base) / 2
@@ -82,7 +82,7 @@ import Testing
     }
 
     /// A store with some history, and all that was ever in it.
-    private static func history(_ place: Place, _ random: inout SeededGenerator) throws -> [Model] {
+    private static func history(_ place: Place, _ random: inout SplitMix64) throws -> [Model] {
         var models = [Model()]
         let store = try place.open()
         try store.database.execute("PRAGMA synchronous=OFF")
@@ -97,7 +97,7 @@ import Testing
         return models
     }
 
-    private static func harm(_ path: String, _ damage: Damage, _ random: inout SeededGenerator) throws {
+    private static func harm(_ path: String, _ damage: Damage, _ random: inout SplitMix64) throws {
         var bytes = [UInt8](try Data(contentsOf: URL(fileURLWithPath: path)))
         let at = Int.random(in: 0..<bytes.count, using: &random)
         let length = min(bytes.count - at, Int.random(in: 1...8192, using: &random))
@@ -121,7 +121,7 @@ import Testing
 
     @Test(arguments: Damage.allCases, 1...40 as ClosedRange<UInt64>)
     func aDamagedDatabaseIsNeverSilentlyWrong(damage: Damage, seed: UInt64) throws {
-        var random = SeededGenerator(seed: seed)
+        var random = SplitMix64(seed: seed)
         let place = try Place()
         let models = try Self.history(place, &random)
         // All is in the database by now; the log would hide the damage.
@@ -139,7 +139,7 @@ import Testing
     /// but each part is one that was written, and together they are a possible log.
     @Test(arguments: Damage.allCases, 1...40 as ClosedRange<UInt64>)
     func aDamagedLogGivesOnlyWhatWasWritten(damage: Damage, seed: UInt64) throws {
-        var random = SeededGenerator(seed: seed)
+        var random = SplitMix64(seed: seed)
         let place = try Place()
         let models = try Self.history(place, &random)
         try Self.harm(place.log, damage, &random)

@@ -29,7 +29,7 @@ import Testing
 
         init(seed: UInt64, checkpointAfter checkpoint: Int, of batches: Int) throws {
             let disk = SimulatedDisk(seed: seed)
-            var random = SeededGenerator(seed: seed)
+            var random = SplitMix64(seed: seed)
             var model = Model()
             let store = try disk.open()
             for number in 1...batches {

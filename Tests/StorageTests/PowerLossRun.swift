@@ -61,7 +61,7 @@ struct PowerLossRun {
 
     private let durability: Durability
     private let disk: SimulatedDisk
-    private var random: SeededGenerator
+    private var random: SplitMix64
     /// What the next process may find: what is acknowledged, and the batch under way on top if there was one.
     private var permitted = [Model()]
     private(set) var counts = Counts()
@@ -70,7 +70,7 @@ struct PowerLossRun {
         self.durability = durability
         disk = SimulatedDisk(seed: seed)
         disk.setLying(durability == .lyingDisk)
-        random = SeededGenerator(seed: seed)
+        random = SplitMix64(seed: seed)
     }
 
     /// - Throws: `Loss` at the first process that finds something else, or cannot open what there is.

@@ -19,7 +19,7 @@ import Vocabulary
         private var slot: UInt32 = 1
 
         /// Blocks that fit or not, changes of the region with and without a block to go on from, and others.
-        mutating func add(_ random: inout SeededGenerator) throws {
+        mutating func add(_ random: inout SplitMix64) throws {
             slot += 1
             let (kind, payload): (EntryKind, [UInt8]) =
                 // A region that has stopped makes no block.
@@ -74,7 +74,7 @@ import Vocabulary
         }
 
         /// Some are refused, as the region has stopped without blocks of its own, or knows it.
-        private func leftBehind(_ random: inout SeededGenerator) throws -> Record {
+        private func leftBehind(_ random: inout SplitMix64) throws -> Record {
             let lowest = try BlockHeader(parsingPrefixOf: block(startingAt: .random(in: 50...200, using: &random)))
             let report = superseder(lowest.id, activated: state.region.epoch + .random(in: 0...2, using: &random))
             return .leftBehind(by: report, lostFrom: lowest.number, at: 1)
@@ -86,7 +86,7 @@ import Vocabulary
         }
 
         /// One in three is refused, since it expects another epoch.
-        private func change(base: [UInt8]?, _ random: inout SeededGenerator) throws -> [UInt8] {
+        private func change(base: [UInt8]?, _ random: inout SplitMix64) throws -> [UInt8] {
             let epoch = state.region.epoch + (Int.random(in: 0..<3, using: &random) == 0 ? 1 : 0)
             if base == nil, Bool.random(using: &random) {
                 let lowest = try BlockHeader(
@@ -105,7 +105,7 @@ import Vocabulary
 
     @Test(arguments: 1...UInt64(40 * rounds))
     func stateAndBlocksAreRebuilt(seed: UInt64) throws {
-        var random = SeededGenerator(seed: seed)
+        var random = SplitMix64(seed: seed)
         var history = History()
         var snapshot: Snapshot?
         let committed = Int.random(in: 1...120, using: &random)

@@ -6,20 +6,7 @@ import ProducerHA
 @testable import Raft
 @testable import Storage
 
-/// SplitMix64: the same seed gives the same run.
-struct SeededGenerator: RandomNumberGenerator {
-    private var state: UInt64
-
-    init(seed: UInt64) { state = seed }
-
-    mutating func next() -> UInt64 {
-        state &+= 0x9e37_79b9_7f4a_7c15
-        var z = state
-        z = (z ^ (z >> 30)) &* 0xbf58_476d_1ce4_e5b9
-        z = (z ^ (z >> 27)) &* 0x94d0_49bb_1331_11eb
-        return z ^ (z >> 31)
-    }
-
+extension SplitMix64 {
     mutating func bytes(_ range: ClosedRange<Int>) -> [UInt8] {
         (0..<Int.random(in: range, using: &self)).map { _ in UInt8.random(in: 0...255, using: &self) }
     }
@@ -134,7 +121,7 @@ struct Model: Equatable {
     }
 
     /// A write that the core could ask for.
-    func randomWrite(_ random: inout SeededGenerator) -> StoreWrite {
+    func randomWrite(_ random: inout SplitMix64) -> StoreWrite {
         switch Int.random(in: 0..<20, using: &random) {
         case 0:
             return .flag(
@@ -175,7 +162,7 @@ struct Model: Equatable {
         }
     }
 
-    private func newEntries(_ first: LogIndex, _ term: Term, _ random: inout SeededGenerator) -> [Entry] {
+    private func newEntries(_ first: LogIndex, _ term: Term, _ random: inout SplitMix64) -> [Entry] {
         (0..<UInt64.random(in: 0...30, using: &random)).map { offset in
             let isLarge = Int.random(in: 0..<50, using: &random) == 0
             return Entry(

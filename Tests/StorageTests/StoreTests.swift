@@ -138,7 +138,7 @@ import Testing
 
     @Test(arguments: 1...12 as ClosedRange<UInt64>)
     func theStoreAgreesWithAPlainModel(seed: UInt64) throws {
-        var random = SeededGenerator(seed: seed)
+        var random = SplitMix64(seed: seed)
         var model = Model()
         var store: Store? = try place.open()
         for step in 0..<200 {

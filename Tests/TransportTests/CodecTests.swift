@@ -41,7 +41,7 @@ private func decodeAll(_ bytes: ByteBuffer, limit: Int = 24 << 20) throws(FrameE
 @Suite struct CodecTests {
     @Test(arguments: 1...100)
     func everyMessageSurvivesTheWire(seed: Int) throws {
-        var generator = SeededGenerator(seed: UInt64(seed))
+        var generator = SplitMix64(seed: UInt64(seed))
         for message in generator.messages() {
             #expect(try decodeAll(.frame(message)) == [.message(message)])
         }
@@ -147,7 +147,7 @@ private func decodeAll(_ bytes: ByteBuffer, limit: Int = 24 << 20) throws(FrameE
 
     @Test(arguments: 1...40)
     func framesArriveWholeHoweverTheStreamIsCut(seed: Int) throws {
-        var generator = SeededGenerator(seed: UInt64(seed))
+        var generator = SplitMix64(seed: UInt64(seed))
         var messages: [Message] = []
         for _ in 0..<5 { messages += generator.messages() }
         var stream = ByteBuffer()
@@ -167,7 +167,7 @@ private func decodeAll(_ bytes: ByteBuffer, limit: Int = 24 << 20) throws(FrameE
     /// A body that is cut anywhere is refused, with its length as sent (nothing comes of it) or adjusted.
     @Test(arguments: 1...5)
     func everyTruncationIsRefused(seed: Int) throws {
-        var generator = SeededGenerator(seed: UInt64(seed))
+        var generator = SplitMix64(seed: UInt64(seed))
         let frames = generator.messages().map { ByteBuffer.frame($0) } + [.frame(generator.greeting())]
         for frame in frames {
             for count in 0..<frame.readableBytes {
@@ -188,7 +188,7 @@ private func decodeAll(_ bytes: ByteBuffer, limit: Int = 24 << 20) throws(FrameE
     /// What passes says the same when it is sent on: no two encodings of one message, nothing read beyond the frame.
     @Test(arguments: 1...20)
     func mutatedFramesNeverTrap(seed: Int) throws {
-        var generator = SeededGenerator(seed: UInt64(seed))
+        var generator = SplitMix64(seed: UInt64(seed))
         for frame in generator.messages().map({ ByteBuffer.frame($0) }) + [.frame(generator.greeting())] {
             for _ in 0..<50 {
                 var mutated = frame
@@ -209,7 +209,7 @@ private func decodeAll(_ bytes: ByteBuffer, limit: Int = 24 << 20) throws(FrameE
 
     @Test(arguments: 1...20)
     func randomBytesNeverTrap(seed: Int) {
-        var generator = SeededGenerator(seed: UInt64(seed))
+        var generator = SplitMix64(seed: UInt64(seed))
         for type in FrameType.allCases {
             for _ in 0..<50 {
                 let body = ByteBuffer(bytes: generator.bytes(upTo: 120))
@@ -262,7 +262,7 @@ private func decodeAll(_ bytes: ByteBuffer, limit: Int = 24 << 20) throws(FrameE
 
     /// A later version adds its fields at the end; this one reads what it knows.
     @Test func aNewerGreetingThatStillSpeaksThisVersionIsUnderstood() throws {
-        var generator = SeededGenerator(seed: 1)
+        var generator = SplitMix64(seed: 1)
         var greeting = generator.greeting()
         greeting.wireVersion = WireFormat.current.versions.upperBound + 5
         var frame = ByteBuffer.frame(greeting)
@@ -272,7 +272,7 @@ private func decodeAll(_ bytes: ByteBuffer, limit: Int = 24 << 20) throws(FrameE
     }
 
     @Test func textThatCouldForgeALogLineIsRefused() throws {
-        var generator = SeededGenerator(seed: 2)
+        var generator = SplitMix64(seed: 2)
         for text in ["a\nb", "a\u{1b}[2J", "a\u{202e}b"] {
             var greeting = generator.greeting()
             greeting.softwareVersion = text

@@ -75,7 +75,7 @@ private final class NextVersion: Sendable {
         let two = try await PeerHandle.make(second)
         _ = try await two.start()
         try await linked(one, two)
-        var generator = SeededGenerator(seed: 8)
+        var generator = SplitMix64(seed: 8)
         let messages = generator.messages()
         for message in messages {
             try await one.send(message, to: 2)
@@ -92,7 +92,7 @@ private final class NextVersion: Sendable {
 
     @Test func twoPeersLinkUpAndSayEverything() async throws {
         let (one, two) = try await pair()
-        var generator = SeededGenerator(seed: 7)
+        var generator = SplitMix64(seed: 7)
         let messages = generator.messages()
         for message in messages {
             try await one.send(message, to: 2)
@@ -240,7 +240,7 @@ private final class NextVersion: Sendable {
 
     @Test func messagesArriveInOrderAndWholeUpToEightMebibytes() async throws {
         let (one, two) = try await pair()
-        var generator = SeededGenerator(seed: 11)
+        var generator = SplitMix64(seed: 11)
         var messages: [Message] = []
         for size in [8 << 20, 0, 1, 8 << 20, 100, 65_536, 1 << 20, 3, 8 << 20] {
             let pattern = (0..<251).map { _ in UInt8(truncatingIfNeeded: generator.next()) }

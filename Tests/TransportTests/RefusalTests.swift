@@ -154,7 +154,7 @@ private func attempts(_ peer: PeerHandle) async throws -> Int { try await peer.o
     @Test func garbageOnThePortHarmsNobody() async throws {
         let one = try await PeerHandle.make(settings(1))
         let port = try await one.start()
-        var generator = SeededGenerator(seed: 3)
+        var generator = SplitMix64(seed: 3)
         let garbage: [[UInt8]] =
             [
                 Array("GET / HTTP/1.1\r\nHost: x\r\n\r\n".utf8), [0, 0, 0, 0, 1], [0, 0, 0, 0, 20],
