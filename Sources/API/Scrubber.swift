@@ -188,12 +188,14 @@ private struct Scan {
         return end + 5
     }
 
-    /// `PVT_K1_...`
+    /// `PVT_K1_...` in base 58, or a finalizer's `PVT_BLS_...` in base64url.
     private mutating func maskPrivateKey() -> Bool {
-        guard ["PVT_K1_", "PVT_R1_", "PVT_WA_"].contains(where: { has($0, at: at) }) else { return false }
-        let end = end(from: at + 7, while: Self.isLetterOrDigit)
-        guard end > at + 7 else { return false }
-        output += input[at..<at + 7]
+        let isBLS = has("PVT_BLS_", at: at)
+        guard isBLS || ["PVT_K1_", "PVT_R1_", "PVT_WA_"].contains(where: { has($0, at: at) }) else { return false }
+        let start = at + (isBLS ? 8 : 7)
+        let end = end(from: start, while: isBLS ? Self.isNameByte : Self.isLetterOrDigit)
+        guard end > start else { return false }
+        output += input[at..<start]
         put(Scrubber.mark)
         at = end
         return true

@@ -41,6 +41,7 @@ private let pem = """
         ("prodha_http_wrong_tokens_total{peer=\"1\"} 5", "prodha_http_wrong_tokens_total{peer=\"1\"} 5"),
         ("it is broken: why", "it is broken: why"), ("token=", "token="), ("the token: ", "the token: "),
         // Keys
+        ("PUB_BLS_tC-P_H=KEY:PVT_BLS_t2s-ZO_9q, next", "PUB_BLS_tC-P_H=KEY:PVT_BLS_***, next"),
         ("key \(wif).", "key ***."), ("a5\(wif)5b", "a5***5b"), ("x\(pvt)/", "xPVT_K1_***/"), ("PVT_K1_", "PVT_K1_"),
         (
             "EOS6MRyAjQq8ud7hVNYcfnVPJqcVpscN5So8BhtHuGYqET5GDW5CV",
