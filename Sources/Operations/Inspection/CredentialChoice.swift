@@ -68,7 +68,9 @@ public struct CredentialChoice: Hashable, Sendable {
         } catch {
             throw .credentials("\(file), of PRODHA_TOKEN_FILE, cannot be read")
         }
-        let line = text.split(separator: "\n").first { !$0.hasPrefix("#") && !$0.allSatisfy(\.isWhitespace) }
+        let line = text.split(whereSeparator: \.isNewline).first {
+            !$0.hasPrefix("#") && !$0.allSatisfy(\.isWhitespace)
+        }
         guard let token = line?.split(whereSeparator: \.isWhitespace).last else {
             throw .credentials("\(file), of PRODHA_TOKEN_FILE, holds no token")
         }
