@@ -120,6 +120,22 @@ import Testing
         }
     }
 
+    /// Members of the group `prodha` may read /etc/prodha.
+    @Test func aNodeosConfigurationWithAPrivateKeyIsForRootAlone() throws {
+        try withFolder { folder in
+            let file = folder.appending(path: "config.ini")
+            try Self.nodeosConfig.write(to: file, atomically: true, encoding: .utf8)
+            let setup = Setup(try GroupPlan(["east=bp1,bp2,bp3"]), nodeosFiles: [file.path])
+            try SetupFolder(folder.path + "/group").create(setup)
+            for (peer, mode) in [(1, 0o600), (2, 0o644)] {
+                let arguments = ["-xpf", "\(folder.path)/group/east-\(peer).tar", "-C", folder.path, "nodeos.ini"]
+                try Process.run(URL(filePath: "/bin/tar"), arguments: arguments).waitUntilExit()
+                let unpacked = try FileManager.default.attributesOfItem(atPath: folder.path + "/nodeos.ini")
+                #expect(unpacked[.posixPermissions] as? Int == mode)
+            }
+        }
+    }
+
     @Test func aNodeosWithoutAKeyIsRefused() throws {
         #expect(throws: CommandError.self) {
             try GuardedNodeos(config: "producer-name = bp\n", signerPort: 10988, keepsFinalizers: true)

@@ -79,7 +79,7 @@ public struct Setup: Sendable {
         ]
         if !nodeos.isEmpty {
             lines.append(
-                "  replace nodeos's config.ini by \(UsualFile.folder)/nodeos.ini, and restart nodeos")
+                "  copy \(UsualFile.folder)/nodeos.ini over nodeos's config.ini, and restart nodeos")
         }
         lines += ["  systemctl enable --now prodha@\(first.id)", "  prodha status"]
         if !nodeos.isEmpty {
