@@ -24,7 +24,7 @@ let layers: [Target] = [
     .target(name: "Raft", dependencies: [product("DequeModule", "swift-collections")]),
     .target(name: "Antelope", dependencies: ["Vocabulary", product("Crypto", "swift-crypto")]),
     .systemLibrary(name: "CSecp256k1", providers: [.apt(["libsecp256k1-dev"])]),
-    .target(name: "Keys", dependencies: ["Antelope", "CSecp256k1", product("Crypto", "swift-crypto")]),
+    .target(name: "Keys", dependencies: ["Antelope", "CSecp256k1", "Vocabulary", product("Crypto", "swift-crypto")]),
     .systemLibrary(name: "CYAML", providers: [.apt(["libyaml-dev"])]),
     .target(name: "Configuration", dependencies: ["API", "Antelope", "CYAML", "Keys", "Vocabulary"]),
     .target(name: "ProducerHA", dependencies: ["Antelope", "Raft", "Vocabulary"]),
@@ -151,7 +151,7 @@ let tests: [Target] = [
     .testTarget(
         name: "GateTests",
         dependencies: [
-            "API", "Antelope", "Configuration", "Gate", "HTTP", "Harness", "Keys", "ProducerHA", "Raft",
+            "API", "Antelope", "Configuration", "Gate", "HTTP", "Harness", "Keys", "ProducerHA", "Raft", "Vocabulary",
             product("Logging", "swift-log"),
             product("NIOConcurrencyHelpers", "swift-nio"), product("NIOCore", "swift-nio"),
             product("NIOHTTP1", "swift-nio"), product("NIOPosix", "swift-nio"),
@@ -174,7 +174,7 @@ let tests: [Target] = [
     .testTarget(name: "FuzzTests", dependencies: ["FuzzTargets"]),
     .testTarget(name: "APITests", dependencies: ["API", "Vocabulary"]),
     .testTarget(name: "FailoverTests", dependencies: ["Failover", "Vocabulary"]),
-    .target(name: "Harness", dependencies: ["Antelope", "Lab"], path: "Tests/Harness"),
+    .target(name: "Harness", dependencies: ["Antelope", "Lab", "Vocabulary"], path: "Tests/Harness"),
     .testTarget(name: "HarnessTests", dependencies: ["Harness"]),
     .target(
         name: "BrokerHarness",

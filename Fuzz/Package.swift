@@ -30,7 +30,7 @@ let package = Package(
         layer("Raft", []),
         layer("Antelope", ["Vocabulary"]),
         .systemLibrary(name: "CSecp256k1", path: "Layers/CSecp256k1", providers: [.apt(["libsecp256k1-dev"])]),
-        layer("Keys", ["Antelope", "CSecp256k1"]),
+        layer("Keys", ["Antelope", "CSecp256k1", "Vocabulary"]),
         .systemLibrary(name: "CYAML", path: "Layers/CYAML", providers: [.apt(["libyaml-dev"])]),
         layer("Configuration", ["API", "Antelope", "CYAML", "Keys", "Vocabulary"]),
         layer("ProducerHA", ["Antelope", "Raft", "Vocabulary"]),

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Crypto
+import Vocabulary
 
 /// 32 bytes, usually a SHA-256 digest: the chain's `checksum256_type`.
 public struct Checksum256: Hashable, Sendable, CustomStringConvertible {
@@ -29,7 +30,7 @@ public struct Checksum256: Hashable, Sendable, CustomStringConvertible {
 
     /// Nil unless `hex` has exactly 64 hexadecimal digits of either case.
     public init?(hex: some StringProtocol) {
-        guard hex.utf8.count == 64, let bytes = [UInt8](hexDigits: ArraySlice(hex.utf8)) else { return nil }
+        guard hex.utf8.count == 64, let bytes = try? Hex.decode(String(hex)) else { return nil }
         self.init(bytes)
     }
 
@@ -47,7 +48,7 @@ public struct Checksum256: Hashable, Sendable, CustomStringConvertible {
     }
 
     /// 64 lower-case hexadecimal digits.
-    public var description: String { bytes.hexDigits }
+    public var description: String { Hex.encode(bytes) }
 }
 
 /// The digest of a transaction without its signatures (`transaction.cpp`, `transaction::id`).

@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Vocabulary
+
 /// Reads JSON (RFC 8259) sequentially, value by value. Stores only what is asked for, so a large document needs no
 /// additional memory. Never traps.
 package struct JSONScanner {
@@ -60,7 +62,7 @@ package struct JSONScanner {
     package mutating func hexBytes() throws(InvalidJSON) -> [UInt8] {
         let digits = try plainString()
         guard digits.count.isMultiple(of: 2) else { throw invalid("an even number of hex digits") }
-        guard let bytes = [UInt8](hexDigits: digits) else { throw invalid("hex digits") }
+        guard let bytes = try? Hex.decode(ascii: Array(digits)) else { throw invalid("hex digits") }
         return bytes
     }
 
@@ -211,7 +213,7 @@ package struct JSONScanner {
         var units: [UInt8] = []
         var rest = text
         func unit(_ digits: ArraySlice<UInt8>) throws(InvalidJSON) -> UInt16 {
-            guard digits.count == 4, let pair = [UInt8](hexDigits: digits) else {
+            guard digits.count == 4, let pair = try? Hex.decode(ascii: Array(digits)) else {
                 throw invalid("four hexadecimal digits")
             }
             return UInt16(pair[0]) << 8 | UInt16(pair[1])

@@ -30,37 +30,4 @@ extension [UInt8] {
         append(UInt8(truncatingIfNeeded: rest))
     }
 
-    /// Decodes pairs of ASCII hexadecimal digits of either case; nil for anything else.
-    package init?(hexDigits digits: ArraySlice<UInt8>) {
-        guard digits.count.isMultiple(of: 2) else { return nil }
-        self.init()
-        reserveCapacity(digits.count / 2)
-        for index in stride(from: digits.startIndex, to: digits.endIndex, by: 2) {
-            guard let high = digits[index].asHexDigit, let low = digits[index + 1].asHexDigit else { return nil }
-            append(high << 4 | low)
-        }
-    }
-
-    /// Two lower-case hexadecimal digits for each byte.
-    package var hexDigits: String {
-        let alphabet = Array("0123456789abcdef".utf8)
-        var digits: [UInt8] = []
-        for byte in self {
-            digits.append(alphabet[Int(byte >> 4)])
-            digits.append(alphabet[Int(byte & 15)])
-        }
-        return String(decoding: digits, as: UTF8.self)
-    }
-}
-
-extension UInt8 {
-    /// The value of an ASCII hexadecimal digit of either case.
-    var asHexDigit: UInt8? {
-        switch self {
-        case UInt8(ascii: "0")...UInt8(ascii: "9"): self - UInt8(ascii: "0")
-        case UInt8(ascii: "a")...UInt8(ascii: "f"): self - UInt8(ascii: "a") + 10
-        case UInt8(ascii: "A")...UInt8(ascii: "F"): self - UInt8(ascii: "A") + 10
-        default: nil
-        }
-    }
 }

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
+import Vocabulary
 
 extension PrivateKey {
     /// Builds and signs a transaction with one action of the system contract `eosio` (`transaction.hpp`). Returns the
@@ -27,6 +28,6 @@ extension PrivateKey {
         // `transaction.cpp`, `sig_digest`. The zeros stand for the absent context-free data.
         let signature = try sign(.sha256(chainID.bytes + packed + Checksum256.zero.bytes))
         return #"{"signatures":["\#(signature.text)"],"compression":"none","packed_context_free_data":"","#
-            + #""packed_trx":"\#(packed.hexDigits)"}"#
+            + #""packed_trx":"\#(Hex.encode(packed))"}"#
     }
 }

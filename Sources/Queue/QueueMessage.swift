@@ -8,6 +8,7 @@
 import Antelope
 import Keys
 import Transactions
+import Vocabulary
 
 /// A message with a transaction, in the form for nodeos.
 struct QueueMessage {
@@ -67,7 +68,7 @@ struct QueueMessage {
         let signatures = message.signatures.map { "\"\($0.text)\"" }.joined(separator: ",")
         let json = """
             {"signatures":[\(signatures)],"compression":"\(message.compression)",\
-            "packed_context_free_data":"\(data.hexDigits)","packed_trx":"\(message.transaction.hexDigits)"}
+            "packed_context_free_data":"\(Hex.encode(data))","packed_trx":"\(Hex.encode(message.transaction))"}
             """
         body = Array(json.utf8)
     }

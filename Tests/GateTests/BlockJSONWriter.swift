@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Keys
+import Vocabulary
 
 @testable import Antelope
 
@@ -101,7 +102,7 @@ private struct JSONBytes {
 
     mutating func checksum(_ checksum: Checksum256) { hex(checksum.bytes) }
 
-    mutating func hex(_ data: some Sequence<UInt8>) { bytes += Array(data).hexDigits.utf8 }
+    mutating func hex(_ data: some Sequence<UInt8>) { bytes += Hex.encode(Array(data)).utf8 }
 
     mutating func extensions(_ list: [BlockHeader.Extension]) {
         text("[")

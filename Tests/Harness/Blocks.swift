@@ -3,6 +3,7 @@
 import Antelope
 import Foundation
 import Testing
+import Vocabulary
 
 /// A packed block with the header fields that tests compare.
 struct Block: Hashable, Sendable {
@@ -25,7 +26,7 @@ struct Block: Hashable, Sendable {
 
     var hex: String { Self.hex(packed) }
 
-    static func hex(_ bytes: [UInt8]) -> String { bytes.hexDigits }
+    static func hex(_ bytes: [UInt8]) -> String { Hex.encode(bytes) }
 }
 
 /// A chain that grows by a block at a time.

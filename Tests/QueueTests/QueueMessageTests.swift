@@ -4,6 +4,7 @@ import Antelope
 import Keys
 import Testing
 import Transactions
+import Vocabulary
 
 @testable import Queue
 
@@ -61,7 +62,7 @@ import Transactions
 
     @Test func manySegmentsAreConverted() throws {
         let segments = [UInt8].counted([UInt8](repeating: 0, count: 200_000))
-        #expect(try body([1, 0, 3, 0] + segments + .counted(packed)).contains(segments.hexDigits))
+        #expect(try body([1, 0, 3, 0] + segments + .counted(packed)).contains(Hex.encode(segments)))
     }
 
     @Test func aCompressedOneStaysSo() throws {

@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Vocabulary
+
 /// The address and login of a message broker: `amqp://user:password@host:port/vhost`.
 public struct BrokerAddress: Hashable, Sendable, CustomStringConvertible {
     public var isTLS = false
@@ -57,7 +59,7 @@ public struct BrokerAddress: Hashable, Sendable, CustomStringConvertible {
                 bytes.append(byte)
                 continue
             }
-            guard let value = [UInt8](hexDigits: ArraySlice(rest.prefix(2)))?.first else { return nil }
+            guard let value = try? Hex.decode(ascii: Array(rest.prefix(2))).first else { return nil }
             rest = rest.dropFirst(2)
             bytes.append(value)
         }
@@ -70,7 +72,7 @@ public struct BrokerAddress: Hashable, Sendable, CustomStringConvertible {
     private static func encoded(_ text: String) -> String {
         let reserved = Set("%/?#@: ".utf8)
         return text.utf8.map { byte in
-            byte < 0x7F && !reserved.contains(byte) ? String(Unicode.Scalar(byte)) : "%" + [byte].hexDigits
+            byte < 0x7F && !reserved.contains(byte) ? String(Unicode.Scalar(byte)) : "%" + Hex.encode([byte])
         }.joined()
     }
 

@@ -15,7 +15,7 @@ public enum Hex {
 
     public static func decode(_ text: String) throws(HexError) -> [UInt8] { try decode(ascii: Array(text.utf8)) }
 
-    static func decode(ascii text: [UInt8]) throws(HexError) -> [UInt8] {
+    public static func decode(ascii text: [UInt8]) throws(HexError) -> [UInt8] {
         guard text.count % 2 == 0 else { throw .oddLength(text.count) }
         let values = values
         var bytes = [UInt8](repeating: 0, count: text.count / 2)
