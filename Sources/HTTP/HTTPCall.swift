@@ -133,15 +133,3 @@ public enum HTTPClientError: Error, Hashable, Sendable, CustomStringConvertible 
         }
     }
 }
-
-/// Makes text from outside safe for one line of a message: no control characters, and at most `limit` characters.
-public func onOneLine(_ text: some StringProtocol, limit: Int = 300) -> String {
-    var result = String.UnicodeScalarView()
-    for scalar in text.unicodeScalars.prefix(limit) {
-        switch scalar.properties.generalCategory {
-        case .control, .format, .lineSeparator, .paragraphSeparator, .surrogate: result.append(" ")
-        default: result.append(scalar)
-        }
-    }
-    return String(result) + (text.unicodeScalars.count > limit ? "..." : "")
-}

@@ -43,7 +43,7 @@ extension Node {
                 epoch: history.last { $0.index < missed.index }?.epoch ?? replica.state.region.epoch,
                 at: UTCInstant(unixMilliseconds: missed.next.slot.unixMilliseconds), event: .missedSlots,
                 base: missed.next.number,
-                about: "\(missed.count) time slot\(missed.count == 1 ? "" : "s")", outcome: missed.cause.text)
+                about: counted(Int(missed.count), "time slot"), outcome: missed.cause.text)
         }
     }
 }

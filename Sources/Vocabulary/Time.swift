@@ -113,10 +113,6 @@ public struct UTCInstant: Codable, Hashable, Comparable, Sendable, CustomStringC
         let (seconds, milliseconds) = (unixMilliseconds - Self.range.lowerBound).quotientAndRemainder(dividingBy: 1000)
         let (days, secondOfDay) = seconds.quotientAndRemainder(dividingBy: 86400)
         let (year, month, day) = Calendar.date(days: days)
-        func padded(_ value: Int64, _ width: Int) -> String {
-            let digits = String(value)
-            return String(repeating: "0", count: max(0, width - digits.count)) + digits
-        }
         let date = "\(padded(year, 4))-\(padded(month, 2))-\(padded(day, 2))"
         let time = "\(padded(secondOfDay / 3600, 2)):\(padded(secondOfDay / 60 % 60, 2)):\(padded(secondOfDay % 60, 2))"
         return "\(date)T\(time).\(padded(milliseconds, 3))Z"

@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Vocabulary
+
 // How messages quote the text of a file: short, without control characters and without secrets.
 
 extension String {
@@ -27,25 +29,7 @@ extension String {
 
 extension Unicode.Scalar {
     /// `U+000A`
-    var codePoint: String { "U+" + hex(digits: 4) }
-
-    func hex(digits: Int) -> String {
-        let hex = String(value, radix: 16, uppercase: true)
-        return String(repeating: "0", count: max(0, digits - hex.count)) + hex
-    }
-}
-
-extension Sequence<String> {
-    /// `1, 2 and 3`
-    var enumeration: String {
-        let items = Array(self)
-        guard let last = items.last, items.count > 1 else { return items.first ?? "none" }
-        return items.dropLast().joined(separator: ", ") + " and " + last
-    }
-}
-
-extension Set<Int> {
-    var enumeration: String { sorted().map(String.init).enumeration }
+    var codePoint: String { "U+" + padded(value, 4, radix: 16).uppercased() }
 }
 
 extension String {

@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Vocabulary
+
 /// Checks the rules that involve several keys, and computes the defaults that depend on several. The rules are those of
 /// EOSIO-Taurus unless noted otherwise.
 struct ConfigurationRules {
@@ -126,7 +128,7 @@ struct ConfigurationRules {
 
     private func findSelf() {
         let ids = configuration.peers.map(\.id)
-        let list = Set(ids).enumeration
+        let list = idList(Set(ids))
         if !isSelfGiven {
             guard findings.checksFiles else { return }
             findings.error(
@@ -220,11 +222,11 @@ struct ConfigurationRules {
             ("server_cert_file", \PeerTLS.certificateFile), ("server_key_file", \.keyFile),
             ("root_cert_file", \.rootFile),
         ]
-        let names = files.map(\.0).enumeration
+        let names = enumeration(files.map(\.0))
         guard findings.isValid("enable_ssl") else { return }
         guard let tls = configuration.tls else {
             let given = files.map(\.0).filter(findings.has)
-            let unused = given.isEmpty ? "" : " (\(given.enumeration) not used)"
+            let unused = given.isEmpty ? "" : " (\(enumeration(given)) not used)"
             let suggestion = "write \"enable_ssl\": true with \(names)"
             if configuration.requireTLS {
                 findings.error("require_tls", "require_tls is true, but enable_ssl is not\(unused)", suggestion)
@@ -288,11 +290,11 @@ struct ConfigurationRules {
         let own = Set(configuration.peers.map(\.id))
         if !listed.isSubset(of: own) {
             findings.error(
-                path, "this region's list has the ids \(listed.subtracting(own).enumeration), which peers lacks",
-                "the peers have the ids \(own.enumeration)")
+                path, "this region's list has the ids \(idList(listed.subtracting(own))), which peers lacks",
+                "the peers have the ids \(idList(own))")
         } else if listed != own {
             findings.warn(
-                path, "this region's list lacks the ids \(own.subtracting(listed).enumeration), which peers has",
+                path, "this region's list lacks the ids \(idList(own.subtracting(listed))), which peers has",
                 "list every peer, so that other regions find each of them")
         }
     }

@@ -62,7 +62,7 @@ public enum CrossCheck {
         let theirIDs = Set(theirs.peers.map(\.id))
         if ids != theirIDs {
             differs(
-                "peers", "the peers are \(ids.enumeration), and \(theirIDs.enumeration) in \(reference.name)",
+                "peers", "the peers are \(idList(ids)), and \(idList(theirIDs)) in \(reference.name)",
                 "list the same peers in every file of region \(file.region)", severity: severity)
         }
         for peer in mine.peers {

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Keys
+import Vocabulary
 
 // The rules of the `nodeos` object: the p2p gate and the signature gate.
 
@@ -82,7 +83,7 @@ extension ConfigurationRules {
         if !missing.isEmpty {
             findings.warn(
                 "nodeos",
-                "\(missing.enumeration) \(missing.count == 1 ? "is" : "are") not given: nodeos can sign, or its blocks can "
+                "\(enumeration(missing)) \(missing.count == 1 ? "is" : "are") not given: nodeos can sign, or its blocks can "
                     + "get out, past this group", "give nodeos.signer and nodeos.p2p")
         }
     }

@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Vocabulary
+
 // The rules of sites and witnesses.
 
 extension ConfigurationRules {
@@ -26,7 +28,7 @@ extension ConfigurationRules {
             let names = Set(peers.filter { !$0.isWitness }.compactMap(\.site)).sorted().map(\.quoted)
             findings.error(
                 "preferred_site", "no peer with a nodeos stands in site \(home.quoted)",
-                names.isEmpty ? "give the peers a site" : "name one of \(names.enumeration)")
+                names.isEmpty ? "give the peers a site" : "name one of \(enumeration(names))")
         }
         warnOfLargeSites(sites)
     }

@@ -102,7 +102,7 @@ extension JSONValue {
         case .number(let number): "\(number)"
         case .string(let text): text
         case .null, .object, .array([]): "none"
-        case .array(let items): items.map(\.plainText).enumeration
+        case .array(let items): enumeration(items.map(\.plainText))
         }
     }
 }

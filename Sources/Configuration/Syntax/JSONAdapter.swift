@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Vocabulary
+
 /// Prepares the text of a JSON file for libyaml, which parses it.
 ///
 /// JSON is nearly a subset of YAML. The adapter handles the differences:
@@ -116,7 +118,7 @@ struct JSONAdapter {
     }
 
     private static func escaped(_ text: String) -> String {
-        text.unicodeScalars.map { "\\U" + $0.hex(digits: 8) }.joined()
+        text.unicodeScalars.map { "\\U" + padded($0.value, 8, radix: 16) }.joined()
     }
 
     private mutating func take(_ count: Int) -> String {

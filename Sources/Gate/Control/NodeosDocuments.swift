@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import API
 import Antelope
 import HTTP
 
@@ -173,3 +174,6 @@ extension JSONScanner {
         return found
     }
 }
+
+/// Makes nodeos's messages, which often have several lines, fit into one of ours.
+func onOneLine(_ text: String, limit: Int = 300) -> String { printable(text, limit: limit, mask: " ") }

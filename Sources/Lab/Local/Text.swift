@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Vocabulary
+
 // Formatting of numbers and columns.
 
 extension Duration {
@@ -13,9 +15,8 @@ extension Duration {
 func decimal(_ value: Double, _ decimals: Int) -> String {
     let scale = (0..<decimals).reduce(Int64(1)) { product, _ in product * 10 }
     let scaled = Int64((abs(value) * Double(scale)).rounded())
-    let fraction = String(scaled % scale)
     let sign = value < 0 && scaled != 0 ? "-" : ""
-    return sign + "\(scaled / scale)." + String(repeating: "0", count: decimals - fraction.count) + fraction
+    return sign + "\(scaled / scale)." + padded(scaled % scale, decimals)
 }
 
 extension String {

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import CZlib
 import Glibc
+import Vocabulary
 
 /// Writes POSIX.1-1988 ustar archives, which every tar reads. Supports only regular files and directories.
 enum Tar {
@@ -80,9 +81,8 @@ enum Tar {
     }
 
     private static func octal(_ number: Int64, digits: Int) -> [UInt8]? {
-        let text = Array(String(number, radix: 8).utf8)
-        guard text.count <= digits else { return nil }
-        return [UInt8](repeating: UInt8(ascii: "0"), count: digits - text.count) + text
+        let text = Array(padded(number, digits, radix: 8).utf8)
+        return text.count == digits ? text : nil
     }
 
     /// A name that is too long is cut in two at a slash.

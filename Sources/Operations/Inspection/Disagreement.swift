@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import API
+
 /// A fact that the peers of a region report differently.
 struct Disagreement: Hashable, Sendable {
     enum Subject: String, Hashable, Sendable {

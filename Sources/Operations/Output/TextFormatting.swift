@@ -4,17 +4,6 @@ import API
 
 // Helpers that format numbers, lists and paragraphs for command output.
 
-/// "1 error", "2 errors".
-package func counted(_ number: Int, _ noun: String, _ plural: String? = nil) -> String {
-    "\(number) \(number == 1 ? noun : plural ?? noun + "s")"
-}
-
-/// "a", "a and b", "a, b and c".
-func enumeration(_ items: [String]) -> String {
-    guard let last = items.last else { return "" }
-    return items.count == 1 ? last : items.dropLast().joined(separator: ", ") + " and " + last
-}
-
 /// "peer 1", "peers 1 and 3".
 package func peerNames(_ ids: [Int]) -> String {
     (ids.count == 1 ? "peer " : "peers ") + enumeration(ids.map(String.init))
@@ -32,9 +21,6 @@ func span(_ duration: Double) -> String {
     default: return "\(Int(min(milliseconds / 86_400_000, 1e9))) d"
     }
 }
-
-/// "1, 2 and 3", in ascending order.
-func idList(_ ids: some Sequence<Int>) -> String { enumeration(ids.sorted().map(String.init)) }
 
 /// The fields of a TSV line. Nil is an empty field.
 typealias TSVRow = [(any CustomStringConvertible)?]

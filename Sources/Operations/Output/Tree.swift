@@ -106,8 +106,7 @@ func quoted(_ value: String) -> String {
         case "\r": text += "\\r"
         case "\t": text += "\\t"
         case "\u{0}"..."\u{1f}", "\u{7f}"..."\u{9f}", "\u{2028}", "\u{2029}", "\u{feff}":
-            let digits = String(scalar.value, radix: 16)
-            text += "\\u" + String(repeating: "0", count: 4 - digits.count) + digits
+            text += "\\u" + padded(scalar.value, 4, radix: 16)
         default: text.unicodeScalars.append(scalar)
         }
     }

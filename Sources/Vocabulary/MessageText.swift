@@ -1,0 +1,28 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+/// Makes untrusted text safe for a terminal or a log: replaces control characters, and truncates it to `limit`.
+public func printable(_ text: String, limit: Int = 200, mask: Unicode.Scalar = "?") -> String {
+    let controls: [Unicode.GeneralCategory] = [.control, .format, .lineSeparator, .paragraphSeparator, .surrogate]
+    let scalars = text.unicodeScalars.prefix(limit).map { controls.contains($0.properties.generalCategory) ? mask : $0 }
+    return String(String.UnicodeScalarView(scalars)) + (text.unicodeScalars.count > limit ? "..." : "")
+}
+
+/// "1 error", "2 errors".
+public func counted(_ number: Int, _ noun: String, _ plural: String? = nil) -> String {
+    "\(number) \(number == 1 ? noun : plural ?? noun + "s")"
+}
+
+/// "a", "a and b", "a, b and c".
+public func enumeration(_ items: [String]) -> String {
+    guard let last = items.last else { return "none" }
+    return items.count == 1 ? last : items.dropLast().joined(separator: ", ") + " and " + last
+}
+
+/// "1, 2 and 3", in ascending order.
+public func idList(_ ids: some Sequence<Int>) -> String { enumeration(ids.sorted().map(String.init)) }
+
+/// A number that is not negative, with leading zeros up to `width` digits.
+public func padded(_ number: some BinaryInteger, _ width: Int, radix: Int = 10) -> String {
+    let digits = String(number, radix: radix)
+    return String(repeating: "0", count: max(0, width - digits.count)) + digits
+}
