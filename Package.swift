@@ -57,13 +57,14 @@ let layers: [Target] = [
     .target(
         name: "Transactions",
         dependencies: [
-            "Antelope", "CZlib", "Raft", product("DequeModule", "swift-collections"),
+            "API", "Antelope", "CZlib", "Raft", product("DequeModule", "swift-collections"),
             product("HeapModule", "swift-collections"),
         ]),
     .target(
         name: "Queue",
         dependencies: [
-            "Antelope", "Keys", "Raft", "Transactions", "Vocabulary", product("DequeModule", "swift-collections"),
+            "API", "Antelope", "Keys", "Raft", "Transactions", "Vocabulary",
+            product("DequeModule", "swift-collections"),
         ]),
     .systemLibrary(name: "CRabbitMQ", providers: [.apt(["librabbitmq-dev"])]),
     .target(

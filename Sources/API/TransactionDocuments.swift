@@ -55,41 +55,25 @@ public struct TransactionState: Word {
 extension StatusDocument {
     /// Transactions that were handed in at this peer. Counts are since the process started.
     public struct Transactions: Codable, Hashable, Sendable {
-        public var waiting: Int
-        public var waitingBytes: Int
-        public var handedIn: UInt64
-        public var committed: UInt64
+        public var waiting = 0
+        public var waitingBytes = 0
+        public var handedIn: UInt64 = 0
+        public var committed: UInt64 = 0
         /// Transactions that nodeos refused.
-        public var rejected: UInt64
-        public var expired: UInt64
+        public var rejected: UInt64 = 0
+        public var expired: UInt64 = 0
         /// Clients that were told that the result is unknown.
-        public var unknown: UInt64
+        public var unknown: UInt64 = 0
         /// Transactions that were refused because too many were waiting.
-        public var overloaded: UInt64
+        public var overloaded: UInt64 = 0
         /// How often a transaction was sent to a nodeos again.
-        public var repeated: UInt64
+        public var repeated: UInt64 = 0
         /// The oldest block whose transactions this peer has indexed, if any.
         @Nullable public var knownFromBlockNum: UInt32?
         /// Null if no message queue is configured.
         @Nullable public var queue: Queue?
 
-        public init(
-            waiting: Int, waitingBytes: Int, handedIn: UInt64, committed: UInt64, rejected: UInt64, expired: UInt64,
-            unknown: UInt64, overloaded: UInt64, repeated: UInt64, knownFromBlockNum: UInt32?,
-            queue: Queue? = nil
-        ) {
-            self.waiting = waiting
-            self.waitingBytes = waitingBytes
-            self.handedIn = handedIn
-            self.committed = committed
-            self.rejected = rejected
-            self.expired = expired
-            self.unknown = unknown
-            self.overloaded = overloaded
-            self.repeated = repeated
-            self.knownFromBlockNum = knownFromBlockNum
-            self.queue = queue
-        }
+        public init() {}
     }
 
     /// The message queue that transactions come from. Counts begin with the process, on this peer.
@@ -103,44 +87,30 @@ extension StatusDocument {
             case failing
         }
 
-        public var name: String
+        public var name = ""
         /// The broker's address, without the password.
-        public var broker: String
+        public var broker = ""
         /// `received`, `executed` or `in_block`.
-        public var ackMode: String
-        public var state: State
+        public var ackMode = ""
+        public var state = State.idle
         /// Why it is not consumed; null unless failing, or stopped by an operator.
         @Nullable public var reason: String?
         /// Messages that were delivered and are still in progress.
-        public var waiting: Int
-        public var delivered: UInt64
+        public var waiting = 0
+        public var delivered: UInt64 = 0
         /// Messages that had been delivered before, to any peer.
-        public var redelivered: UInt64
-        public var committed: UInt64
+        public var redelivered: UInt64 = 0
+        public var committed: UInt64 = 0
         /// Messages that nodeos refused or that expired. Their reply contains the error.
-        public var failed: UInt64
+        public var failed: UInt64 = 0
         /// Messages that were dropped because they are not transactions.
-        public var rejected: UInt64
+        public var rejected: UInt64 = 0
         /// Messages that returned to the queue when a session ended.
-        public var requeued: UInt64
+        public var requeued: UInt64 = 0
 
-        public init(
-            name: String, broker: String, ackMode: String, state: State, reason: String?, waiting: Int,
-            delivered: UInt64, redelivered: UInt64, committed: UInt64, failed: UInt64, rejected: UInt64,
-            requeued: UInt64
-        ) {
-            self.name = name
-            self.broker = broker
-            self.ackMode = ackMode
-            self.state = state
-            self.reason = reason
-            self.waiting = waiting
-            self.delivered = delivered
-            self.redelivered = redelivered
-            self.committed = committed
-            self.failed = failed
-            self.rejected = rejected
-            self.requeued = requeued
-        }
+        /// Messages that will not be delivered again.
+        public var done: UInt64 { committed + failed + rejected }
+
+        public init() {}
     }
 }

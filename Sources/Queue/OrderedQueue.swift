@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import API
 import Antelope
 import DequeModule
 import Raft
@@ -65,22 +66,6 @@ public struct OrderedQueue: Sendable {
 
     public enum Ending: Hashable, Sendable { case committed, failed }
 
-    public struct Counters: Hashable, Sendable {
-        public var delivered: UInt64 = 0
-        public var redelivered: UInt64 = 0
-        public var committed: UInt64 = 0
-        /// Refused by nodeos, or expired.
-        public var failed: UInt64 = 0
-        public var rejected: UInt64 = 0
-        /// Returned to the queue when a session ended.
-        public var requeued: UInt64 = 0
-
-        /// Messages that will not be delivered again.
-        public var done: UInt64 { committed + failed + rejected }
-
-        public init() {}
-    }
-
     private enum Phase: Hashable {
         case queued
         case sending
@@ -122,7 +107,7 @@ public struct OrderedQueue: Sendable {
     public let limit: Int
     /// The number of such messages.
     private var earlyAcknowledgements = 0
-    public private(set) var counters = Counters()
+    public private(set) var counters: StatusDocument.Queue
     public private(set) var isOver = false
     private var items: Deque<Item> = []
     private var replyBytes = 0
@@ -130,7 +115,7 @@ public struct OrderedQueue: Sendable {
     /// Queues that were told about this block, so that each is told once.
     private var notified: (block: BlockID, queues: Set<String>)?
 
-    public init(mode: AckMode, limit: Int, counters: Counters = Counters()) {
+    public init(mode: AckMode, limit: Int, counters: StatusDocument.Queue = .init()) {
         self.mode = mode
         self.limit = limit
         self.counters = counters

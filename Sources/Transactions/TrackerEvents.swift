@@ -176,16 +176,4 @@ extension TransactionTracker {
 
         public init() {}
     }
-
-    public struct Counters: Hashable, Sendable {
-        public var handedIn: UInt64 = 0
-        public var committed: UInt64 = 0
-        public var rejected: UInt64 = 0
-        public var expired: UInt64 = 0
-        /// Clients that were told that the result is unknown.
-        public var unknown: UInt64 = 0
-        /// Transactions above the limits.
-        public var overloaded: UInt64 = 0
-        public var repeated: UInt64 = 0
-    }
 }

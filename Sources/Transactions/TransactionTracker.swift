@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import API
 import Antelope
 import DequeModule
 import HeapModule
@@ -64,7 +65,7 @@ public struct TransactionTracker: Sendable {
     /// knowledge.
     public var isSole = true
     public internal(set) var index = CommittedTransactions()
-    public internal(set) var counters = Counters()
+    var counters = StatusDocument.Transactions()
     public private(set) var waitingBytes = 0
 
     var entries: [Key: Entry] = [:]
@@ -86,6 +87,14 @@ public struct TransactionTracker: Sendable {
     public init(bounds: Bounds = Bounds()) { self.bounds = bounds }
 
     public var waiting: Int { entries.count }
+
+    public var status: StatusDocument.Transactions {
+        var status = counters
+        status.waiting = waiting
+        status.waitingBytes = waitingBytes
+        status.knownFromBlockNum = index.first?.number
+        return status
+    }
 
     /// When `step(.tick)` must be called, if no other event comes before.
     public var nextWake: Instant? {

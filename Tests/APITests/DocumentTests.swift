@@ -132,9 +132,18 @@ private let id1034 = String(repeating: "0", count: 5) + "40a" + String(repeating
 
     @Test func transactionsAreSpelledAsTheReferenceSays() throws {
         var status = status
-        status.transactions = .init(
-            waiting: 3, waitingBytes: 1200, handedIn: 9, committed: 2, rejected: 1, expired: 4, unknown: 5,
-            overloaded: 6, repeated: 7, knownFromBlockNum: 2)
+        var transactions = StatusDocument.Transactions()
+        transactions.waiting = 3
+        transactions.waitingBytes = 1200
+        transactions.handedIn = 9
+        transactions.committed = 2
+        transactions.rejected = 1
+        transactions.expired = 4
+        transactions.unknown = 5
+        transactions.overloaded = 6
+        transactions.repeated = 7
+        transactions.knownFromBlockNum = 2
+        status.transactions = transactions
         try expectJSON(
             status.transactions,
             """
@@ -142,9 +151,19 @@ private let id1034 = String(repeating: "0", count: 5) + "40a" + String(repeating
              "unknown": 5, "overloaded": 6, "repeated": 7, "known_from_block_num": 2, "queue": null}
             """)
         #expect(try StatusDocument(json: status.json()) == status)
-        let queue = StatusDocument.Queue(
-            name: "trx", broker: "amqp://bp@h:5672", ackMode: "in_block", state: .failing, reason: "no route",
-            waiting: 1, delivered: 9, redelivered: 2, committed: 3, failed: 4, rejected: 5, requeued: 6)
+        var queue = StatusDocument.Queue()
+        queue.name = "trx"
+        queue.broker = "amqp://bp@h:5672"
+        queue.ackMode = "in_block"
+        queue.state = .failing
+        queue.reason = "no route"
+        queue.waiting = 1
+        queue.delivered = 9
+        queue.redelivered = 2
+        queue.committed = 3
+        queue.failed = 4
+        queue.rejected = 5
+        queue.requeued = 6
         try expectJSON(
             queue,
             """

@@ -136,11 +136,14 @@ func view(_ reports: [PeerReport], quorumInFile: [String: Int] = [:]) -> Cluster
 
 extension StatusDocument.Transactions {
     fileprivate static func failing(_ reason: String) -> Self {
-        Self(
-            waiting: 0, waitingBytes: 0, handedIn: 0, committed: 0, rejected: 0, expired: 0, unknown: 0, overloaded: 0,
-            repeated: 0, knownFromBlockNum: nil,
-            queue: StatusDocument.Queue(
-                name: "trx", broker: "amqp://bp@10.0.0.9:5672", ackMode: "in_block", state: .failing, reason: reason,
-                waiting: 0, delivered: 0, redelivered: 0, committed: 0, failed: 0, rejected: 0, requeued: 0))
+        var queue = StatusDocument.Queue()
+        queue.name = "trx"
+        queue.broker = "amqp://bp@10.0.0.9:5672"
+        queue.ackMode = "in_block"
+        queue.state = .failing
+        queue.reason = reason
+        var transactions = Self()
+        transactions.queue = queue
+        return transactions
     }
 }

@@ -119,7 +119,7 @@ import Testing
                             #expect(committedAt[id] == nil, "seed \(seed): refused, and in a block")
                         }
                     case .unknown: #expect(stage.now >= client.deadline, "seed \(seed)")
-                    case .overloaded: #expect(stage.tracker.counters.overloaded > 0, "seed \(seed)")
+                    case .overloaded: #expect(stage.tracker.status.overloaded > 0, "seed \(seed)")
                     }
                 case .ended, .resent: break
                 }

@@ -24,7 +24,7 @@ import Testing
             stage.commit(10, [1]) == [
                 .answer(1, .committed(place, reply: executedReply(1))), .ended(id(1), .committed, after: .zero),
             ])
-        #expect(stage.tracker.waiting == 0 && stage.tracker.counters.committed == 1)
+        #expect(stage.tracker.waiting == 0 && stage.tracker.status.committed == 1)
         #expect(stage.tracker.fate(of: id(1)) == .committed(place))
     }
 
@@ -155,7 +155,7 @@ import Testing
         // The first trace is kept.
         let answer = TransactionTracker.Answer.committed(stage.place(10, 1), reply: executedReply(1))
         #expect(stage.answers(stage.commit(10, [1])) == [1: answer])
-        #expect(stage.tracker.counters.repeated == 5)
+        #expect(stage.tracker.status.repeated == 5)
     }
 
     @Test func oneOfWhichNobodyKnowsWhetherNodeosHasItIsGivenAgainSoon() {
@@ -455,7 +455,7 @@ import Testing
         #expect(stage.handIn(2, trx(2), body: [2, 2, 2, 2, 2]) == [.answer(2, .overloaded(waiting: 1, bytes: 6))])
         stage.handIn(3, trx(3), body: [3])
         #expect(stage.handIn(4, trx(4), body: [4]) == [.answer(4, .overloaded(waiting: 2, bytes: 7))])
-        #expect(stage.tracker.counters.overloaded == 2 && stage.tracker.counters.handedIn == 2)
+        #expect(stage.tracker.status.overloaded == 2 && stage.tracker.status.handedIn == 2)
         stage.commit(10, [1])
         #expect(stage.answers(stage.handIn(5, trx(5), body: [5])) == [:])
     }

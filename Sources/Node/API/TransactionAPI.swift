@@ -50,12 +50,9 @@ extension NodeAPI {
 
 extension TransactionService {
     var document: StatusDocument.Transactions {
-        let counters = tracker.counters
-        return StatusDocument.Transactions(
-            waiting: tracker.waiting, waitingBytes: tracker.waitingBytes, handedIn: counters.handedIn,
-            committed: counters.committed, rejected: counters.rejected, expired: counters.expired,
-            unknown: counters.unknown, overloaded: counters.overloaded, repeated: counters.repeated,
-            knownFromBlockNum: tracker.index.first?.number, queue: queue?.document)
+        var document = tracker.status
+        document.queue = queue?.document
+        return document
     }
 }
 

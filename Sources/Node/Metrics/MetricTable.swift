@@ -106,7 +106,7 @@ extension Node {
             Metric("prodha_transactions_known", "Indexed transactions of the latest blocks.", \.tracker.index.count),
             Metric("prodha_transaction_seconds", "Time from a transaction's submission to its commit.", \.commitTime))
         all += group(
-            \.transactions.tracker.counters,
+            \.transactions.tracker.status,
             Metric("prodha_transactions_handed_in_total", "Transactions submitted by clients.", \.handedIn),
             Metric("prodha_transactions_committed_total", "Submitted transactions that were committed.", \.committed),
             Metric("prodha_transactions_rejected_total", "Submitted transactions that nodeos refused.", \.rejected),

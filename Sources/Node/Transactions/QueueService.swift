@@ -15,7 +15,7 @@ final class QueueService {
     private struct Session {
         let consumer: AMQPConsumer
         /// The counters at the start of the session.
-        let counters: OrderedQueue.Counters
+        let counters: StatusDocument.Queue
         var isOpen = false
         /// This side has closed the session, and the broker has not confirmed that.
         var isClosing = false
@@ -263,15 +263,14 @@ final class QueueService {
     }
 
     var document: StatusDocument.Queue {
-        let (counters, state) = (queue.counters, self.state)
-        return StatusDocument.Queue(
-            name: settings.queue, broker: "\(settings.address)", ackMode: settings.ackMode.rawValue, state: state,
-            reason: state == .failing
-                ? failure?.reason.description
-                : isHeld ? "it is stopped at this peer: amqp_trx/start starts it" : nil,
-            waiting: queue.waiting,
-            delivered: counters.delivered,
-            redelivered: counters.redelivered, committed: counters.committed, failed: counters.failed,
-            rejected: counters.rejected, requeued: counters.requeued)
+        var document = queue.counters
+        document.name = settings.queue
+        document.broker = "\(settings.address)"
+        document.ackMode = settings.ackMode.rawValue
+        document.state = state
+        document.waiting = queue.waiting
+        if isHeld { document.reason = "it is stopped at this peer: amqp_trx/start starts it" }
+        if state == .failing { document.reason = failure?.reason.description }
+        return document
     }
 }
