@@ -209,33 +209,6 @@ public struct StatusDocument: Document {
         }
     }
 
-    /// The group's time slots without a block since this peer started, by cause.
-    public struct MissedSlots: Codable, Hashable, Sendable {
-        /// Another peer took over by itself.
-        public var failover: UInt64
-        /// Leadership was handed over.
-        public var transfer: UInt64
-        /// The same peer led all the time.
-        public var production: UInt64
-
-        public init(failover: UInt64, transfer: UInt64, production: UInt64) {
-            self.failover = failover
-            self.transfer = transfer
-            self.production = production
-        }
-    }
-
-    /// The last rehearsal of a switch that this region took part in.
-    public struct Drill: Codable, Hashable, Sendable {
-        public var at: UTCInstant
-        @Nullable public var gapMS: Milliseconds?
-
-        public init(at: UTCInstant, gapMS: Milliseconds? = nil) {
-            self.at = at
-            self.gapMS = gapMS
-        }
-    }
-
     /// Whether this peer may produce, and the state of its region.
     public struct Production: Codable, Hashable, Sendable {
         public var regionActive: Bool
@@ -258,7 +231,8 @@ public struct StatusDocument: Document {
         /// The committed head; null before the first block.
         @Nullable public var head: Head?
         @Nullable public var control: ProducerControl?
-        @Nullable public var missedSlots: MissedSlots?
+        /// The group's time slots without a block since this peer started, by cause.
+        @Nullable public var missedSlots: [String: UInt64]?
         /// On a chain with several producers: how long the leader must wait to hand over without an empty time slot; 0
         /// between its producer's turns. Null where no wait applies.
         @Nullable public var turnEndsInMS: Milliseconds?
@@ -268,7 +242,7 @@ public struct StatusDocument: Document {
             switch: OpenSwitch? = nil, lastDrill: Drill? = nil, superseded: LossDocument.Superseded? = nil,
             epoch: UInt64, paused: Bool, pause: OperatorAct? = nil, canProduce: Bool,
             reason: CanProduceReason? = nil, head: Head? = nil, control: ProducerControl? = nil,
-            missedSlots: MissedSlots? = nil, turnEndsInMS: Milliseconds? = nil
+            missedSlots: [String: UInt64]? = nil, turnEndsInMS: Milliseconds? = nil
         ) {
             self.turnEndsInMS = turnEndsInMS
             self.missedSlots = missedSlots

@@ -23,18 +23,16 @@ struct MissedSlotList: MetricValue {
     /// Adds slots that were missed before this process started. They are listed but not counted.
     mutating func add(older: MissedSlotList) { latest = (older.latest + latest).suffix(Self.kept) }
 
+    var countsByName: [String: UInt64] {
+        Dictionary(uniqueKeysWithValues: MissedSlots.Cause.allCases.map { ($0.rawValue, counts[$0] ?? 0) })
+    }
+
     func samples(_ name: String, _ labels: String) -> String {
         MissedSlots.Cause.allCases.map { "\(name){\(labels),cause=\"\($0.rawValue)\"} \(counts[$0] ?? 0)\n" }.joined()
     }
 }
 
 extension Node {
-    var missedSlotsDocument: StatusDocument.MissedSlots {
-        let counts = missedSlots.counts
-        return .init(
-            failover: counts[.failover] ?? 0, transfer: counts[.transfer] ?? 0, production: counts[.production] ?? 0)
-    }
-
     var missedSlotEntries: [HistoryEntry] {
         let history = replica.state.history.items
         return missedSlots.latest.map { missed in

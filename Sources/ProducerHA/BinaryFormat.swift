@@ -63,6 +63,13 @@ public struct BinaryDecoder {
 
     mutating func byte() throws -> UInt8 { try require(rest.popFirst()) }
     mutating func number() throws -> UInt64 { try take(8).reversed().reduce(0) { $0 << 8 | UInt64($1) } }
+    /// Unix milliseconds that a `UTCInstant` can hold.
+    mutating func time() throws -> Int64 {
+        let time: Int64 = try value()
+        try require(UTCInstant.range.contains(time))
+        return time
+    }
+
     mutating func height() throws -> UInt32 { try require(UInt32(exactly: number())) }
     mutating func bytes() throws -> [UInt8] { try Array(take(number())) }
     mutating func text() throws -> String { try require(String(validating: bytes(), as: UTF8.self)) }
@@ -138,10 +145,9 @@ extension OperatorAct: BinaryCodable {
 
     public init(from input: inout BinaryDecoder) throws {
         let stored = try (0..<4).map { _ in try input.text() }
-        let time: Int64 = try input.value()
-        self.init(operation: stored[0], who: stored[1], from: stored[2], reason: stored[3], at: time)
+        try self.init(operation: stored[0], who: stored[1], from: stored[2], reason: stored[3], at: input.time())
         // No peer has written a value that the initializer would truncate.
-        try require(texts == stored && at.unixMilliseconds == time)
+        try require(texts == stored)
     }
 }
 

@@ -58,14 +58,6 @@ public struct RegionState: Hashable, Sendable {
         let isFromOtherRegion = isBeyond.map { activity != .active && $0 } ?? true
         if isFromOtherRegion || block.blockNumber <= inherited?.blockNumber ?? 0 { inherited = block }
     }
-
-    /// A completed drill.
-    public struct Drill: Hashable, Sendable {
-        /// When the drill ended, in Unix milliseconds.
-        public var at: Int64
-        /// Between the last block of one region and the first of the other, in milliseconds.
-        public var gapMS: Int64?
-    }
 }
 
 extension BlockReference {

@@ -2,6 +2,7 @@
 
 import Antelope
 import Raft
+import Vocabulary
 
 // The binary form of the replicated state in snapshots. Version 2 added the chain id, version 3 operators and the
 // history, version 4 other regions, and version 5 the members.
@@ -111,7 +112,7 @@ extension RegionState {
             out.value(superseded.at)
         }
         if let lastDrill {
-            out.value(lastDrill.at)
+            out.value(lastDrill.at.unixMilliseconds)
             out.optional(lastDrill.gapMS)
         }
         if let inherited { out.blockID(inherited) }
@@ -128,7 +129,7 @@ extension RegionState {
             superseded = try Superseded(
                 by: input.value(), lostFrom: input.height(), head: input.blockID(), at: input.value())
         }
-        if has[2] { lastDrill = try Drill(at: input.value(), gapMS: input.optional()) }
+        if has[2] { lastDrill = try Drill(at: input.time(), gapMS: input.optional()) }
         if has[3] { inherited = try require(input.blockID()) as BlockID }
     }
 }

@@ -76,3 +76,15 @@ public struct SwitchResult: Word {
     /// The old region is active again.
     public static let rolledBack: Self = "rolled_back"
 }
+
+/// A completed rehearsal of a switch: when it ended, and how long the chain had no block.
+public struct Drill: Codable, Hashable, Sendable {
+    public var at: UTCInstant
+    @Nullable public var gapMS: Int64?
+
+    /// `at` is in Unix milliseconds.
+    public init(at: Int64, gapMS: Int64?) {
+        self.at = UTCInstant(unixMilliseconds: at)
+        self.gapMS = gapMS
+    }
+}

@@ -48,7 +48,7 @@ private let id1034 = String(repeating: "0", count: 5) + "40a" + String(repeating
             production: .init(
                 regionActive: true, epoch: 3, paused: false, canProduce: true, reason: nil,
                 head: .init(blockNum: 1034, blockID: id1034, committedAt: UTCInstant(unixMilliseconds: 0)),
-                control: .nodeos, missedSlots: .init(failover: 2, transfer: 0, production: 1), turnEndsInMS: 5800))
+                control: .nodeos, missedSlots: ["failover": 2, "transfer": 0, "production": 1], turnEndsInMS: 5800))
     }
 
     @Test func statusIsSpelledAsTheReferenceSays() throws {

@@ -311,7 +311,7 @@ let flaws: [Flaw] = [
     @Test func readinessIsSaidInWords() throws {
         var regions = TwoRegions()
         regions.eachOfWest {
-            $0.lastDrill = .init(at: UTCInstant(unixMilliseconds: PeerFixture.now - 12 * 86_400_000 - 5000), gapMS: 812)
+            $0.lastDrill = .init(at: PeerFixture.now - 12 * 86_400_000 - 5000, gapMS: 812)
         }
         #expect(regions.view.regions[1].readiness?.text == "ready, last drill 12 days ago: 0.8 s")
         #expect(TwoRegions().view.regions[1].readiness?.text == "ready, never rehearsed")

@@ -127,7 +127,7 @@ private enum Scene: String, CaseIterable {
                 $0.superseded = .init(
                     by: "west", epoch: 1_000_000, base: BlockReference(blockNum: 1030, blockID: "00"),
                     head: BlockReference(blockNum: 1034, blockID: "00"))
-                $0.lastDrill = .init(at: UTCInstant(unixMilliseconds: PeerFixture.now - 12 * 86_400_000), gapMS: 812)
+                $0.lastDrill = .init(at: PeerFixture.now - 12 * 86_400_000, gapMS: 812)
                 $0.hears = [
                     .init(name: "west", ageMS: 1200, report: report("west", epoch: 1_000_000, activated: 1_000_000))
                 ]

@@ -49,7 +49,7 @@ struct PeerFixture {
     var state: RegionActivity?
     var activatedEpoch: UInt64?
     var openSwitch: OpenSwitch?
-    var lastDrill: StatusDocument.Drill?
+    var lastDrill: Drill?
     var superseded: LossDocument.Superseded?
     /// The other regions; nil: it does not say.
     var hears: [StatusDocument.OtherRegion]?

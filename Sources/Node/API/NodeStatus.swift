@@ -93,8 +93,7 @@ extension Node {
             peers: peers.filter { $0.id != id.value }.map { other($0, now) },
             production: .init(
                 regionActive: region.activity == .active, state: region.activity,
-                activatedEpoch: region.activatedEpoch, switch: region.openSwitch,
-                lastDrill: region.lastDrill.map { .init($0) },
+                activatedEpoch: region.activatedEpoch, switch: region.openSwitch, lastDrill: region.lastDrill,
                 superseded: region.superseded.map { .init($0) },
                 epoch: region.epoch, paused: region.isPaused,
                 pause: region.pause, canProduce: obstacle == nil,
@@ -104,7 +103,7 @@ extension Node {
                         blockNum: $0.block.number, blockID: $0.block.id.hex,
                         committedAt: headAppliedAt.map { UTCInstant(unixMilliseconds: $0) })
                 }, control: attachment != nil ? .nodeos : configuration.hasExternalControl ? .external : .nobody,
-                missedSlots: missedSlotsDocument, turnEndsInMS: turnEndsIn.map { Milliseconds($0) }),
+                missedSlots: missedSlots.countsByName, turnEndsInMS: turnEndsIn.map { Milliseconds($0) }),
             maintenance: maintenanceDocuments, regions: otherRegionDocuments, nodeos: attachment?.document,
             transactions: transactions.document
         )

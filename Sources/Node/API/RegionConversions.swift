@@ -41,13 +41,6 @@ extension LossDocument.Superseded {
     }
 }
 
-extension StatusDocument.Drill {
-    init(_ drill: RegionState.Drill) {
-        self.init(
-            at: UTCInstant(unixMilliseconds: drill.at), gapMS: drill.gapMS.map { Milliseconds(Double($0)) })
-    }
-}
-
 extension RegionReportDocument {
     /// Fills in only the members that a `RegionReport` has.
     init(_ report: RegionReport, peer: PeerID?) {

@@ -46,7 +46,7 @@ extension FailoverPlan {
         // Without a nodeos there is no chain to wait for.
         lines = Step.plan(fromIsLost: false).filter { new.hasNodeos || ($0 != .catchUp && $0 != .hold) }
             .map { Line($0, record) }
-        let gap = new.lastDrill?.gapMS?.value ?? Self.usualGapMS
+        let gap = new.lastDrill?.gapMS.map(Double.init) ?? Self.usualGapMS
         let slots = max(0, Int((min(gap, 1e9) / Double(Incident.slot)).rounded(.up)) - 1)
         missedSlots = kind == .drill ? 2 * slots : slots
         loss = "nothing, since \(to) goes on from the last block of \(from)"

@@ -27,7 +27,7 @@ public struct Readiness: Hashable, Sendable {
         guard let drill = region.lastDrill, let now = region.answers.map(\.at).max() else { return "never rehearsed" }
         let age = Double(max(0, now.unixMilliseconds - drill.at.unixMilliseconds))
         let days = Int(min(age / 86_400_000, 1e9))
-        let gap = drill.gapMS.map { ": " + tenths($0.value) } ?? ""
+        let gap = drill.gapMS.map { ": " + tenths(Double($0)) } ?? ""
         return "last drill \(days >= 2 ? "\(days) days" : span(age)) ago\(gap)"
     }
 }

@@ -160,7 +160,7 @@ public struct RegionView: Hashable, Sendable {
     public var activatedEpoch: UInt64? { latest?.production.activatedEpoch }
     public var openSwitch: OpenSwitch? { latest?.production.switch }
     public var superseded: LossDocument.Superseded? { latest?.production.superseded }
-    public var lastDrill: StatusDocument.Drill? { latest?.production.lastDrill }
+    public var lastDrill: Drill? { latest?.production.lastDrill }
     public var pause: OperatorAct? { latest?.production.pause }
     public var maintenance: [StatusDocument.Maintenance] { latest?.maintenance ?? [] }
 

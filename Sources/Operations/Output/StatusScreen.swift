@@ -79,7 +79,7 @@ extension RegionView {
         guard let leading = peers.first(where: \.isLeader), let status = leading.status,
             let missed = status.production.missedSlots
         else { return nil }
-        let count = missed.failover + missed.transfer + missed.production
+        let count = missed.values.reduce(0, &+)
         guard count > 0 else { return nil }
         return "\(counted(Int(clamping: count), "time slot")) went without a block since \(leading.name) started, "
             + "\(span(status.peer.uptimeMS.value)) ago; prodha history tells why"
