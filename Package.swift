@@ -157,7 +157,7 @@ let tests: [Target] = [
             product("NIOConcurrencyHelpers", "swift-nio"), product("NIOCore", "swift-nio"),
             product("NIOHTTP1", "swift-nio"), product("NIOPosix", "swift-nio"),
         ]),
-    .testTarget(name: "TransactionsTests", dependencies: ["Antelope", "CZlib", "Raft", "Transactions"]),
+    .testTarget(name: "TransactionsTests", dependencies: ["API", "Antelope", "CZlib", "Raft", "Transactions"]),
     .testTarget(name: "QueueTests", dependencies: ["Antelope", "Keys", "Queue", "Raft", "Transactions", "Vocabulary"]),
     .testTarget(
         name: "NodeTests",

@@ -30,6 +30,8 @@ public struct BlockTimestamp: Hashable, Sendable {
     public var unixMilliseconds: Int64 {
         Self.epochUnixMilliseconds + Int64(slot) * Self.slotMilliseconds
     }
+
+    public var instant: UTCInstant { UTCInstant(unixMilliseconds: unixMilliseconds) }
 }
 
 extension BlockTimestamp: Comparable {
@@ -40,7 +42,7 @@ extension BlockTimestamp: Comparable {
 
 extension BlockTimestamp: LosslessStringConvertible {
     /// RFC 3339 with milliseconds, `2026-11-23T02:26:17.500Z`. nodeos writes the same without `Z`.
-    public var description: String { UTCInstant(unixMilliseconds: unixMilliseconds).description }
+    public var description: String { instant.description }
 
     /// Reads the form of `description`, with or without `Z`. Nil for any other form, a date that does not exist, or an
     /// instant that is not the start of a slot.

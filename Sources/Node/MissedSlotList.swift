@@ -39,7 +39,7 @@ extension Node {
             HistoryEntry(
                 index: missed.index, term: missed.term,
                 epoch: history.last { $0.index < missed.index }?.epoch ?? replica.state.region.epoch,
-                at: UTCInstant(unixMilliseconds: missed.next.slot.unixMilliseconds), event: .missedSlots,
+                at: missed.next.slot.instant, event: .missedSlots,
                 base: missed.next.number,
                 about: counted(Int(missed.count), "time slot"), outcome: missed.cause.text)
         }

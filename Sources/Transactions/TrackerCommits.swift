@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import API
 import Antelope
 import Raft
 
@@ -41,11 +42,12 @@ extension TransactionTracker {
     /// Reports a transaction as expired only if no block that this peer has not seen can contain it.
     private mutating func expire(_ key: Key, _ entry: Entry, _ id: TransactionID, _ expiration: UInt32, _ now: Instant)
     {
-        guard let blocks, isSole, entry.wasNew || covers(expiration, from: blocks.first) else {
+        guard let first = index.first, let last = index.last, isSole, entry.wasNew || covers(expiration, from: first)
+        else {
             if entry.clients.isEmpty { finish(key, .unknown, nil, now) }
             return
         }
-        let fate = Expired(id: id, expiration: expiration, passedBy: blocks.last, since: blocks.first)
+        let fate = Expired(id: id, expiration: expiration, passedBy: last, since: first)
         if expired.updateValue(fate, forKey: id) == nil { expiredInOrder.append(id) }
         if expiredInOrder.count > bounds.expired { expired[expiredInOrder.removeFirst()] = nil }
         finish(key, .expired, .expired(fate), now)
@@ -58,17 +60,34 @@ extension TransactionTracker {
             || first.slot.unixMilliseconds <= (Int64(expiration) - Int64(bounds.maxLifetime)) * 1000
     }
 
-    var blocks: ClosedReferences? {
+    /// The committed blocks whose transactions are known.
+    var blocks: BlockRange? {
         guard let first = index.first, let last = index.last else { return nil }
-        return ClosedReferences(first: first, last: last)
+        return BlockRange(from: first.number, to: last.number, toTime: last.slot.instant)
     }
 
-    public func fate(of id: TransactionID) -> Fate {
-        if let place = index[id] { return .committed(place) }
-        if let entry = keys[id]?.lazy.compactMap({ entries[$0] }).first {
-            return .waiting(mayBeHandedIn: entry.mayBeHandedIn, expiration: entry.expiration, blocks: blocks)
+    /// What is known about a transaction at this moment.
+    public func lookUp(_ id: TransactionID) -> TransactionDocument {
+        var document = TransactionDocument(transactionID: "\(id)", state: .unknownHere)
+        if let place = index[id] {
+            document.state = .committed
+            document.blockNum = place.block.number
+            document.blockID = place.block.id.hex
+            document.blockTime = place.block.slot.instant
+            document.receiptStatus = place.receipt.status.jsonName
+        } else if let entry = keys[id]?.lazy.compactMap({ entries[$0] }).first {
+            document.state = .waiting
+            document.handedIn = entry.mayBeHandedIn
+            document.expiration = entry.expiration.map { UTCInstant(seconds: $0) }
+            document.notInBlocks = blocks
+        } else if let end = expired[id] {
+            let last = end.passedBy
+            document.state = .expired
+            document.expiration = UTCInstant(seconds: end.expiration)
+            document.notInBlocks = BlockRange(from: end.since.number, to: last.number, toTime: last.slot.instant)
+        } else {
+            document.notInBlocks = blocks
         }
-        if let end = expired[id] { return .expired(end) }
-        return .unknown(blocks: blocks)
+        return document
     }
 }

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import API
 import Antelope
 import Raft
 
@@ -122,30 +123,9 @@ extension TransactionTracker {
         /// Why the last attempt failed.
         public var trouble: String?
         /// None of the committed blocks in this range contains it; nil: no block is known.
-        public var blocks: ClosedReferences?
+        public var blocks: BlockRange?
         /// This peer is shutting down.
         public var isShuttingDown: Bool
-    }
-
-    /// A range of committed blocks, including both ends.
-    public struct ClosedReferences: Hashable, Sendable {
-        public var first: CommittedBlock.Reference
-        public var last: CommittedBlock.Reference
-
-        public init(first: CommittedBlock.Reference, last: CommittedBlock.Reference) {
-            self.first = first
-            self.last = last
-        }
-    }
-
-    /// What is known about a transaction at this moment.
-    public enum Fate: Hashable, Sendable {
-        case committed(CommittedTransaction)
-        /// It waits here; `mayBeHandedIn` as in `Unknown`.
-        case waiting(mayBeHandedIn: Bool, expiration: UInt32?, blocks: ClosedReferences?)
-        case expired(Expired)
-        /// None of these blocks contains it, and it does not wait here.
-        case unknown(blocks: ClosedReferences?)
     }
 
     public struct Bounds: Hashable, Sendable {

@@ -48,6 +48,8 @@ public struct UTCInstant: Codable, Hashable, Comparable, Sendable, CustomStringC
         self.unixMilliseconds = min(max(unixMilliseconds, Self.range.lowerBound), Self.range.upperBound)
     }
 
+    public init(seconds: UInt32) { self.init(unixMilliseconds: Int64(seconds) * 1000) }
+
     /// Parses RFC 3339 with any offset and any number of decimals. Truncates to milliseconds.
     public init?(_ text: String) {
         var rest = text.utf8[...]

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import API
 import Antelope
 import Raft
 import Testing
@@ -25,7 +26,9 @@ import Testing
                 .answer(1, .committed(place, reply: executedReply(1))), .ended(id(1), .committed, after: .zero),
             ])
         #expect(stage.tracker.waiting == 0 && stage.tracker.status.committed == 1)
-        #expect(stage.tracker.fate(of: id(1)) == .committed(place))
+        let found = stage.tracker.lookUp(id(1))
+        #expect(found.state == .committed && found.receiptStatus == "executed" && found.notInBlocks == nil)
+        #expect(found.blockID == place.block.id.hex && found.blockTime == place.block.slot.instant)
     }
 
     @Test func whoWaitsForAnExecutionIsAnsweredAsNodeosAnsweredAndTheTransactionGoesOn() {
@@ -272,7 +275,9 @@ import Testing
             id: id(1), expiration: stage.time(10), passedBy: stage.reference(11), since: stage.reference(2))
         #expect(
             stage.commit(11, []) == [.answer(1, .expired(fate)), .ended(id(1), .expired, after: .zero)])
-        #expect(stage.tracker.fate(of: id(1)) == .expired(fate))
+        let found = stage.tracker.lookUp(id(1))
+        #expect(found.state == .expired && found.expiration == UTCInstant(seconds: stage.time(10)))
+        #expect(found.notInBlocks == BlockRange(from: 2, to: 11, toTime: stage.reference(11).slot.instant))
         // Whoever comes with it again is told so.
         #expect(stage.handIn(2, trx(1, expires: stage.time(10))) == [.answer(2, .expired(fate))])
     }
@@ -291,10 +296,7 @@ import Testing
         stage.wait(.seconds(200))
         #expect(stage.step(.tick) == [])
         #expect(stage.answers(stage.commit(400, [])).count == 1)
-        guard case .expired = stage.tracker.fate(of: id(1)) else {
-            Issue.record("\(stage.tracker.fate(of: id(1)))")
-            return
-        }
+        #expect(stage.tracker.lookUp(id(1)).state == .expired)
     }
 
     @Test func blocksThatAreNotKnownMayHoldIt() {
@@ -310,11 +312,10 @@ import Testing
             Issue.record("\(String(describing: unknown))")
             return
         }
-        #expect(facts.blocks == .init(first: stage.reference(1000), last: stage.reference(1011)))
+        #expect(facts.blocks?.from == 1000 && facts.blocks?.to == 1011)
         #expect(facts.id == id(1) && facts.mayBeHandedIn && !facts.isShuttingDown)
-        #expect(
-            stage.tracker.fate(of: id(1))
-                == .unknown(blocks: .init(first: stage.reference(1000), last: stage.reference(1011))))
+        let found = stage.tracker.lookUp(id(1))
+        #expect(found.state == .unknownHere && found.notInBlocks?.from == 1000 && found.notInBlocks?.to == 1011)
     }
 
     @Test func aNodeosThatExecutedItDidNotHaveItBefore() {
@@ -352,18 +353,11 @@ import Testing
             stage.step(.outcome(1, executed(1)))
             stage.commit(1009, [2])
             stage.commit(1011, [])
-            guard case .expired = stage.tracker.fate(of: id(1)), case .committed = stage.tracker.fate(of: id(2)) else {
-                Issue.record("\(stage.tracker.fate(of: id(1))), \(stage.tracker.fate(of: id(2)))")
-                return
-            }
+            #expect(stage.tracker.lookUp(id(1)).state == .expired && stage.tracker.lookUp(id(2)).state == .committed)
             stage.step(isOrphaned ? .orphaned : .gap)
-            #expect(stage.tracker.fate(of: id(2)) == .unknown(blocks: nil))
-            if isOrphaned {
-                #expect(stage.tracker.fate(of: id(1)) == .unknown(blocks: nil))
-            } else if case .expired = stage.tracker.fate(of: id(1)) {
-            } else {
-                Issue.record("blocks that are missing do not undo what was known")
-            }
+            #expect(stage.tracker.lookUp(id(2)) == TransactionDocument(transactionID: "\(id(2))", state: .unknownHere))
+            // Missing blocks do not undo what was known.
+            #expect(stage.tracker.lookUp(id(1)).state == (isOrphaned ? .unknownHere : .expired))
             stage.commit(1020, [])
             #expect(stage.tracker.index.first == stage.reference(1020))
         }
@@ -405,16 +399,17 @@ import Testing
         stage.wait(.milliseconds(999))
         #expect(stage.step(.tick) == [])
         stage.wait(.milliseconds(1))
-        let blocks = TransactionTracker.ClosedReferences(first: stage.reference(2), last: stage.reference(2))
+        let blocks = BlockRange(from: 2, to: 2, toTime: stage.reference(2).slot.instant)
         let unknown = TransactionTracker.Unknown(
             id: id(1), expiration: farOff, mayBeHandedIn: false, trouble: "peer 2 does not produce now: lease_wait",
             blocks: blocks, isShuttingDown: false)
         #expect(stage.step(.tick) == [.answer(1, .unknown(unknown))])
-        #expect(
-            stage.tracker.fate(of: id(1)) == .waiting(mayBeHandedIn: false, expiration: farOff, blocks: blocks))
+        let found = stage.tracker.lookUp(id(1))
+        #expect(found.state == .waiting && found.handedIn == false && found.notInBlocks == blocks)
+        #expect(found.expiration == UTCInstant(seconds: farOff))
         #expect(stage.sends(stage.step(.leader(stage.leader(3)))) == [1])
         #expect(stage.commit(10, [1]) == [.ended(id(1), .committed, after: .seconds(1))])
-        #expect(stage.tracker.fate(of: id(1)) == .committed(stage.place(10, 1)))
+        #expect(stage.tracker.lookUp(id(1)).blockNum == 10)
     }
 
     @Test func aClientThatGoesAwayFreesItsPlaceAndTheTransactionGoesOn() {

@@ -42,8 +42,7 @@ extension LogEntryDocument.Block {
     init(_ header: BlockHeader) {
         self.init(
             number: header.number, id: header.id.hex, previous: header.previous.hex,
-            producer: header.producer.description,
-            timestamp: UTCInstant(unixMilliseconds: header.timestamp.unixMilliseconds))
+            producer: header.producer.description, timestamp: header.timestamp.instant)
     }
 }
 

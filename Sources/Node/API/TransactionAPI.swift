@@ -35,7 +35,7 @@ extension NodeAPI {
         guard let id = request.query["id"].flatMap({ TransactionID(hex: $0) }) else {
             throw Rejection.malformed("give id=, a transaction's id of 64 hex digits")
         }
-        return answer(.document(TransactionDocument(id, node.transactions.tracker.fate(of: id))))
+        return answer(.document(node.transactions.tracker.lookUp(id)))
     }
 
     /// Stops or starts consuming the queue. As in EOSIO-Taurus's `amqp_trx_api_plugin`, this affects only this peer.
@@ -78,21 +78,15 @@ extension Response {
 
     private static func unknown(_ unknown: TransactionTracker.Unknown) -> Response {
         let blocks = unknown.blocks
-        var details: [String: JSONValue] = [
+        let details: [String: JSONValue] = [
             "state": "unknown", "transaction_id": unknown.id.map { .string("\($0)") } ?? .null,
             "handed_in": .bool(unknown.mayBeHandedIn),
             "expiration": unknown.expiration.map { .string(UTCInstant(seconds: $0).description) } ?? .null,
-            "not_in_blocks": .null,
+            "not_in_blocks": JSONValue(encoding: blocks),
         ]
-        if let blocks {
-            details["not_in_blocks"] = [
-                "from": .integer(Int64(blocks.first.number)), "to": .integer(Int64(blocks.last.number)),
-                "to_time": .string(blocks.last.slot.description),
-            ]
-        }
         var text = unknown.isShuttingDown ? "this peer ends: " : ""
         text += "no committed block holds transaction \(unknown.id.map { "\($0)" } ?? "(id not known)") yet"
-        if let blocks { text += ", as far as block \(blocks.last.number)" }
+        if let blocks { text += ", as far as block \(blocks.to)" }
         text += unknown.mayBeHandedIn ? "; nodeos may have it" : "; no nodeos has had it"
         if let trouble = unknown.trouble { text += " (\(trouble))" }
         return .error(.transactionUnknown, message: text, details: details)
@@ -110,41 +104,4 @@ extension TransactionTracker.Expired {
         "method":"transaction"}]}}
         """
     }
-}
-
-extension TransactionDocument {
-    init(_ id: TransactionID, _ fate: TransactionTracker.Fate) {
-        switch fate {
-        case .committed(let place):
-            self.init(transactionID: "\(id)", state: .committed)
-            blockNum = place.block.number
-            blockID = place.block.id.hex
-            blockTime = UTCInstant(unixMilliseconds: place.block.slot.unixMilliseconds)
-            receiptStatus = place.receipt.status.jsonName
-        case .waiting(let mayBeHandedIn, let seconds, let blocks):
-            self.init(transactionID: "\(id)", state: .waiting)
-            handedIn = mayBeHandedIn
-            expiration = seconds.map { UTCInstant(seconds: $0) }
-            notInBlocks = blocks.map(BlockRange.init)
-        case .expired(let expired):
-            self.init(transactionID: "\(id)", state: .expired)
-            expiration = UTCInstant(seconds: expired.expiration)
-            notInBlocks = BlockRange(.init(first: expired.since, last: expired.passedBy))
-        case .unknown(let blocks):
-            self.init(transactionID: "\(id)", state: .unknownHere)
-            notInBlocks = blocks.map(BlockRange.init)
-        }
-    }
-}
-
-extension BlockRange {
-    init(_ blocks: TransactionTracker.ClosedReferences) {
-        self.init(
-            from: blocks.first.number, to: blocks.last.number,
-            toTime: UTCInstant(unixMilliseconds: blocks.last.slot.unixMilliseconds))
-    }
-}
-
-extension UTCInstant {
-    fileprivate init(seconds: UInt32) { self.init(unixMilliseconds: Int64(seconds) * 1000) }
 }
