@@ -7,6 +7,7 @@ import Vocabulary
 
 @testable import API
 @testable import HTTP
+@testable import Operations
 
 extension Target {
     /// A choice of a document, then its JSON.

@@ -18,7 +18,7 @@ public struct LogDocument: Document {
 }
 
 /// One log entry. In JSON, the members of `block` are at the top level, and the parts for other kinds are left out.
-public struct LogEntryDocument: Codable, Hashable, Sendable {
+public struct LogEntryDocument: Document {
     public struct Block: Codable, Hashable, Sendable {
         public var number: UInt32
         public var id: String

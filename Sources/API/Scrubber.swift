@@ -1,6 +1,4 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
-import FoundationEssentials
-
 /// Removes secrets from text: passwords in URLs, bearer tokens, private keys, the values of names like `password` and
 /// `token`, and a given list of known secrets.
 ///
@@ -50,43 +48,6 @@ public struct Scrubber: Sendable {
             }
         }
         return result
-    }
-}
-
-extension JSONValue {
-    /// Scrubs all strings, and masks those with a key like `password`.
-    public func scrubbed(_ scrubber: Scrubber) -> JSONValue {
-        switch self {
-        case .null, .bool, .integer, .number: return self
-        case .string(let text): return .string(scrubber.scrubbed(text))
-        case .array(let items): return .array(items.map { $0.scrubbed(scrubber) })
-        case .object(let members):
-            let clean = members.map { key, value -> (String, JSONValue) in
-                if case .string = value, Scrubber.isSecret(key) {
-                    return (key, .string(Scrubber.mark))
-                }
-                return (scrubber.scrubbed(key), value.scrubbed(scrubber))
-            }
-            return .object(Dictionary(clean) { first, _ in first })
-        }
-    }
-}
-
-extension Document {
-    /// Returns the document without secrets. Throws if the result is no longer a valid document.
-    public func scrubbed(_ scrubber: Scrubber) throws(MalformedDocument) -> Self {
-        let written = json()
-        let text = String(decoding: written, as: UTF8.self)
-        // Most documents have no secret. One with escapes must be decoded, because they could hide a secret.
-        if !written.contains(UInt8(ascii: "\\")), scrubber.scrubbed(text) == text { return self }
-        let clean: [UInt8]
-        do {
-            let value = try JSONDecoder().decode(JSONValue.self, from: Data(written))
-            clean = Array(try JSONEncoder().encode(value.scrubbed(scrubber)))
-        } catch {
-            throw MalformedDocument(error)
-        }
-        return try Self(json: clean)
     }
 }
 

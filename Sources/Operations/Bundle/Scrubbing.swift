@@ -23,12 +23,24 @@ extension Tree {
     }
 }
 
+extension Document {
+    /// One line of JSON without secrets.
+    func scrubbedJSON(_ scrubber: Scrubber) -> String {
+        let text = String(decoding: json(), as: UTF8.self)
+        // Most documents have no secret. One with escapes must be decoded, because they could hide a secret.
+        if !text.utf8.contains(UInt8(ascii: "\\")), scrubber.scrubbed(text) == text { return text }
+        return Tree(encoding: self).scrubbed(scrubber).json(.oneLine)
+    }
+
+    /// Throws if the result is no longer a valid document.
+    func scrubbed(_ scrubber: Scrubber) throws(MalformedDocument) -> Self { try Self(json: scrubbedJSON(scrubber)) }
+}
+
 extension LogEntryDocument {
     /// Only text that an operator typed can contain secrets.
     func scrubbed(_ scrubber: Scrubber) -> LogEntryDocument {
         guard region?.act != nil || operation != nil else { return self }
-        let alone = LogDocument(firstIndex: index, lastIndex: index, commitIndex: index, entries: [self])
-        if let clean = try? alone.scrubbed(scrubber).entries.first { return clean }
+        if let clean = try? Self(json: scrubbedJSON(scrubber)) { return clean }
         var bare = self
         (bare.region, bare.operation) = (nil, nil)
         return bare

@@ -1,7 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
 import Crypto
-import FoundationEssentials
 
 /// The files of a support archive, and a list of what is missing. It contains no secrets.
 public struct SupportBundle: Sendable {
@@ -77,17 +76,8 @@ public struct SupportBundle: Sendable {
 
     /// Adds a file with one document on each line.
     /// - Parameter missing: why the list is incomplete.
-    mutating func add(_ name: String, _ what: String, documents: [some Encodable], missing: String? = nil) {
-        let encoder = JSONEncoder.ofDocuments()
-        let lines = documents.map { document -> String in
-            // Most documents contain no secret, and finding that out is much faster than removing one.
-            if let bytes = try? encoder.encode(document), !bytes.contains(UInt8(ascii: "\\")) {
-                let text = String(decoding: bytes, as: UTF8.self)
-                if scrubber.scrubbed(text) == text { return text }
-            }
-            return Tree(encoding: document).scrubbed(scrubber).json(.oneLine)
-        }
-        add(name, what, clean: lines, missing: missing)
+    mutating func add(_ name: String, _ what: String, documents: [some Document], missing: String? = nil) {
+        add(name, what, clean: documents.map { $0.scrubbedJSON(scrubber) }, missing: missing)
     }
 
     /// Adds the lines of a log.
