@@ -133,13 +133,13 @@ final class Connection: ChannelInboundHandler {
 
     /// Returns whether the other side's certificate has an allowed subject, and ends the connection if not.
     private func authenticate() -> Bool {
-        guard let contexts = links.contexts, let context else { return false }
+        guard let security = links.security, let context else { return false }
         guard let certificate = try? context.pipeline.syncOperations.nioSSL_peerCertificate() else {
             end("the other side showed no certificate")
             return false
         }
         let names = CertificateNames(certificate)
-        guard names.isAllowed(by: contexts.allowedSubjectNames) else {
+        guard names.isAllowed(by: security.allowedSubjectNames) else {
             refuse("the certificate of \(names) is not among the allowed subjects of peer \(links.settings.id)")
             return false
         }

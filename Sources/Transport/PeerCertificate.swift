@@ -114,43 +114,42 @@ extension OwnCertificate {
         servesClients = fields?.allows(.clientAuthentication) ?? true
     }
 
-    /// Reads a PEM file. Returns its first certificate, and the whole chain.
-    public static func chain(in file: String) throws -> (OwnCertificate, [NIOSSLCertificate]) {
-        let chain = try NIOSSLCertificate.fromPEMFile(file)
-        guard let own = chain.first else { throw TransportError.tlsFiles(reason: "\(file) holds no certificate") }
-        return (OwnCertificate(own), chain)
+    /// Reads the PEM files of a server. Returns its own certificate, and settings that trust only `authority`.
+    public static func load(_ file: String, key: String, authority: String?) throws -> (Self, TLSConfiguration) {
+        let chain = try certificates(in: file)
+        var tls = TLSConfiguration.makeServerConfiguration(
+            certificateChain: chain.map { .certificate($0) },
+            privateKey: .privateKey(try NIOSSLPrivateKey(file: key, format: .pem)))
+        tls.minimumTLSVersion = .tlsv12
+        tls.shutdownTimeout = .seconds(1)
+        if let authority { tls.trustRoots = .certificates(try certificates(in: authority)) }
+        return (OwnCertificate(chain[0]), tls)
+    }
+
+    private static func certificates(in file: String) throws -> [NIOSSLCertificate] {
+        let all = try NIOSSLCertificate.fromPEMFile(file)
+        guard !all.isEmpty else { throw TransportError.tlsFiles(reason: "\(file) holds no certificate") }
+        return all
     }
 }
 
 /// The mutual TLS configuration for outgoing and incoming peer connections. Only the configured authorities are
 /// trusted, not the system's.
-public struct TLSContexts: Sendable {
-    let client: NIOSSLContext
-    let server: NIOSSLContext
+public struct LinkSecurity: Sendable {
+    let context: NIOSSLContext
     let allowedSubjectNames: [String]
     public let certificate: OwnCertificate
 
     /// Reads the files. Throws `TransportError.tlsFiles` when one is missing, malformed or does not fit the others.
     public init(_ files: PeerTLS) throws {
         do {
-            let chain: [NIOSSLCertificate]
-            (certificate, chain) = try OwnCertificate.chain(in: files.certificateFile)
+            var tls: TLSConfiguration
+            (certificate, tls) = try OwnCertificate.load(
+                files.certificateFile, key: files.keyFile, authority: files.rootFile)
+            // Both sides must present a certificate. Its names are compared with the list, not with the host.
+            tls.certificateVerification = .noHostnameVerification
             allowedSubjectNames = files.allowedSubjectNames
-            let key = try NIOSSLPrivateKey(file: files.keyFile, format: .pem)
-            let roots = NIOSSLTrustRoots.certificates(try NIOSSLCertificate.fromPEMFile(files.rootFile))
-            var server = TLSConfiguration.makeServerConfigurationWithMTLS(
-                certificateChain: chain.map { .certificate($0) }, privateKey: .privateKey(key), trustRoots: roots)
-            var client = TLSConfiguration.makeClientConfiguration()
-            client.certificateChain = server.certificateChain
-            client.privateKey = server.privateKey
-            client.trustRoots = roots
-            client.certificateVerification = .noHostnameVerification
-            client.minimumTLSVersion = .tlsv12
-            server.minimumTLSVersion = .tlsv12
-            client.shutdownTimeout = .seconds(1)
-            server.shutdownTimeout = .seconds(1)
-            self.client = try NIOSSLContext(configuration: client)
-            self.server = try NIOSSLContext(configuration: server)
+            context = try NIOSSLContext(configuration: tls)
         } catch let error as TransportError {
             throw error
         } catch {

@@ -39,7 +39,7 @@ public final class PeerLinks {
     private var started: EventLoopFuture<Void>?
     private var stopped: EventLoopFuture<Void>?
     /// nil without TLS, and before `start`.
-    private(set) var contexts: TLSContexts?
+    private(set) var security: LinkSecurity?
     private(set) var server: (any Channel)?
     /// Threads for name look-ups, started when the first is needed.
     var lookupPool: NIOThreadPool?
@@ -109,12 +109,12 @@ public final class PeerLinks {
     // MARK: - Starting and stopping
 
     /// Listens, then connects. Fails with a `TransportError`. To be called once.
-    /// - Parameter contexts: from the files in the settings, if they have been read already.
-    public func start(_ contexts: TLSContexts? = nil) -> EventLoopFuture<Void> {
+    /// - Parameter security: from the files in the settings, if they have been read already.
+    public func start(_ security: LinkSecurity? = nil) -> EventLoopFuture<Void> {
         eventLoop.preconditionInEventLoop()
         precondition(started == nil && stopped == nil, "the links are started twice")
         do {
-            self.contexts = try contexts ?? settings.tls.map { try TLSContexts($0) }
+            self.security = try security ?? settings.tls.map { try LinkSecurity($0) }
         } catch {
             return eventLoop.makeFailedFuture(error)
         }
@@ -131,16 +131,16 @@ public final class PeerLinks {
     }
 
     private func warnOfEmptyList() {
-        guard contexts?.allowedSubjectNames.isEmpty == true else { return }
+        guard security?.allowedSubjectNames.isEmpty == true else { return }
         logger.warning("the list of allowed TLS subjects is empty: no peer will be let in")
     }
 
     /// Uses new certificates for new links. Existing links continue, except for peers that are no longer on the list of
     /// allowed subjects.
-    public func renew(_ contexts: TLSContexts) {
+    public func renew(_ security: LinkSecurity) {
         eventLoop.preconditionInEventLoop()
         precondition(settings.tls != nil, "TLS cannot be switched on without a restart")
-        self.contexts = contexts
+        self.security = security
         warnOfEmptyList()
         eventLoop.assumeIsolated().execute {
             for connection in self.connections.values { connection.authenticateAgain() }
@@ -203,11 +203,11 @@ public final class PeerLinks {
     func prepare(_ channel: any Channel, role: Role) throws {
         guard isRunning else { throw ChannelError.ioOnClosedChannel }
         let pipeline = channel.pipeline.syncOperations
-        if let contexts {
+        if let security {
             switch role {
             case .dialed:
-                try pipeline.addHandler(NIOSSLClientHandler(context: contexts.client, serverHostname: nil))
-            case .accepted: try pipeline.addHandler(NIOSSLServerHandler(context: contexts.server))
+                try pipeline.addHandler(NIOSSLClientHandler(context: security.context, serverHostname: nil))
+            case .accepted: try pipeline.addHandler(NIOSSLServerHandler(context: security.context))
             }
         }
         try pipeline.addHandler(Connection(role: role, links: self))

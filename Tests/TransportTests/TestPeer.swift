@@ -201,7 +201,7 @@ final class RawClient: Sendable {
     private let channel: any Channel
     private let bytes: NIOLoopBoundBox<ByteBuffer>
 
-    init(port: Int, reads: Bool = true, tls: TLSContexts? = nil) async throws {
+    init(port: Int, reads: Bool = true, tls: LinkSecurity? = nil) async throws {
         let eventLoop = MultiThreadedEventLoopGroup.singleton.next()
         let bytes = NIOLoopBoundBox.makeBoxSendingValue(ByteBuffer(), eventLoop: eventLoop)
         self.bytes = bytes
@@ -211,7 +211,7 @@ final class RawClient: Sendable {
                 channel.eventLoop.makeCompletedFuture {
                     if let tls {
                         try channel.pipeline.syncOperations.addHandler(
-                            NIOSSLClientHandler(context: tls.client, serverHostname: nil))
+                            NIOSSLClientHandler(context: tls.context, serverHostname: nil))
                     }
                     try channel.pipeline.syncOperations.addHandler(Recorder(bytes))
                 }

@@ -11,7 +11,7 @@ import Transport
 struct Security: Sendable {
     var access: Access
     /// For links between peers; nil: no TLS.
-    var links: TLSContexts?
+    var links: LinkSecurity?
     /// For the API; nil: no TLS.
     var api: APICertificate?
     /// For calls to other regions; nil: no TLS.
@@ -20,7 +20,7 @@ struct Security: Sendable {
     /// Fails with `TokenFileError` and `TransportError.tlsFiles`.
     init(_ configuration: Configuration) throws {
         access = try Access.load(configuration)
-        links = try configuration.tls.map { try TLSContexts($0) }
+        links = try configuration.tls.map { try LinkSecurity($0) }
         api = try configuration.apiTLS.map { try APICertificate($0) }
         regions = try ClientSecurity.forRegions(of: configuration)
     }
@@ -45,18 +45,11 @@ struct APICertificate: Sendable {
     /// Fails with `TransportError.tlsFiles`.
     init(_ files: APITLS) throws {
         do {
-            let chain: [NIOSSLCertificate]
-            (certificate, chain) = try OwnCertificate.chain(in: files.certificateFile)
-            var tls = TLSConfiguration.makeServerConfiguration(
-                certificateChain: chain.map { .certificate($0) },
-                privateKey: .privateKey(try NIOSSLPrivateKey(file: files.keyFile, format: .pem)))
-            tls.minimumTLSVersion = .tlsv12
-            tls.shutdownTimeout = .seconds(1)
-            if let authority = files.clientCAFile {
-                tls.trustRoots = .certificates(try NIOSSLCertificate.fromPEMFile(authority))
-                // A certificate is optional because a token is sufficient. But if there is one, it must be valid.
-                tls.certificateVerification = .optionalVerification
-            }
+            var tls: TLSConfiguration
+            (certificate, tls) = try OwnCertificate.load(
+                files.certificateFile, key: files.keyFile, authority: files.clientCAFile)
+            // A certificate is optional because a token is sufficient. But if there is one, it must be valid.
+            if files.clientCAFile != nil { tls.certificateVerification = .optionalVerification }
             context = try NIOSSLContext(configuration: tls)
         } catch let error as TransportError {
             throw error

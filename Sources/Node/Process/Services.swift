@@ -58,9 +58,9 @@ final class Services {
         }
         // Enabling or disabling TLS needs a restart, which `Node.reload` reports.
         if security.api != nil, let api = new.api { security.api = api }
-        if security.links != nil, let contexts = new.links {
-            security.links = contexts
-            links.renew(contexts)
+        if security.links != nil, let tls = new.links {
+            security.links = tls
+            links.renew(tls)
         }
         node.beacon?.renew(new.regions)
         node.certificates = OwnCertificates([(.peers, security.links?.certificate), (.api, security.api?.certificate)])

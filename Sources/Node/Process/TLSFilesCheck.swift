@@ -9,18 +9,11 @@ public enum TLSFilesCheck {
     /// Returns what is wrong with these files, or nil.
     public static func check(certificate: String, key: String, root: String?, use: TLSUse) -> String? {
         do {
-            let chain = try NIOSSLCertificate.fromPEMFile(certificate)
-            guard !chain.isEmpty else { return "\(certificate) holds no certificate" }
-            var tls = TLSConfiguration.makeServerConfiguration(
-                certificateChain: chain.map { .certificate($0) },
-                privateKey: .privateKey(try NIOSSLPrivateKey(file: key, format: .pem)))
-            if let root {
-                let roots = try NIOSSLCertificate.fromPEMFile(root)
-                guard !roots.isEmpty else { return "\(root) holds no certificate" }
-                tls.trustRoots = .certificates(roots)
-            }
+            let (own, tls) = try OwnCertificate.load(certificate, key: key, authority: root)
             _ = try NIOSSLContext(configuration: tls)
-            return chain.first.flatMap { limit(of: OwnCertificate($0), in: certificate, use) }
+            return limit(of: own, in: certificate, use)
+        } catch TransportError.tlsFiles(let reason) {
+            return reason
         } catch {
             return "\(certificate), \(key)\(root.map { " and \($0)" } ?? "") do not fit together: \(error)"
         }
