@@ -4,11 +4,6 @@
 
 /// The head of a forwarded request. The body follows it.
 public struct ForwardedCall: Document {
-    /// What the forwarding peer has authorized the caller to do.
-    public enum Permission: String, Codable, Hashable, Sendable {
-        case reading, inspecting, operating
-    }
-
     public struct Parameter: Codable, Hashable, Sendable {
         public var name: String
         public var value: String
@@ -24,6 +19,7 @@ public struct ForwardedCall: Document {
     public var path: String
     public var query: [Parameter]
     public var accept: String?
+    /// What the forwarding peer has authorized the caller to do.
     public var permission: Permission
     /// The caller's address and means of authentication.
     public var from: String

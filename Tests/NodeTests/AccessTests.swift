@@ -35,7 +35,7 @@ import Testing
         request.clientSubject = subject
         request.clientUser = user
         request.origin = origin
-        return [Access.Need.nothing, .reading, .operating].map { access.verdict($0, request) }
+        return [Permission.nothing, .reading, .operating].map { access.verdict($0, request) }
     }
 
     private let nobody = Access.Verdict.permitted(.nobody)
@@ -44,8 +44,8 @@ import Testing
     /// Another peer passes a call on, and says what its caller may do there. This peer's own tokens and doors do not matter then.
     @Test func aCallByWayOfAnotherPeerMayDoWhatItsCallerMayDoThere() throws {
         let closed = try access(Self.operatorToken, Self.readToken)
-        let needs = [Access.Need.nothing, .reading, .inspecting, .operating]
-        for (permission, most) in [(ForwardedCall.Permission.reading, 2), (.inspecting, 3), (.operating, 4)] {
+        let needs = [Permission.nothing, .reading, .inspecting, .operating]
+        for (permission, most) in [(Permission.reading, 2), (.inspecting, 3), (.operating, 4)] {
             var request = Request(method: .GET, path: "/")
             request.origin = .network([10, 0, 0, 1])
             request.voucher = Access.Voucher(permission: permission, from: "alice")

@@ -9,18 +9,6 @@ import Transport
 
 /// Authenticates and authorizes requests to the API.
 struct Access {
-    /// The permission that a route requires.
-    enum Need {
-        /// For health checks, and for transactions, which carry their own signatures.
-        case nothing
-        /// For reading the state.
-        case reading
-        /// For the log and the configuration, which not every local user may read.
-        case inspecting
-        /// For changes.
-        case operating
-    }
-
     /// The authenticated identity of a caller.
     enum Caller: Hashable {
         case nobody
@@ -59,15 +47,8 @@ struct Access {
 
     /// The permission and origin of a caller, as stated by the peer that forwarded its request.
     struct Voucher {
-        var permission: ForwardedCall.Permission
+        var permission: Permission
         var from: String
-
-        func covers(_ need: Need) -> Bool {
-            switch (need, permission) {
-            case (.nothing, _), (.reading, _), (_, .operating), (.inspecting, .inspecting): true
-            case (.inspecting, .reading), (.operating, .reading), (.operating, .inspecting): false
-            }
-        }
     }
 
     var operators: TokenList?
@@ -91,10 +72,10 @@ struct Access {
             hasOtherAuthentication: configuration.apiTLS?.clientCAFile != nil || configuration.apiUnixSocket != nil)
     }
 
-    func verdict(_ need: Need, _ request: Request) -> Verdict {
+    func verdict(_ need: Permission, _ request: Request) -> Verdict {
         if case .nothing = need { return .permitted(.nobody) }
         if let voucher = request.voucher as? Voucher {
-            return voucher.covers(need) ? .permitted(.vouched) : .forbidden
+            return voucher.permission.covers(need) ? .permitted(.vouched) : .forbidden
         }
         if request.origin == .unixSocket { return .permitted(.user(request.clientUser)) }
         if let subject = request.clientSubject { return .permitted(.certificate(subject: subject)) }
@@ -111,7 +92,7 @@ struct Access {
     }
 
     /// The caller's highest permission, for forwarding its request. It is at least `reading`.
-    func permission(of request: Request) -> (ForwardedCall.Permission, Caller) {
+    func permission(of request: Request) -> (Permission, Caller) {
         // Browsers may not change anything.
         if !request.isFromABrowser, case .permitted(let caller) = verdict(.operating, request) {
             return (.operating, caller)
@@ -158,13 +139,13 @@ struct WrongTokens {
 }
 
 extension NodeAPI {
-    func guarded(_ need: Access.Need, _ handler: @escaping Handler) -> Router.Handler {
+    func guarded(_ need: Permission, _ handler: @escaping Handler) -> Router.Handler {
         guarded(need) { request, _ in try handler(request) }
     }
 
     /// Runs `handler` only for authorized callers, and turns the errors that it throws into responses.
     func guarded(
-        _ need: Access.Need, _ handler: @escaping (Request, Access.Caller) throws -> Answer
+        _ need: Permission, _ handler: @escaping (Request, Access.Caller) throws -> Answer
     ) -> Router.Handler {
         { request in
             do {

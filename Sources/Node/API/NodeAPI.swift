@@ -45,10 +45,10 @@ struct NodeAPI {
 
     func makeRouter() -> Router {
         var router = Router(eventLoop: node.eventLoop, errorDocument: Self.refusalDocument)
-        func read(_ path: String, needs need: Access.Need = .reading, _ handler: @escaping Handler) {
+        func read(_ path: String, needs need: Permission = .reading, _ handler: @escaping Handler) {
             router.on([.GET, .POST], path, guarded(need, handler))
         }
-        func show(_ path: String, needs need: Access.Need = .reading, _ document: @escaping () -> some Document) {
+        func show(_ path: String, needs need: Permission = .reading, _ document: @escaping () -> some Document) {
             read(path, needs: need) { _ in answer(.document(document())) }
         }
         func check(_ name: String, _ isHealthy: @escaping () -> Bool) {
