@@ -24,9 +24,11 @@ let layers: [Target] = [
     .target(name: "Raft", dependencies: [product("DequeModule", "swift-collections")]),
     .target(name: "Antelope", dependencies: ["Vocabulary", product("Crypto", "swift-crypto")]),
     .systemLibrary(name: "CSecp256k1", providers: [.apt(["libsecp256k1-dev"])]),
-    .target(name: "Keys", dependencies: ["Antelope", "CSecp256k1", "Vocabulary", product("Crypto", "swift-crypto")]),
+    .target(
+        name: "Keys",
+        dependencies: ["Antelope", "CSecp256k1", "POSIX", "Vocabulary", product("Crypto", "swift-crypto")]),
     .systemLibrary(name: "CYAML", providers: [.apt(["libyaml-dev"])]),
-    .target(name: "Configuration", dependencies: ["API", "Antelope", "CYAML", "Keys", "Vocabulary"]),
+    .target(name: "Configuration", dependencies: ["API", "Antelope", "CYAML", "Keys", "POSIX", "Vocabulary"]),
     .target(name: "ProducerHA", dependencies: ["Antelope", "Raft", "Vocabulary"]),
     .systemLibrary(name: "CSQLite", providers: [.apt(["libsqlite3-dev"])]),
     .target(
@@ -35,14 +37,15 @@ let layers: [Target] = [
     .target(
         name: "Transport",
         dependencies: [
-            "Configuration", "Raft", product("DequeModule", "swift-collections"), product("Logging", "swift-log"),
+            "Configuration", "POSIX", "Raft", product("DequeModule", "swift-collections"),
+            product("Logging", "swift-log"),
             product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"), product("NIOSSL", "swift-nio-ssl"),
             product("NIOTLS", "swift-nio"),
         ]),
     .target(
         name: "HTTP",
         dependencies: [
-            product("Logging", "swift-log"), product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"),
+            "POSIX", product("Logging", "swift-log"), product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"),
             product("NIOHTTP1", "swift-nio"), product("NIOTLS", "swift-nio"),
         ]),
     .target(
@@ -115,7 +118,7 @@ let layers: [Target] = [
     .executableTarget(
         name: "prodha",
         dependencies: [
-            "API", "Configuration", "Console", "Lab", "Node", "Operations",
+            "API", "Configuration", "Console", "Lab", "Node", "Operations", "POSIX",
             product("ArgumentParser", "swift-argument-parser"),
         ]),
 ]
@@ -212,7 +215,7 @@ let tests: [Target] = [
     .testTarget(
         name: "LabTests",
         dependencies: [
-            "API", "Antelope", "Gate", "HTTP", "Harness", "Keys", "Lab", "Operations", "Vocabulary",
+            "API", "Antelope", "Gate", "HTTP", "Harness", "Keys", "Lab", "Operations", "POSIX", "Vocabulary",
             product("Logging", "swift-log"),
             product("NIOConcurrencyHelpers", "swift-nio"), product("NIOCore", "swift-nio"),
             product("NIOHTTP1", "swift-nio"), product("NIOPosix", "swift-nio"),

@@ -30,18 +30,18 @@ let package = Package(
         layer("Raft", []),
         layer("Antelope", ["Vocabulary"]),
         .systemLibrary(name: "CSecp256k1", path: "Layers/CSecp256k1", providers: [.apt(["libsecp256k1-dev"])]),
-        layer("Keys", ["Antelope", "CSecp256k1", "Vocabulary"]),
+        layer("Keys", ["Antelope", "CSecp256k1", "POSIX", "Vocabulary"]),
         .systemLibrary(name: "CYAML", path: "Layers/CYAML", providers: [.apt(["libyaml-dev"])]),
-        layer("Configuration", ["API", "Antelope", "CYAML", "Keys", "Vocabulary"]),
+        layer("Configuration", ["API", "Antelope", "CYAML", "Keys", "POSIX", "Vocabulary"]),
         layer("ProducerHA", ["Antelope", "Raft", "Vocabulary"]),
         // What reads bytes, without the links themselves: those would bring TLS, and double the time to build.
         layer(
-            "Transport", ["Configuration", "Raft"],
+            "Transport", ["Configuration", "POSIX", "Raft"],
             without: [
                 "Calls.swift", "Complaints.swift", "Connection.swift", "LinkStatus.swift", "PeerCertificate.swift",
                 "PeerLinks.swift", "ConnectionEvents.swift", "Dialing.swift", "RemotePeer.swift",
             ]),
-        layer("HTTP", []),
+        layer("HTTP", ["POSIX"]),
         layer("Gate", ["API", "Antelope", "Configuration", "HTTP", "Keys", "ProducerHA", "Raft"]),
         .systemLibrary(name: "CZlib", path: "Layers/CZlib", providers: [.apt(["zlib1g-dev"])]),
         layer("Transactions", ["API", "Antelope", "CZlib", "Raft"]),

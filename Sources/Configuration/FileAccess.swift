@@ -1,11 +1,11 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import Glibc
 import Keys
+import POSIX
 
 /// The reason why a configuration file, or a file that it refers to, cannot be read.
 struct FileProblem: Error, Hashable {
-    var reason = String(cString: strerror(errno))
+    var reason = errorText()
 
     func diagnostic(for file: String) -> Diagnostic {
         Diagnostic(

@@ -52,13 +52,7 @@ struct LineHistory {
         let lock = open(path + ".lock", O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0o600)
         guard lock >= 0 else { throw Failure(path, number: errno) }
         defer { close(lock) }
-        var isLocked = false
-        // Another session holds the lock for about a millisecond.
-        for _ in 0..<500 where !isLocked {
-            isLocked = flock(lock, LOCK_EX | LOCK_NB) == 0
-            if !isLocked { usleep(2000) }
-        }
-        guard isLocked else { throw Failure(path, "another session holds its lock") }
+        guard lockFile(lock) else { throw Failure(path, "another session holds its lock") }
         let text = latest(try read(path) + [line]).joinedLines
         let temporary = path + ".new"
         let descriptor = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0o600)

@@ -6,11 +6,11 @@
 //
 // Everything runs on one loop, without locks and thread switches.
 
-import Glibc
 import Logging
 import NIOCore
 import NIOHTTP1
 import NIOPosix
+import POSIX
 
 /// TLS for `HTTPServer`. The caller supplies it, so that this module does not depend on a TLS library.
 public struct ChannelSecurity {
@@ -204,7 +204,7 @@ public func plainReason(_ error: any Error) -> String {
         return plainReason(error.dnsAAAAError ?? error.dnsAError ?? ChannelError.connectTimeout(.zero))
     case let error as IOError:
         // Without the name of the system call.
-        return String(cString: strerror(error.errnoCode))
+        return errorText(error.errnoCode)
     case ChannelError.connectTimeout: return "no answer to the connection attempt"
     case is SocketAddressError: return "the host name is not known"
     default: return "\(error)"

@@ -1,6 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import Glibc
+import POSIX
 
 /// A file with a secret: a regular file that only its owner may read or write.
 public enum PrivateFile {
@@ -14,7 +14,7 @@ public enum PrivateFile {
         case tooLong(limit: Int)
 
         static func fromErrno() -> Problem {
-            .unreadable(reason: String(cString: strerror(errno)))
+            .unreadable(reason: errorText())
         }
 
         /// What is wrong with the file at `path`.

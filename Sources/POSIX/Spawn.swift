@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Glibc
+
 /// What a standard stream of a child process is connected to.
 public enum ChildStream {
     case descriptor(Int32)

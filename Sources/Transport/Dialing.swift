@@ -1,8 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import Glibc
 import NIOCore
 import NIOPosix
+import POSIX
 
 /// Opens outgoing connections, with name look-ups and a growing pause between failed attempts.
 extension PeerLinks {
@@ -27,7 +27,7 @@ extension PeerLinks {
             remote.dial = nil
             // A connection reports its own end.
             if case .failure(let error) = result {
-                let text = (error as? IOError).map { String(cString: strerror($0.errnoCode)) }
+                let text = (error as? IOError).map { errorText($0.errnoCode) }
                 self.dialFailed(remote, reason: text ?? "\(error)")
             }
         }

@@ -1,8 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import ArgumentParser
-import Glibc
 import Operations
+import POSIX
 
 struct ReloadCommand: Command {
     static let configuration = CommandConfiguration(
@@ -34,6 +34,6 @@ struct ReloadCommand: Command {
         // Resolve relative paths from the peer's working directory, if it is accessible.
         _ = chdir("/proc/\(process)/cwd")
         guard try command.load() != nil else { throw ExitCode.badConfiguration }
-        guard kill(process, SIGHUP) == 0 else { throw refuse("takes no signal: \(String(cString: strerror(errno)))") }
+        guard kill(process, SIGHUP) == 0 else { throw refuse("takes no signal: \(errorText())") }
     }
 }

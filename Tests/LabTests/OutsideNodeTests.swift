@@ -2,6 +2,7 @@
 import API
 import Antelope
 import Foundation
+import POSIX
 import Testing
 
 @testable import Lab

@@ -15,6 +15,7 @@ import HTTP
 import NIOCore
 import NIOPosix
 import Operations
+import POSIX
 
 public actor Demo {
     private static let pollInterval = Duration.milliseconds(20)

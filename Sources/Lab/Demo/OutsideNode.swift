@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
 import Antelope
+import POSIX
 
 /// Observes the outside nodeos, which sees only what the gates release. Reports forks, and which peer made each block.
 actor OutsideNode {

@@ -52,35 +52,3 @@ func lastLines(of file: String, _ count: Int = 12) -> [String] {
     let bytes = FileManager.default.contents(atPath: file) ?? Data()
     return String(decoding: bytes.suffix(8192), as: UTF8.self).split(separator: "\n").suffix(count).map(String.init)
 }
-
-/// A log that a process writes, read line by line as it grows.
-struct GrowingFile: Sendable {
-    /// Longer lines are cut.
-    static let maxLineBytes = 1000
-    /// The most bytes that one call reads.
-    private static let maxBytes = 256 << 10
-
-    private let path: String
-    private var offset: off_t
-    private var rest: [UInt8] = []
-
-    /// Reading starts at the current end of the file.
-    init(_ path: String) {
-        self.path = path
-        var status = stat()
-        offset = stat(path, &status) == 0 ? status.st_size : 0
-    }
-
-    /// The lines that have been completed since the last call.
-    mutating func takeLines() -> [String] {
-        let file = open(path, O_RDONLY | O_CLOEXEC)
-        guard file >= 0 else { return [] }
-        defer { close(file) }
-        var buffer = [UInt8](repeating: 0, count: Self.maxBytes)
-        let count = max(0, pread(file, &buffer, buffer.count, offset))
-        offset += off_t(count)
-        let parts = (rest + buffer.prefix(count)).split(separator: 10, omittingEmptySubsequences: false)
-        rest = Array((parts.last ?? []).prefix(Self.maxLineBytes))
-        return parts.dropLast().map { String(decoding: $0.prefix(Self.maxLineBytes), as: UTF8.self) }
-    }
-}

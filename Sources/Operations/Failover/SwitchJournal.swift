@@ -8,8 +8,8 @@ import POSIX
 public enum SwitchJournal {
     /// The number of journals that are kept.
     public static let maxJournals = 50
-    /// A reader ignores everything beyond this size, which no journal reaches.
-    static let maxBytes = 4 << 20
+    /// No line of a journal reaches this size.
+    static let maxLineBytes = 256 << 10
 
     /// A line has either `says` or the other three members.
     public struct Line: Document {
@@ -32,10 +32,7 @@ public enum SwitchJournal {
             let descriptor = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o600)
             guard descriptor >= 0 else { throw .cannotWrite(path, number: errno) }
             // A reader holds the lock briefly in `isAlive`.
-            for _ in 0..<100 {
-                if flock(descriptor, LOCK_EX | LOCK_NB) == 0 { return descriptor }
-                usleep(2000)
-            }
+            if lockFile(descriptor) { return descriptor }
             close(descriptor)
             throw .cannotWrite("\(path) is another switch's")
         }
@@ -58,8 +55,7 @@ public enum SwitchJournal {
     /// Reads a journal from its start, and follows it as it grows.
     public final class Reader {
         private let descriptor: Int32
-        private var rest: [UInt8] = []
-        private var taken = 0
+        private var file: GrowingFile
 
         public init(_ path: String) throws(CommandError) {
             let descriptor = open(path, O_RDONLY | O_CLOEXEC)
@@ -68,6 +64,7 @@ public enum SwitchJournal {
                 throw CommandError("cannot read \(path): \(reason)", name: "no_record", exitCode: 1)
             }
             self.descriptor = descriptor
+            file = GrowingFile(path, fromStart: true, maxLineBytes: SwitchJournal.maxLineBytes)
         }
 
         deinit { close(descriptor) }
@@ -80,21 +77,7 @@ public enum SwitchJournal {
         }
 
         /// Returns the lines that were added since the last call.
-        public func next() -> [Line] {
-            var bytes = [UInt8](repeating: 0, count: 16_384)
-            while taken < SwitchJournal.maxBytes {
-                let count = read(descriptor, &bytes, bytes.count)
-                guard count > 0 else { break }
-                taken += count
-                rest += bytes[..<count]
-            }
-            var lines: [Line] = []
-            while let end = rest.firstIndex(of: UInt8(ascii: "\n")) {
-                if let line = try? Line(json: rest[..<end]) { lines.append(line) }
-                rest.removeFirst(end + 1)
-            }
-            return lines
-        }
+        public func next() -> [Line] { file.takeLines().compactMap { try? Line(json: $0) } }
     }
 
     /// Lists the journals in a folder, newest first, and deletes those beyond `maxJournals`.
