@@ -35,6 +35,12 @@ public struct SignedBlock: Hashable, Sendable {
         try reader.end("end of the block")
     }
 
+    /// Reads a block, and checks that its transactions belong to its header.
+    public init(checking bytes: [UInt8]) throws(MalformedBlock) {
+        try self.init(parsing: bytes)
+        if transactionRoot != header.transactionRoot { throw .init(reading: "block", offset: 0, problem: .wrongRoot) }
+    }
+
     /// The root computed from the receipts. In a valid block it equals `header.transactionRoot` (`controller.cpp`,
     /// `apply_block`). The header shows which kind of tree the chain uses.
     ///

@@ -40,12 +40,7 @@ extension NodeAPI {
             guard bytes.count <= Self.maxBlockBytes else {
                 throw Rejection(.bodyTooLarge, "the block has \(bytes.count) bytes, \(Self.maxBlockBytes) are taken")
             }
-            let block = try SignedBlock(parsing: bytes)
-            // The id covers only the header, so the transactions must be checked against it.
-            guard block.transactionRoot == block.header.transactionRoot else {
-                throw Rejection(.malformedBlock, "the transactions are not those of the header's transaction_mroot")
-            }
-            return (BlockRef(block.header), bytes)
+            return (BlockRef(try SignedBlock(checking: bytes).header), bytes)
         } catch {
             throw error as? Rejection ?? Rejection(.malformedBlock, "\(error)")
         }

@@ -199,15 +199,9 @@ extension NodeAPI {
         guard let bytes = try? Hex.decode(hex), bytes.count <= Self.maxBlockBytes else {
             throw Rejection.malformed("base is not a block in hex of at most \(Self.maxBlockBytes) bytes")
         }
-        let block: SignedBlock
-        do { block = try SignedBlock(parsing: bytes) } catch {
-            throw rejection(.malformedBlock, "base is no packed block: \(error)")
+        do { return (bytes, try SignedBlock(checking: bytes).header) } catch {
+            throw rejection(.malformedBlock, "base is \(error)")
         }
-        // The id covers only the header.
-        guard block.transactionRoot == block.header.transactionRoot else {
-            throw rejection(.malformedBlock, "the transactions of base are not those of its transaction_mroot")
-        }
-        return (bytes, block.header)
     }
 
     /// Throws if continuing from `base` would discard a committed block, or if the local nodeos lacks `base`.

@@ -236,7 +236,7 @@ final class NodeosAttachment: NodeosDriverOwner {
     /// The driver found nodeos's own block on top of the group's head.
     func proposeOwn(_ block: FeedBlock) {
         // The block came as JSON. It must be identical to the one that nodeos has.
-        guard let whole = try? SignedBlock(parsing: block.bytes), whole.transactionRoot == whole.header.transactionRoot
+        guard let whole = try? SignedBlock(checking: block.bytes)
         else { return node.logger.error("nodeos's block \(block.number), \(block.id.hex), cannot be read") }
         propose(BlockRef(whole.header), block.bytes)
     }

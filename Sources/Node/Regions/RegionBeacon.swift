@@ -143,8 +143,7 @@ final class RegionBeacon {
                 fetching.remove(report.name)
                 guard let answer = try? result.get(), answer.status == .ok,
                     case let bytes = Array(answer.body.readableBytesView),
-                    let block = try? SignedBlock(parsing: bytes), block.id == head,
-                    block.transactionRoot == block.header.transactionRoot
+                    let block = try? SignedBlock(checking: bytes), block.id == head
                 else { return node.logger.info("the last block of region \(report.name) could not be fetched") }
                 heads.keep(bytes, head, of: report)
             }
