@@ -37,7 +37,7 @@ let layers: [Target] = [
     .target(
         name: "Transport",
         dependencies: [
-            "Configuration", "POSIX", "Raft", product("DequeModule", "swift-collections"),
+            "Configuration", "POSIX", "Raft", "Vocabulary", product("DequeModule", "swift-collections"),
             product("Logging", "swift-log"),
             product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"), product("NIOSSL", "swift-nio-ssl"),
             product("NIOTLS", "swift-nio"),
@@ -45,13 +45,14 @@ let layers: [Target] = [
     .target(
         name: "HTTP",
         dependencies: [
-            "POSIX", product("Logging", "swift-log"), product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"),
+            "POSIX", "Vocabulary", product("Logging", "swift-log"), product("NIOCore", "swift-nio"),
+            product("NIOPosix", "swift-nio"),
             product("NIOHTTP1", "swift-nio"), product("NIOTLS", "swift-nio"),
         ]),
     .target(
         name: "Gate",
         dependencies: [
-            "API", "Antelope", "Configuration", "HTTP", "Keys", "ProducerHA", "Raft",
+            "API", "Antelope", "Configuration", "HTTP", "Keys", "ProducerHA", "Raft", "Vocabulary",
             product("DequeModule", "swift-collections"),
             product("Logging", "swift-log"), product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"),
             product("NIOHTTP1", "swift-nio"),

@@ -36,13 +36,13 @@ let package = Package(
         layer("ProducerHA", ["Antelope", "Raft", "Vocabulary"]),
         // What reads bytes, without the links themselves: those would bring TLS, and double the time to build.
         layer(
-            "Transport", ["Configuration", "POSIX", "Raft"],
+            "Transport", ["Configuration", "POSIX", "Raft", "Vocabulary"],
             without: [
                 "Calls.swift", "Complaints.swift", "Connection.swift", "LinkStatus.swift", "PeerCertificate.swift",
                 "PeerLinks.swift", "ConnectionEvents.swift", "Dialing.swift", "RemotePeer.swift",
             ]),
-        layer("HTTP", ["POSIX"]),
-        layer("Gate", ["API", "Antelope", "Configuration", "HTTP", "Keys", "ProducerHA", "Raft"]),
+        layer("HTTP", ["POSIX", "Vocabulary"]),
+        layer("Gate", ["API", "Antelope", "Configuration", "HTTP", "Keys", "ProducerHA", "Raft", "Vocabulary"]),
         .systemLibrary(name: "CZlib", path: "Layers/CZlib", providers: [.apt(["zlib1g-dev"])]),
         layer("Transactions", ["API", "Antelope", "CZlib", "Raft"]),
         layer("Queue", ["API", "Antelope", "Keys", "Raft", "Transactions", "Vocabulary"]),

@@ -4,6 +4,7 @@ import Logging
 import NIOCore
 import NIOEmbedded
 import NIOHTTP1
+import Vocabulary
 
 @testable import HTTP
 
@@ -128,7 +129,7 @@ private struct Outcome: Equatable {
 private func call(_ choice: UInt8, _ pieces: [ArraySlice<UInt8>]) -> Outcome {
     let loop = EmbeddedEventLoop()
     let channel = EmbeddedChannel(loop: loop)
-    let url = HTTPURL(host: "127.0.0.1", port: 8080, target: "/v1/prodha/status")
+    let url = ServiceURL(endpoint: HostPort(host: "127.0.0.1", port: 8080), path: "/v1/prodha/status")
     let method: HTTPMethod = [.GET, .POST, .HEAD][Int(choice) % 3]
     let exchange = Exchange(
         HTTPCall(method, url, timeout: .hours(1), maxAnswerBytes: bodyLimit), eventLoop: loop)

@@ -2,6 +2,7 @@
 import NIOCore
 import NIOHTTP1
 import NIOTLS
+import Vocabulary
 
 /// One call with its deadline. It may need several connections.
 final class Exchange {
@@ -54,7 +55,7 @@ final class ClientConnection: ChannelInboundHandler {
     static let maxHeaderBytes = 64 << 10
     static let maxHeaderFields = 256
 
-    let url: HTTPURL
+    let url: ServiceURL
     private let pool: ConnectionPool
     private let security: ClientSecurity?
     private var isInHandshake: Bool
@@ -65,7 +66,7 @@ final class ClientConnection: ChannelInboundHandler {
     private var body = ByteBuffer()
     private var idleTimer: Scheduled<Void>?
 
-    init(url: HTTPURL, pool: ConnectionPool, security: ClientSecurity?) {
+    init(url: ServiceURL, pool: ConnectionPool, security: ClientSecurity?) {
         self.url = url
         self.pool = pool
         self.security = security
@@ -86,7 +87,7 @@ final class ClientConnection: ChannelInboundHandler {
         pool.remove(self)
     }
 
-    func serves(_ other: HTTPURL) -> Bool { url.scheme == other.scheme && url.place == other.place }
+    func serves(_ other: ServiceURL) -> Bool { url.scheme == other.scheme && url.place == other.place }
 
     func close() { context?.close(promise: nil) }
 
@@ -115,10 +116,10 @@ final class ClientConnection: ChannelInboundHandler {
     private func send(_ exchange: Exchange, _ context: ChannelHandlerContext) {
         exchange.isSent = true
         let call = exchange.call
-        var request = HTTPRequestHead(version: .http1_1, method: call.method, uri: call.url.target)
+        var request = HTTPRequestHead(version: .http1_1, method: call.method, uri: call.url.path)
         request.headers = call.headers
         for name in ["transfer-encoding", "connection", "content-length"] { request.headers.remove(name: name) }
-        request.headers.replaceOrAdd(name: "host", value: url.hostAndPort)
+        request.headers.replaceOrAdd(name: "host", value: url.endpoint.description)
         if call.body.readableBytes > 0 || (call.method != .GET && call.method != .HEAD) {
             request.headers.add(name: "content-length", value: String(call.body.readableBytes))
         }

@@ -1,50 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import NIOCore
 import NIOHTTP1
-
-/// The target of a call: `http://host[:port][/path][?query]`.
-public struct HTTPURL: Hashable, Sendable, CustomStringConvertible {
-    public enum Scheme: String, Sendable { case http, https }
-
-    public var scheme: Scheme
-    /// A name or an address; an IPv6 address has no brackets.
-    public var host: String
-    public var port: Int
-    /// If set, the call goes to this socket, and host and port only appear in the request's head.
-    public var unixSocket: String?
-    /// Path and query, percent-encoded; starts with a slash.
-    public var target: String
-
-    /// `target` must be percent-encoded; nothing is checked.
-    public init(
-        scheme: Scheme = .http, host: String, port: Int, unixSocket: String? = nil, target: String = "/"
-    ) {
-        self.scheme = scheme
-        self.unixSocket = unixSocket
-        self.host = host
-        self.port = port
-        self.target = target
-    }
-
-    /// The name that the server's certificate must have; nil for an address.
-    public var serverName: String? {
-        if (try? SocketAddress(ipAddress: host, port: 0)) != nil { return nil }
-        return host.hasSuffix(".") ? String(host.dropLast()) : host
-    }
-
-    /// Appends a path, which must be percent-encoded and start with a slash.
-    public func appending(_ path: String) -> HTTPURL {
-        var url = self
-        if url.target.hasSuffix("/") { url.target.removeLast() }
-        url.target += path
-        return url
-    }
-
-    public var hostAndPort: String { HTTP.hostAndPort(host, port) }
-    /// The server's socket or address, for messages.
-    public var place: String { unixSocket.map { "unix:\($0)" } ?? hostAndPort }
-    public var description: String { unixSocket == nil ? "\(scheme.rawValue)://\(place)\(target)" : place + target }
-}
+import Vocabulary
 
 /// One call: the request, and the limits for the response.
 public struct HTTPCall: Sendable {
@@ -57,7 +14,7 @@ public struct HTTPCall: Sendable {
     }
 
     public var method: HTTPMethod
-    public var url: HTTPURL
+    public var url: ServiceURL
     public var headers: HTTPHeaders
     public var body: ByteBuffer
     /// Includes name look-up, connecting and the complete response.
@@ -68,7 +25,7 @@ public struct HTTPCall: Sendable {
 
     /// - Parameter repetition: nil means harmless for GET and HEAD, and harmful for all other methods.
     public init(
-        _ method: HTTPMethod, _ url: HTTPURL, headers: HTTPHeaders = [:], body: ByteBuffer = ByteBuffer(),
+        _ method: HTTPMethod, _ url: ServiceURL, headers: HTTPHeaders = [:], body: ByteBuffer = ByteBuffer(),
         timeout: TimeAmount, maxAnswerBytes: Int = 64 << 20, repetition: Repetition? = nil
     ) {
         self.method = method
@@ -131,5 +88,13 @@ public enum HTTPClientError: Error, Hashable, Sendable, CustomStringConvertible 
             "the answer is over \(limit) bytes and was not read; the request may have been carried out"
         case .cancelled: "given up; whether the request was carried out is unknown"
         }
+    }
+}
+
+extension ServiceURL {
+    /// The name that the server's certificate must have; nil for an address.
+    public var serverName: String? {
+        if (try? SocketAddress(ipAddress: host, port: 0)) != nil { return nil }
+        return host.hasSuffix(".") ? String(host.dropLast()) : host
     }
 }

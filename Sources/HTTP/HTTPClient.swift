@@ -1,11 +1,12 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import NIOCore
 import NIOPosix
+import Vocabulary
 
 /// TLS for `HTTPClient`. The caller supplies it, so that this module does not depend on a TLS library.
 public struct ClientSecurity: Sendable {
     /// Adds TLS to a new connection, on the loop.
-    public var prepare: @Sendable (any Channel, HTTPURL) throws -> Void
+    public var prepare: @Sendable (any Channel, ServiceURL) throws -> Void
     /// Explains an error of the connection; nil if TLS did not cause it.
     public var failure: @Sendable (any Error) -> Failure?
 
@@ -18,7 +19,7 @@ public struct ClientSecurity: Sendable {
     }
 
     public init(
-        prepare: @escaping @Sendable (any Channel, HTTPURL) throws -> Void,
+        prepare: @escaping @Sendable (any Channel, ServiceURL) throws -> Void,
         failure: @escaping @Sendable (any Error) -> Failure?
     ) {
         self.prepare = prepare
@@ -74,7 +75,7 @@ public final class HTTPClient: Sendable {
         if call.url.scheme == .https, security == nil {
             return eventLoop.makeFailedFuture(HTTPClientError.badURL("\(call.url): https is not available here"))
         }
-        guard call.url.target.hasPrefix("/"), call.url.target.utf8.allSatisfy({ (0x21...0x7e).contains($0) }) else {
+        guard call.url.path.hasPrefix("/"), call.url.path.utf8.allSatisfy({ (0x21...0x7e).contains($0) }) else {
             return eventLoop.makeFailedFuture(HTTPClientError.badURL("\(call.url): its target is not percent-encoded"))
         }
         let exchange = Exchange(call, eventLoop: eventLoop)
@@ -130,7 +131,7 @@ final class ConnectionPool {
 
     init(maxIdle: Int) { self.maxIdle = maxIdle }
 
-    func take(_ url: HTTPURL) -> ClientConnection? { idle.lastIndex { $0.serves(url) }.map { idle.remove(at: $0) } }
+    func take(_ url: ServiceURL) -> ClientConnection? { idle.lastIndex { $0.serves(url) }.map { idle.remove(at: $0) } }
 
     /// Returns false if enough connections to its server are idle already.
     func keep(_ connection: ClientConnection) -> Bool {

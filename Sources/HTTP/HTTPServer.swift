@@ -11,6 +11,7 @@ import NIOCore
 import NIOHTTP1
 import NIOPosix
 import POSIX
+import Vocabulary
 
 /// TLS for `HTTPServer`. The caller supplies it, so that this module does not depend on a TLS library.
 public struct ChannelSecurity {
@@ -85,7 +86,7 @@ public final class HTTPServer {
     /// Starts to listen. Fails with `HTTPListenError`. With port 0 the system chooses a port, see `port`. A server may
     /// listen on several addresses.
     public func start(host: String, port: Int) -> EventLoopFuture<Void> {
-        listen(on: hostAndPort(host, port)) {
+        listen(on: HostPort(host: host, port: port).description) {
             $0.serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
                 .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
                 .childChannelOption(.socketOption(.so_keepalive), value: 1)
@@ -190,10 +191,6 @@ public struct HTTPListenError: Error, CustomStringConvertible {
         return
             "cannot listen on \(address): \(plainReason(cause)); check the address, and that this user may listen on it"
     }
-}
-
-func hostAndPort(_ host: String, _ port: Int) -> String {
-    host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)"
 }
 
 /// Explains an error of the operating system or of NIO to an operator.

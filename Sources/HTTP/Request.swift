@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import NIOCore
 import NIOHTTP1
+import Vocabulary
 
 /// A request with its complete body.
 public struct Request: Sendable {
@@ -83,7 +84,7 @@ public struct Query: Hashable, Sendable {
                 let character = Character(Unicode.Scalar(byte))
                 let isUnreserved = character.isLetter || character.isNumber || "-._~".contains(character)
                 if character.isASCII, isUnreserved { return String(character) }
-                return "%" + (byte < 16 ? "0" : "") + String(byte, radix: 16, uppercase: true)
+                return "%" + padded(byte, 2, radix: 16).uppercased()
             }.joined()
         }
         let pairs = items.map { "\(encoded($0.name))=\(encoded($0.value))" }
@@ -110,21 +111,4 @@ struct RequestTarget {
         self.path = path
         self.query = query
     }
-}
-
-/// Nil for a broken escape, a NUL, or bytes that are not UTF-8.
-private func percentDecoded(_ text: some Collection<UInt8>) -> String? {
-    var bytes: [UInt8] = []
-    var iterator = text.makeIterator()
-    func nextDigit() -> Int? { iterator.next().flatMap { Character(Unicode.Scalar($0)).hexDigitValue } }
-    while let byte = iterator.next() {
-        if byte == UInt8(ascii: "%") {
-            guard let high = nextDigit(), let low = nextDigit() else { return nil }
-            bytes.append(UInt8(high << 4 | low))
-        } else {
-            bytes.append(byte)
-        }
-    }
-    guard !bytes.contains(0) else { return nil }
-    return String(validating: bytes, as: UTF8.self)
 }

@@ -4,6 +4,7 @@ import Configuration
 import Glibc
 import ProducerHA
 import Raft
+import Vocabulary
 
 // The members of the group: those of the configuration file until they change, then those of the log.
 

@@ -6,6 +6,7 @@ import ProducerHA
 import Raft
 import Storage
 import Transport
+import Vocabulary
 
 /// The settings of Raft, the replica and the peer links, derived from the configuration at the start.
 struct NodeSettings: Sendable {

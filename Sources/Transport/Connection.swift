@@ -5,6 +5,7 @@ import NIOCore
 import NIOSSL
 import NIOTLS
 import Raft
+import Vocabulary
 
 /// One TCP connection between two peers: TLS handshake, greetings, then frames until it ends. It reports its progress
 /// to `PeerLinks`. Used only on the event loop.

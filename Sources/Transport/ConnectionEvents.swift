@@ -3,6 +3,7 @@
 import Configuration
 import NIOCore
 import Raft
+import Vocabulary
 
 /// Handles what connections report: keeps one link for each peer, records its status, and notifies the owner.
 extension PeerLinks {

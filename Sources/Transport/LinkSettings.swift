@@ -8,6 +8,7 @@
 // ConnectionEvents, PeerCertificate.
 import Configuration
 import Raft
+import Vocabulary
 
 /// Region, members and quorum are the same on all peers of a group.
 public struct LinkSettings: Sendable {

@@ -3,6 +3,7 @@
 import Configuration
 import Glibc
 import NIOCore
+import Vocabulary
 
 /// Why a name look-up failed.
 struct NameLookupError: Error, CustomStringConvertible {

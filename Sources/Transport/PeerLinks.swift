@@ -6,6 +6,7 @@ import NIOCore
 import NIOPosix
 import NIOSSL
 import Raft
+import Vocabulary
 
 /// Called on the event loop, never from within a call to `PeerLinks`, and never after `PeerLinks.stop`.
 public protocol PeerLinksOwner: AnyObject {

@@ -3,6 +3,7 @@
 import Configuration
 import NIOCore
 import Raft
+import Vocabulary
 
 /// The state that `PeerLinks` keeps for another peer: its addresses, the attempts to connect, and the link.
 final class RemotePeer {

@@ -5,6 +5,7 @@ import Configuration
 import NIOCore
 import NIOPosix
 import Testing
+import Vocabulary
 
 @testable import Gate
 

@@ -11,6 +11,7 @@ import NIOCore
 import NIOPosix
 import Raft
 import Testing
+import Vocabulary
 
 @testable import Gate
 
@@ -36,7 +37,8 @@ final class NodeosProcess: @unchecked Sendable {
         feed = BlockFeedSession(
             eventLoop: loop, node: HostPort(host: "127.0.0.1", port: process.p2p),
             wallClock: { Int64(Date().timeIntervalSince1970 * 1000) })
-        client = NodeosClient(url: HTTPURL(host: "127.0.0.1", port: process.http), client: http, feed: feed)
+        client = NodeosClient(
+            url: ServiceURL(endpoint: HostPort(host: "127.0.0.1", port: process.http)), client: http, feed: feed)
     }
 
     func start() async throws {

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import NIOCore
 import Testing
+import Vocabulary
 
 @testable import HTTP
 
@@ -86,9 +87,10 @@ import Testing
             let request = Request(method: .GET, path: "/", headers: ["host": host])
             #expect(HostNames([name]).foreignName(in: request) == nil, "\(host)")
         }
-        #expect(HTTPURL(host: name, port: 443).serverName?.lowercased() == "bp1.example")
+        #expect(ServiceURL(endpoint: HostPort(host: name, port: 443)).serverName?.lowercased() == "bp1.example")
         #expect(
-            HTTPURL(host: "::1", port: 1).serverName == nil && HTTPURL(host: "127.0.0.1", port: 1).serverName == nil)
+            ServiceURL(endpoint: HostPort(host: "::1", port: 1)).serverName == nil
+                && ServiceURL(endpoint: HostPort(host: "127.0.0.1", port: 1)).serverName == nil)
     }
 
     @Test func aRateIsCountedAnewEachSecond() {

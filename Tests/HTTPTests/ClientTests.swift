@@ -4,6 +4,7 @@ import NIOCore
 import NIOHTTP1
 import NIOPosix
 import Testing
+import Vocabulary
 
 @Suite struct ClientTests {
     private let client = HTTPClient(eventLoop: MultiThreadedEventLoopGroup.singleton.next())
@@ -27,7 +28,8 @@ import Testing
             #expect(answer.body == body)
             #expect(try await client.send(call).get().body == body)
             let named = HTTPCall(
-                .GET, HTTPURL(host: "localhost", port: server.port, target: "/hello"), timeout: patience)
+                .GET, ServiceURL(endpoint: HostPort(host: "localhost", port: server.port), path: "/hello"),
+                timeout: patience)
             #expect(try await client.send(named).text == "hello")
         }
     }
@@ -81,7 +83,7 @@ import Testing
     }
 
     @Test func anUnknownHostMeansThatNothingWasSent() async throws {
-        let url = HTTPURL(host: "no-such-host.invalid", port: 80)
+        let url = ServiceURL(endpoint: HostPort(host: "no-such-host.invalid", port: 80), path: "/")
         let error = await failure(HTTPCall(.POST, url, timeout: patience)).error
         #expect(error?.conclusion == .nothingWasSent, "\(error as Any)")
     }
@@ -89,7 +91,7 @@ import Testing
     /// A listener whose queue is full does not answer connections: the deadline covers that too.
     @Test func aConnectionThatHangsEndsAtTheDeadline() async throws {
         // An address of a documentation network: nobody answers, or the network refuses at once.
-        let url = HTTPURL(host: "192.0.2.1", port: 9)
+        let url = ServiceURL(endpoint: HostPort(host: "192.0.2.1", port: 9), path: "/")
         let (error, took) = await failure(HTTPCall(.GET, url, timeout: .milliseconds(1000)))
         #expect(error?.conclusion == .nothingWasSent)
         #expect(took < .seconds(10))
@@ -194,7 +196,9 @@ import Testing
 
     @Test func httpsIsRefusedRatherThanSentInTheClear() async throws {
         let error = await failure(
-            HTTPCall(.GET, HTTPURL(scheme: .https, host: "127.0.0.1", port: 1), timeout: patience)
+            HTTPCall(
+                .GET, ServiceURL(scheme: .https, endpoint: HostPort(host: "127.0.0.1", port: 1), path: "/"),
+                timeout: patience)
         ).error
         guard case .badURL = error else { return #expect(Bool(false), "\(error as Any)") }
     }

@@ -6,6 +6,7 @@ import NIOCore
 import NIOHTTP1
 import NIOPosix
 import Testing
+import Vocabulary
 
 /// No test may hang: what is awaited comes within this time, or the test fails. Wide, since machines are shared.
 let patience = TimeAmount.seconds(20)
@@ -63,7 +64,9 @@ struct TestServer {
         .json(refusal.status, Array("{\"name\":\"\(refusal.name)\"}".utf8))
     }
 
-    func url(_ target: String) -> HTTPURL { HTTPURL(host: "127.0.0.1", port: port, target: target) }
+    func url(_ target: String) -> ServiceURL {
+        ServiceURL(endpoint: HostPort(host: "127.0.0.1", port: port), path: target)
+    }
 
     func connect() async throws -> RawConnection { try await RawConnection.connect(port: port) }
 }
@@ -235,7 +238,9 @@ struct OddServer {
     }
 
     func stop() async { try? await channel.close().get() }
-    func url(_ target: String = "/") -> HTTPURL { HTTPURL(host: "127.0.0.1", port: port, target: target) }
+    func url(_ target: String = "/") -> ServiceURL {
+        ServiceURL(endpoint: HostPort(host: "127.0.0.1", port: port), path: target)
+    }
 
     private final class Heads: ChannelInboundHandler {
         typealias InboundIn = ByteBuffer

@@ -157,12 +157,14 @@ private func id(_ number: UInt32, _ fill: UInt8 = 1) -> BlockID {
 @Suite struct NodeosLockTests {
     @Test func oneProcessGuardsANodeos() throws {
         let port = 20_000 + Int(getpid()) % 20_000
-        let url = HTTPURL(host: "127.0.0.1", port: port)
+        let url = ServiceURL(endpoint: HostPort(host: "127.0.0.1", port: port))
         do {
             let first = try NodeosLock(url)
             // Another name of the same place.
-            #expect(throws: DaemonError.self) { _ = try NodeosLock(HTTPURL(host: "localhost", port: port)) }
-            let other = try NodeosLock(HTTPURL(host: "127.0.0.1", port: port + 1))
+            #expect(throws: DaemonError.self) {
+                _ = try NodeosLock(ServiceURL(endpoint: HostPort(host: "localhost", port: port)))
+            }
+            let other = try NodeosLock(ServiceURL(endpoint: HostPort(host: "127.0.0.1", port: port + 1)))
             _ = consume other
             _ = consume first
         }

@@ -3,6 +3,7 @@
 import Configuration
 import Foundation
 import Testing
+import Vocabulary
 
 @testable import Operations
 

@@ -4,6 +4,7 @@ import Configuration
 import NIOCore
 import Raft
 import Testing
+import Vocabulary
 
 @testable import Transport
 

@@ -6,6 +6,7 @@ import NIOPosix
 import Raft
 import Synchronization
 import Testing
+import Vocabulary
 
 @testable import Transport
 

@@ -3,6 +3,7 @@
 import Configuration
 import NIOCore
 import Raft
+import Vocabulary
 
 @testable import Transport
 

@@ -8,6 +8,7 @@ import NIOSSL
 import Raft
 import Synchronization
 import Testing
+import Vocabulary
 
 @testable import Configuration
 @testable import Transport

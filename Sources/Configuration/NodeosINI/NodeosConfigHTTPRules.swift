@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Vocabulary
+
 // Checks that nodeos serves every HTTP API that prodha calls, at the address where prodha expects it.
 
 extension HostPort {

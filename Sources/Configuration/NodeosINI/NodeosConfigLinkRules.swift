@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Vocabulary
+
 // Checks that every p2p link of nodeos runs through the gate, and that nodeos accepts all of the gate's links.
 
 /// `host:port[:trx|:blk][:rate]`, as nodeos writes p2p addresses.

@@ -3,19 +3,9 @@
 // Parsing and comparing network addresses: "host:port" and URLs.
 
 import Glibc
+import Vocabulary
 
-/// A host and a TCP port.
-public struct HostPort: Hashable, Sendable, Codable, CustomStringConvertible {
-    /// A name, or an IPv4 or IPv6 address without brackets.
-    public var host: String
-    /// 1 to 65535.
-    public var port: Int
-
-    public init(host: String, port: Int) {
-        self.host = host
-        self.port = port
-    }
-
+extension HostPort {
     /// Parses `host:port`. An IPv6 address must be in brackets: `[2001:db8::1]:8988`.
     public init(parsing text: String) throws(Malformed) {
         let example = "write host:port, like bp1.example.com:8988"
@@ -30,7 +20,7 @@ public struct HostPort: Hashable, Sendable, Codable, CustomStringConvertible {
             throw Malformed(
                 "\(text.quoted) has no port", text.hasPrefix("[") ? "write \("\(text):8988".quoted)" : example)
         }
-        host = String(text[..<colon])
+        var host = String(text[..<colon])
         let portText = String(text[text.index(after: colon)...])
         if text.hasPrefix("[") {
             host = String(host.dropFirst().dropLast())
@@ -48,16 +38,11 @@ public struct HostPort: Hashable, Sendable, Codable, CustomStringConvertible {
         guard portText.allSatisfy(\.isNumber), let number = Int(portText), Port.range.contains(number) else {
             throw Malformed("\(text.quoted): the port \(portText.quoted) is not a number from 1 to 65535", example)
         }
-        port = number
+        self.init(host: host, port: number)
     }
 
     /// A placeholder until the value is read from the file.
     static let unknown = HostPort(host: "", port: 0)
-
-    /// `host:port`, an IPv6 address in brackets.
-    public var description: String {
-        host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)"
-    }
 
     /// Whether only this machine reaches it: `localhost`, 127.0.0.0/8, ::1.
     public var isLoopback: Bool { Host.canonical(host) == "localhost" }
@@ -70,42 +55,13 @@ public struct HostPort: Hashable, Sendable, Codable, CustomStringConvertible {
     }
 }
 
-/// An `http` or `https` URL.
-public struct ServiceURL: Hashable, Sendable, Codable, CustomStringConvertible {
-    public enum Scheme: String, Sendable, Codable {
-        case http
-        case https
-
-        var defaultPort: Int { self == .http ? 80 : 443 }
-    }
-
-    public var scheme: Scheme
-    public var endpoint: HostPort
-    /// Empty, or beginning with `/`.
-    public var path: String
-    /// The unix socket that is used instead of `endpoint`: an absolute path.
-    public private(set) var unixSocket: String?
-
-    public var host: String { endpoint.host }
-    public var port: Int { endpoint.port }
-
-    public init(scheme: Scheme, endpoint: HostPort, path: String = "") {
-        self.scheme = scheme
-        self.endpoint = endpoint
-        self.path = path
-    }
-
-    public init(unixSocket: String) {
-        self.init(scheme: .http, endpoint: HostPort(host: "localhost", port: Scheme.http.defaultPort))
-        self.unixSocket = unixSocket
-    }
-
+extension ServiceURL {
     /// Reads `http://host:port/path`. Without a scheme it is http, and then a port is required.
     public init(parsing text: String) throws(Malformed) {
         let example = "write http://host:port"
         var rest = text[...]
         var defaultPort = ""
-        scheme = .http
+        var scheme = Scheme.http
         if let separator = text.firstRange(of: "://") {
             let name = String(text[..<separator.lowerBound])
             guard let named = Scheme(rawValue: name.lowercased()) else {
@@ -117,13 +73,14 @@ public struct ServiceURL: Hashable, Sendable, Codable, CustomStringConvertible {
         }
         let slash = rest.firstIndex(of: "/") ?? rest.endIndex
         let authority = String(rest[..<slash])
-        path = rest[slash...] == "/" ? "" : String(rest[slash...])
+        let path = rest[slash...] == "/" ? "" : String(rest[slash...])
         if authority.contains("@") { throw Malformed("the URL holds a user name or password", example) }
         if path.unicodeScalars.contains(where: { $0 == "?" || $0 == "#" || $0.value <= 0x20 || $0.value == 0x7F }) {
             throw Malformed("\(text.quoted): blanks, '?' and '#' are not allowed here", example)
         }
         let hasPort = authority.hasPrefix("[") ? !authority.hasSuffix("]") : authority.contains(":")
-        endpoint = try HostPort(parsing: hasPort ? authority : authority + defaultPort)
+        let endpoint = try HostPort(parsing: hasPort ? authority : authority + defaultPort)
+        self.init(scheme: scheme, endpoint: endpoint, path: path)
     }
 
     init(withoutPath text: String) throws(Malformed) {
@@ -133,8 +90,6 @@ public struct ServiceURL: Hashable, Sendable, Codable, CustomStringConvertible {
         }
     }
 
-    /// `http://host:port/path`, the port always written; `unix:/path` for a socket.
-    public var description: String { unixSocket == nil ? "\(scheme.rawValue)://\(place)\(path)" : place }
     /// Whether it is safe to send a token to this URL: it uses TLS or loopback.
     public var keepsSecrets: Bool { scheme == .https || endpoint.isLoopback }
 
@@ -144,9 +99,6 @@ public struct ServiceURL: Hashable, Sendable, Codable, CustomStringConvertible {
         url.endpoint = HostPort(host: "127.0.0.1", port: port)
         return url
     }
-
-    /// Without scheme and path: `host:port`, `unix:/path`.
-    public var place: String { unixSocket.map { "unix:\($0)" } ?? endpoint.description }
 }
 
 enum Port {

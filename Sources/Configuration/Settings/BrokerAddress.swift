@@ -52,21 +52,7 @@ public struct BrokerAddress: Hashable, Sendable, CustomStringConvertible {
     }
 
     private static func decoded(_ text: Substring) -> String? {
-        var bytes: [UInt8] = []
-        var rest = text.utf8[...]
-        while let byte = rest.popFirst() {
-            guard byte == UInt8(ascii: "%") else {
-                bytes.append(byte)
-                continue
-            }
-            guard let value = try? Hex.decode(ascii: Array(rest.prefix(2))).first else { return nil }
-            rest = rest.dropFirst(2)
-            bytes.append(value)
-        }
-        guard let text = String(validating: bytes, as: UTF8.self),
-            !text.unicodeScalars.contains(where: { $0.value < 32 })
-        else { return nil }
-        return text
+        percentDecoded(text.utf8).flatMap { $0.utf8.allSatisfy { $0 >= 32 } ? $0 : nil }
     }
 
     private static func encoded(_ text: String) -> String {

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Keys
+import Vocabulary
 
 /// The `nodeos` object: the nodeos beside this peer, and the gates around it. Every part may be missing.
 public struct NodeosSettings: FileObject, Hashable, Sendable {

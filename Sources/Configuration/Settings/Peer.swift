@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Vocabulary
+
 /// A member of the group.
 public struct Peer: FileObject, Hashable, Sendable {
     public var id = 0

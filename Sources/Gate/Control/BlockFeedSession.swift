@@ -5,6 +5,7 @@ import Configuration
 import HTTP
 import NIOCore
 import NIOPosix
+import Vocabulary
 
 /// The gate's own p2p session with the local nodeos, which delivers the group's blocks as `signed_block` frames. It is
 /// opened when there is a block to send, and again after nodeos has closed it.

@@ -4,6 +4,7 @@ import Antelope
 import HTTP
 import Keys
 import NIOCore
+import Vocabulary
 
 /// A block of the group that nodeos is to receive.
 public struct FeedBlock: Hashable, Sendable {
@@ -74,8 +75,8 @@ public final class NodeosClient {
     private static let unknownBlock: UInt64 = 3_100_002
 
     private let client: HTTPClient
-    private let url: HTTPURL
-    private let producerURL: HTTPURL
+    private let url: ServiceURL
+    private let producerURL: ServiceURL
     private let feed: BlockFeedSession
     /// As nodeos last reported it. The first message of a p2p session contains it.
     private var chainID: Checksum256?
@@ -83,7 +84,7 @@ public final class NodeosClient {
     /// - Parameters:
     ///   - url: nodeos's HTTP address. A path in it comes before the paths of the calls.
     ///   - producerURL: the address of the producer API, if it differs.
-    public init(url: HTTPURL, producerURL: HTTPURL? = nil, client: HTTPClient, feed: BlockFeedSession) {
+    public init(url: ServiceURL, producerURL: ServiceURL? = nil, client: HTTPClient, feed: BlockFeedSession) {
         self.url = url
         self.producerURL = producerURL ?? url
         self.client = client
@@ -128,7 +129,7 @@ public final class NodeosClient {
 
     /// The timeout is generous, because nodeos answers no calls while it waits for a signature.
     private func post(
-        _ base: HTTPURL, _ path: String, _ body: String = "{}", timeout: TimeAmount = .seconds(1),
+        _ base: ServiceURL, _ path: String, _ body: String = "{}", timeout: TimeAmount = .seconds(1),
         maxBytes: Int = 256 << 10
     ) -> EventLoopFuture<HTTPAnswer> {
         let call = HTTPCall(

@@ -2,6 +2,7 @@
 import Configuration
 import HTTP
 import NIOCore
+import Vocabulary
 
 /// One of the two connections of a link. It reads only on demand, and tracks the bytes that wait to be sent. Confined
 /// to the event loop.

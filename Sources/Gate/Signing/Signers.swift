@@ -4,12 +4,13 @@ import Antelope
 import HTTP
 import Keys
 import NIOCore
+import Vocabulary
 
 /// A key that signs blocks, and where its private part is.
 public enum SigningKey: Sendable {
     case local(PrivateKey)
     /// The URL is that of keosd's `sign_digest`, including the path.
-    case keosd(HTTPURL, PublicKey)
+    case keosd(ServiceURL, PublicKey)
 
     public var publicKey: PublicKey {
         switch self {
@@ -45,7 +46,7 @@ public struct KeySigner: BlockSigner {
         }
     }
 
-    private func sign(_ digest: Checksum256, keosd url: HTTPURL) -> EventLoopFuture<Signature> {
+    private func sign(_ digest: Checksum256, keosd url: ServiceURL) -> EventLoopFuture<Signature> {
         let body = ByteBuffer(string: "[\"\(digest)\",\"\(publicKey)\"]")
         let call = HTTPCall(
             .POST, url, headers: ["content-type": "application/json"], body: body, timeout: Self.keosdTimeout,

@@ -12,7 +12,9 @@ struct PeerAPI: Sendable {
     let port: Int
     let client: HTTPClient
 
-    private func url(_ target: String) -> HTTPURL { HTTPURL(host: "127.0.0.1", port: port, target: target) }
+    private func url(_ target: String) -> ServiceURL {
+        ServiceURL(endpoint: HostPort(host: "127.0.0.1", port: port), path: target)
+    }
 
     /// Returns nil if the call fails.
     func get<Answer: Document>(_ type: Answer.Type, _ target: String, timeout: TimeAmount) async -> Answer? {
@@ -55,7 +57,7 @@ struct NodeosAPI: Sendable {
     /// Returns the body of the response, which is empty if the call fails.
     private func ask(_ target: String, _ body: String) async -> [UInt8] {
         let call = HTTPCall(
-            .POST, HTTPURL(host: "127.0.0.1", port: port, target: target),
+            .POST, ServiceURL(endpoint: HostPort(host: "127.0.0.1", port: port), path: target),
             headers: ["content-type": "application/json"], body: ByteBuffer(string: body), timeout: Self.timeout,
             repetition: .harmless)
         guard let answer = try? await client.send(call), (200..<300).contains(answer.status.code) else { return [] }

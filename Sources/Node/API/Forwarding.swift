@@ -152,7 +152,7 @@ struct Forwarding {
             for value in request.headers["authorization"] { headers.add(name: "authorization", value: value) }
         }
         let call = HTTPCall(
-            request.method, HTTPURL(url).appending(prefix + request.path + request.query.suffix), headers: headers,
+            request.method, url.appending(prefix + request.path + request.query.suffix), headers: headers,
             body: request.body, timeout: TimeAmount(Self.timeout), maxAnswerBytes: Self.maxAnswerBytes)
         return beacon.send(call).map { answer in
             let headers: HTTPHeaders = answer.headers.first(name: "content-type").map { ["content-type": $0] } ?? [:]

@@ -3,14 +3,14 @@
 import Antelope
 import Configuration
 import Gate
-import HTTP
 import Keys
+import Vocabulary
 
 /// The `nodeos` section of the configuration in the form that the gates need.
 struct AttachmentSettings {
-    var http: HTTPURL
+    var http: ServiceURL
     /// The address of the producer API, if it differs.
-    var producerHTTP: HTTPURL?
+    var producerHTTP: ServiceURL?
     var producers = GuardedProducers.all
     var p2p: NodeosSettings.P2P?
     var signer: (listen: HostPort, keys: [SigningKey])?
@@ -23,8 +23,8 @@ struct AttachmentSettings {
     init?(_ configuration: Configuration) throws {
         let nodeos = configuration.nodeos
         guard let url = nodeos.http else { return nil }
-        http = HTTPURL(url)
-        producerHTTP = nodeos.producerHTTP.map { HTTPURL($0) }
+        http = url
+        producerHTTP = nodeos.producerHTTP
         if case .only(let names) = nodeos.producers { producers = .only(Set(names.compactMap { try? Name($0) })) }
         p2p = nodeos.p2p
         if let signer = nodeos.signer { self.signer = (signer.listen, try signer.keys.map(SigningKey.init)) }
@@ -36,9 +36,7 @@ extension SigningKey {
     fileprivate init(_ key: NodeosSettings.Signer.Key) throws {
         switch key.source {
         case .keosd(let url):
-            var url = HTTPURL(url)
-            if url.target == "/" { url.target = "/v1/wallet/sign_digest" }
-            self = .keosd(url, key.publicKey)
+            self = .keosd(url.path.isEmpty ? url.appending("/v1/wallet/sign_digest") : url, key.publicKey)
         case .file(let path):
             let found = try KeyFile.read(path)
             guard found.publicKey == key.publicKey else {
@@ -62,13 +60,5 @@ extension FinalizerSettings {
         }
         key = try KeyFile.read(finalizer.keyFile)
         delay = .seconds(finalizer.delay)
-    }
-}
-
-extension HTTPURL {
-    init(_ url: ServiceURL) {
-        self.init(
-            scheme: url.scheme == .https ? .https : .http, host: url.host, port: url.port,
-            unixSocket: url.unixSocket, target: url.path.isEmpty ? "/" : url.path)
     }
 }

@@ -46,7 +46,7 @@ extension NodeosAttachment {
         let status = driver.status
         // If there are several problems, the last one below is reported.
         var document = StatusDocument.Nodeos(
-            http: "\(settings.http.scheme.rawValue)://\(settings.http.hostAndPort)", reachable: status.isReachable,
+            http: "\(settings.http.scheme.rawValue)://\(settings.http.endpoint)", reachable: status.isReachable,
             condition: status.condition.name, production: status.production.rawValue)
         document.chainID = status.chainID.map { "\($0)" }
         document.head = status.head.map { BlockReference(blockNum: $0.blockNumber, blockID: $0.hex) }

@@ -1,20 +1,20 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Configuration
-import HTTP
 import POSIX
+import Vocabulary
 
 /// Prevents a second process on this machine from using the same nodeos. It binds a socket name, which the system
 /// releases with the process.
 struct NodeosLock: ~Copyable {
     private let descriptor: Int32
 
-    init(_ url: HTTPURL) throws {
+    init(_ url: ServiceURL) throws {
         let failure = "cannot check whether another prodha guards this nodeos"
         let descriptor = socket(AF_UNIX, Int32(SOCK_DGRAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
         guard descriptor >= 0 else { throw DaemonError("\(failure): \(errorText())") }
         // Treat all loopback addresses as the same.
-        let host = HostPort(host: url.host, port: url.port).isLoopback ? "loopback" : url.host
+        let host = url.endpoint.isLoopback ? "loopback" : url.host
         let code = withUnixAddress("\0prodha-guards-\(host):\(url.port)") {
             bind(descriptor, $0, $1) == 0 ? 0 : errno
         }
@@ -22,7 +22,7 @@ struct NodeosLock: ~Copyable {
             close(descriptor)
             guard code == EADDRINUSE else { throw DaemonError("\(failure): \(errorText(code))") }
             throw DaemonError(
-                "another prodha of this machine guards the nodeos at \(url.hostAndPort); two would give it two signatures. "
+                "another prodha of this machine guards the nodeos at \(url.endpoint); two would give it two signatures. "
                     + "End that one, or give this peer its own nodeos.http")
         }
         // Assigned last, because throwing after this would run `deinit`, which closes it again.

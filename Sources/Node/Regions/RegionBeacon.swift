@@ -99,7 +99,7 @@ final class RegionBeacon {
         _ api: ServiceURL, _ path: String, accept: String = "application/json", maxBytes: Int
     ) -> HTTPCall {
         HTTPCall(
-            .GET, HTTPURL(api).appending(path),
+            .GET, api.appending(path),
             headers: ["accept": accept], timeout: Self.timeout, maxAnswerBytes: maxBytes)
     }
 

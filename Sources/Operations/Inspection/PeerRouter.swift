@@ -104,12 +104,9 @@ final class PeerRouter {
         // The token never goes to an address that a peer reported, and never in plaintext to another machine.
         if let token, target.isNamed, api.keepsSecrets { headers.add(name: "authorization", value: "Bearer \(token)") }
         if !request.body.isEmpty { headers.add(name: "content-type", value: "application/json") }
-        let url = HTTPURL(
-            scheme: api.scheme == .http ? .http : .https, host: api.host, port: api.port, unixSocket: api.unixSocket,
-            target: api.path + request.path)
         return client.send(
             HTTPCall(
-                request.method, url, headers: headers, body: ByteBuffer(bytes: request.body),
+                request.method, api.appending(request.path), headers: headers, body: ByteBuffer(bytes: request.body),
                 timeout: .milliseconds(request.timeoutMS), maxAnswerBytes: request.maxBytes))
     }
 

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Configuration
+import Vocabulary
 
 /// Rewrites nodeos's `config.ini` to work behind the gates, and derives the `nodeos` section of prodha's file from it.
 public struct GuardedNodeos: Hashable, Sendable {
