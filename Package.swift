@@ -74,7 +74,7 @@ let layers: [Target] = [
     .target(
         name: "AMQP",
         dependencies: [
-            "CRabbitMQ", "Configuration", "POSIX", "Queue", product("Logging", "swift-log"),
+            "CRabbitMQ", "Configuration", "POSIX", "Queue", "Vocabulary", product("Logging", "swift-log"),
             product("NIOConcurrencyHelpers", "swift-nio"),
             product("NIOCore", "swift-nio"),
         ]),

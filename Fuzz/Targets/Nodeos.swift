@@ -170,7 +170,7 @@ private func isOfTheStream(_ error: P2PLinkError?) -> Bool {
 // MARK: - What nodeos says by HTTP
 
 private func checkBlockJSON(_ json: [UInt8]) {
-    do throws(MalformedBlockJSON) {
+    do throws(PlainError) {
         let block = try SignedBlock(json: json)
         check((try? SignedBlock(parsing: block.bytes)) == block, "what was packed is no block")
         // A member's text is not looked at closely where it is not used.

@@ -2,6 +2,7 @@
 import Logging
 import NIOCore
 import POSIX
+import Vocabulary
 
 /// A session with an AMQP 0-9-1 broker: one connection with an exclusive consumer of one queue and, after the first
 /// reply, another connection for replies. It connects when it is created, and lives until it reports `.closed`. Use it
@@ -126,13 +127,13 @@ public final class AMQPConsumer {
     /// wait to be written.
     public func publish(
         to queue: String, correlationID: String?, contentType: String, body: [UInt8]
-    ) throws(AMQPPublishError) {
+    ) throws(PlainError) {
         eventLoop.preconditionInEventLoop()
         guard [queue, correlationID ?? "", contentType].allSatisfy({ $0.utf8.count <= 255 }) else {
-            throw AMQPPublishError(description: "the queue's name, correlation ID or content type is over 255 bytes")
+            throw PlainError("the queue's name, correlation ID or content type is over 255 bytes")
         }
         guard body.count <= Self.maxBodyBytes else {
-            throw AMQPPublishError(description: "the body has \(body.count) bytes, more than \(Self.maxBodyBytes)")
+            throw PlainError("the body has \(body.count) bytes, more than \(Self.maxBodyBytes)")
         }
         guard phase == .open else { return }
         let publisher = publisher ?? startPublisher()

@@ -38,8 +38,3 @@ public enum AMQPCloseReason: Error, Hashable, Sendable, CustomStringConvertible 
         }
     }
 }
-
-/// A reply exceeds a size limit and was not sent.
-public struct AMQPPublishError: Error, CustomStringConvertible {
-    public let description: String
-}

@@ -83,7 +83,7 @@ public final class HTTPServer {
 
     func response(for refusal: HTTPRefusal) -> Response { refusal.response(errorDocument) }
 
-    /// Starts to listen. Fails with `HTTPListenError`. With port 0 the system chooses a port, see `port`. A server may
+    /// Starts to listen. Fails with `PlainError`. With port 0 the system chooses a port, see `port`. A server may
     /// listen on several addresses.
     public func start(host: String, port: Int) -> EventLoopFuture<Void> {
         listen(on: HostPort(host: host, port: port).description) {
@@ -94,7 +94,7 @@ public final class HTTPServer {
         }
     }
 
-    /// Starts to listen on a unix socket, whose file must not exist. Fails with `HTTPListenError`.
+    /// Starts to listen on a unix socket, whose file must not exist. Fails with `PlainError`.
     public func start(unixSocket path: String) -> EventLoopFuture<Void> {
         listen(on: path) { $0.bind(unixDomainSocketPath: path) }
     }
@@ -114,7 +114,13 @@ public final class HTTPServer {
             }
         return bind(bootstrap)
             .map { channel in bound.value.listeners.append(channel) }
-            .flatMapErrorThrowing { error in throw HTTPListenError(address: address, cause: error) }
+            .flatMapErrorThrowing { error in
+                let why =
+                    (error as? IOError)?.errnoCode == EADDRINUSE
+                    ? "another process has this port; stop it or choose another port"
+                    : "\(plainReason(error)); check the address, and that this user may listen on it"
+                throw PlainError("cannot listen on \(address): \(why)")
+            }
     }
 
     /// Sets up a new connection. Throws if it is to be closed without a response. Not private, for tests without a
@@ -178,20 +184,6 @@ public final class HTTPServer {
 
 @available(*, unavailable)
 extension HTTPServer: Sendable {}
-
-/// Why a server could not listen.
-public struct HTTPListenError: Error, CustomStringConvertible {
-    let address: String
-    let cause: any Error
-
-    public var description: String {
-        if (cause as? IOError)?.errnoCode == EADDRINUSE {
-            return "cannot listen on \(address): another process has this port; stop it or choose another port"
-        }
-        return
-            "cannot listen on \(address): \(plainReason(cause)); check the address, and that this user may listen on it"
-    }
-}
 
 /// Explains an error of the operating system or of NIO to an operator.
 public func plainReason(_ error: any Error) -> String {

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
+import Vocabulary
 
 extension SignedBlock {
     /// The longest JSON that is read, in bytes: the longest block in hexadecimal digits, and the text around it.
@@ -8,9 +9,9 @@ extension SignedBlock {
 
     /// Reads a response of nodeos's `/v1/chain/get_raw_block`. Members without a place in the packed form are an error,
     /// so that nothing is lost unnoticed.
-    public init(json: [UInt8]) throws(MalformedBlockJSON) {
+    public init(json: [UInt8]) throws(PlainError) {
         guard json.count <= Self.longestJSON else {
-            throw .init(description: "a block as JSON of \(json.count) bytes; \(Self.longestJSON) are the most")
+            throw PlainError("a block as JSON of \(json.count) bytes; \(Self.longestJSON) are the most")
         }
         do {
             var scanner = JSONScanner(json)
@@ -18,14 +19,9 @@ extension SignedBlock {
             try scanner.end()
             try self.init(parsing: packed)
         } catch {
-            throw .init(description: error is InvalidJSON ? "not a block as nodeos writes it: \(error)" : "\(error)")
+            throw PlainError(error is InvalidJSON ? "not a block as nodeos writes it: \(error)" : "\(error)")
         }
     }
-}
-
-/// Why JSON is not a block. Nothing may be concluded from it.
-public struct MalformedBlockJSON: Error, CustomStringConvertible {
-    public let description: String
 }
 
 /// The parts of a block in their packed order.

@@ -5,11 +5,6 @@ import Glibc
 import NIOCore
 import Vocabulary
 
-/// Why a name look-up failed.
-struct NameLookupError: Error, CustomStringConvertible {
-    var description: String
-}
-
 extension HostPort {
     /// Returns all addresses of the host, in the system's order of preference. Blocks until the name service answers.
     func lookUp() throws -> [SocketAddress] {
@@ -18,7 +13,7 @@ extension HostPort {
         var first: UnsafeMutablePointer<addrinfo>?
         let code = getaddrinfo(host, String(port), &hints, &first)
         guard code == 0 else {
-            throw NameLookupError(description: "the name has no address: \(String(cString: gai_strerror(code)))")
+            throw PlainError("the name has no address: \(String(cString: gai_strerror(code)))")
         }
         defer { freeaddrinfo(first) }
         return sequence(first: first, next: { $0?.pointee.ai_next }).prefix { $0 != nil }.compactMap { entry in

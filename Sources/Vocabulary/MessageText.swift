@@ -26,3 +26,10 @@ public func padded(_ number: some BinaryInteger, _ width: Int, radix: Int = 10) 
     let digits = String(number, radix: radix)
     return String(repeating: "0", count: max(0, width - digits.count)) + digits
 }
+
+/// An error that is only shown to the operator.
+public struct PlainError: Error, Hashable, CustomStringConvertible {
+    public let description: String
+
+    public init(_ description: String) { self.description = description }
+}

@@ -4,6 +4,7 @@ import AMQP
 import Foundation
 import NIOConcurrencyHelpers
 import Testing
+import Vocabulary
 
 @testable import BrokerHarness
 @testable import Harness
@@ -207,14 +208,14 @@ extension BrokerTests {
                 func publish(
                     to name: String? = nil, id: String? = nil, type: String = "",
                     body: [UInt8] = []
-                ) throws(AMQPPublishError) {
+                ) throws(PlainError) {
                     try consumer.publish(
                         to: name ?? queue, correlationID: id, contentType: type, body: body)
                 }
-                #expect(throws: AMQPPublishError.self) { try publish(to: long) }
-                #expect(throws: AMQPPublishError.self) { try publish(id: long) }
-                #expect(throws: AMQPPublishError.self) { try publish(type: long) }
-                #expect(throws: AMQPPublishError.self) {
+                #expect(throws: PlainError.self) { try publish(to: long) }
+                #expect(throws: PlainError.self) { try publish(id: long) }
+                #expect(throws: PlainError.self) { try publish(type: long) }
+                #expect(throws: PlainError.self) {
                     try publish(body: [UInt8](repeating: 0, count: AMQPConsumer.maxBodyBytes + 1))
                 }
                 // The longest of everything goes.

@@ -5,6 +5,7 @@ import Keys
 import NIOCore
 import NIOPosix
 import Testing
+import Vocabulary
 
 @testable import Gate
 @testable import HTTP
@@ -254,7 +255,7 @@ private struct Stage {
         try await Stage(isSlow: true).turn { bench in
             bench.gate.confirmedPaused()
             let answer = bench.ask("a")
-            bench.slow.waiting[0].1.fail(KeySigner.Failure(description: "keosd is locked"))
+            bench.slow.waiting[0].1.fail(PlainError("keosd is locked"))
             bench.slow.waiting = []
             #expect(answer.response?.status == .internalServerError)
             #expect(answer.text.contains("signer_failed") && answer.text.contains("keosd is locked"))

@@ -3,6 +3,7 @@
 import Antelope
 import Foundation
 import Testing
+import Vocabulary
 
 @testable import Gate
 @testable import Keys
@@ -60,7 +61,7 @@ enum RecordedBlocks {
                 return try SignedBlock(json: Array(text.replacingOccurrences(of: old, with: new).utf8))
             }
         }
-        throw MalformedBlockJSON(description: "no block has \(old)")
+        throw PlainError("no block has \(old)")
     }
 
     @Test func signaturesOfOtherKindsGoThrough() throws {

@@ -5,6 +5,7 @@ import NIOCore
 import NIOHTTP1
 import NIOPosix
 import Testing
+import Vocabulary
 
 @Suite struct ServerTests {
     private let client = HTTPClient(eventLoop: MultiThreadedEventLoopGroup.singleton.next())
@@ -348,7 +349,7 @@ import Testing
         try await TestServer.run(routes: plainRoutes) { server in
             let loop = server.loop
             let port = server.port
-            let error = await #expect(throws: HTTPListenError.self) {
+            let error = await #expect(throws: PlainError.self) {
                 try await loop.flatSubmit {
                     HTTPServer(eventLoop: loop, logger: .init(label: "x")) { _ in
                         loop.makeSucceededFuture(.text(.ok, ""))

@@ -125,7 +125,7 @@ import Testing
     ])
     func aFileThatHoldsNoTokensOrThatOthersReadIsRefused(_ text: String, _ mode: Int, _ words: String) throws {
         let path = try file(text, mode: mode)
-        let error = #expect(throws: TokenFileError.self) { try TokenList(file: path) }
+        let error = #expect(throws: PlainError.self) { try TokenList(file: path) }
         #expect(error?.description.contains(words) == true && error?.description.contains(path) == true, "\(error)")
         for word in text.split(whereSeparator: \.isWhitespace) where word.count > 10 {
             #expect(error?.description.contains(word) == false, "the token itself is not told")
@@ -135,15 +135,15 @@ import Testing
     @Test func filesAreBounded() throws {
         let lines = (0..<65).map { "name\($0) operator-0123456789-\($0)" }
         #expect(try TokenList(file: file(lines.dropLast().joined(separator: "\n"))).owners.count == 64)
-        #expect(throws: TokenFileError.self) { try TokenList(file: file(lines.joined(separator: "\n"))) }
-        #expect(throws: TokenFileError.self) { try TokenList(file: file(String(repeating: "#", count: 1 << 20))) }
+        #expect(throws: PlainError.self) { try TokenList(file: file(lines.joined(separator: "\n"))) }
+        #expect(throws: PlainError.self) { try TokenList(file: file(String(repeating: "#", count: 1 << 20))) }
     }
 
     @Test func whatIsNoFileIsTold() {
-        #expect(throws: TokenFileError(path: "/nowhere", problem: "No such file or directory")) {
+        #expect(throws: PlainError("/nowhere: No such file or directory")) {
             try TokenList(file: "/nowhere")
         }
-        #expect(throws: TokenFileError(path: "/tmp", problem: "it is not a regular file")) {
+        #expect(throws: PlainError("/tmp: it is not a regular file")) {
             try TokenList(file: "/tmp")
         }
     }

@@ -161,7 +161,7 @@ private func id(_ number: UInt32, _ fill: UInt8 = 1) -> BlockID {
         do {
             let first = try NodeosLock(url)
             // Another name of the same place.
-            #expect(throws: DaemonError.self) {
+            #expect(throws: PlainError.self) {
                 _ = try NodeosLock(ServiceURL(endpoint: HostPort(host: "localhost", port: port)))
             }
             let other = try NodeosLock(ServiceURL(endpoint: HostPort(host: "127.0.0.1", port: port + 1)))

@@ -69,11 +69,13 @@ public final class P2PGate {
         peers = settings.peers.map { P2PGatePeer($0, pause: limits.redialPause.lowerBound) }
     }
 
+    static let stoppedError = PlainError("the p2p gate was stopped")
+
     var isRunning: Bool { state == .running }
 
     // MARK: - Starting and stopping
 
-    /// Listens, then connects to the peers. Fails with a `P2PGateError`, and then nothing is running. Call it once.
+    /// Listens, then connects to the peers. Fails with a `PlainError`, and then nothing is running. Call it once.
     public func start() -> EventLoopFuture<Void> {
         eventLoop.preconditionInEventLoop()
         precondition(state == .idle, "the p2p gate is started twice")
@@ -84,7 +86,7 @@ public final class P2PGate {
             listening = listening.assumeIsolated().flatMap { self.listen(address, side) }.nonisolated()
         }
         return listening.assumeIsolated().flatMapThrowing {
-            guard self.state == .starting else { throw P2PGateError.stopped }
+            guard self.state == .starting else { throw P2PGate.stoppedError }
             self.state = .running
             self.sweep()
         }.flatMapErrorThrowing { error in
@@ -108,7 +110,7 @@ public final class P2PGate {
             .bind(host: address.host, port: address.port)
             .flatMapErrorThrowing {
                 let remedy = "give nodeos.p2p another port, or end what holds it"
-                throw P2PGateError(description: "the p2p gate cannot listen on \(address): \($0); \(remedy)")
+                throw PlainError("the p2p gate cannot listen on \(address): \($0); \(remedy)")
             }
             .assumeIsolated().flatMap { server in
                 guard self.state == .starting else { return server.close() }
@@ -151,7 +153,7 @@ public final class P2PGate {
     func closed(_ end: P2PLinkEnd) { ends[ObjectIdentifier(end)] = nil }
 
     private func accept(_ channel: any Channel, _ side: P2PLinkEnd.Side) throws {
-        guard isRunning else { throw P2PGateError.stopped }
+        guard isRunning else { throw P2PGate.stoppedError }
         let end = P2PLinkEnd(side: side, gate: self)
         switch side {
         case .local:
@@ -175,7 +177,7 @@ public final class P2PGate {
     private func turnAway(_ reason: String, _ host: String) throws {
         turnedAway += 1
         warn(kind: reason, "p2p: refused a connection from \(host): \(reason)")
-        throw P2PGateError(description: "turned away: \(reason)")
+        throw PlainError("turned away: \(reason)")
     }
 
     @discardableResult
@@ -296,11 +298,4 @@ public final class P2PGate {
         warnings[kind] = (now, 0)
         logger.warning("\(message)\(suppressed > 0 ? " (and \(suppressed) more like it)" : "")")
     }
-}
-
-/// Why the gate is not running, or refused a connection.
-struct P2PGateError: Error, CustomStringConvertible {
-    let description: String
-
-    static let stopped = Self(description: "the p2p gate was stopped")
 }

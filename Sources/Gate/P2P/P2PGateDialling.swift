@@ -257,7 +257,7 @@ extension P2PGate {
             .channelInitializer { channel in
                 // A name may have several addresses, and each gets a channel of its own.
                 channel.eventLoop.makeCompletedFuture {
-                    guard gate.value.isRunning else { throw P2PGateError.stopped }
+                    guard gate.value.isRunning else { throw P2PGate.stoppedError }
                     try channel.pipeline.syncOperations.addHandler(P2PLinkEnd(side: side, gate: gate.value))
                 }
             }

@@ -22,10 +22,6 @@ public enum SigningKey: Sendable {
 
 /// Signs with a key in memory, or through a keosd.
 public struct KeySigner: BlockSigner {
-    struct Failure: Error, CustomStringConvertible {
-        var description: String
-    }
-
     /// Must be shorter than nodeos's `keosd-provider-timeout`.
     private static let keosdTimeout = TimeAmount.milliseconds(250)
 
@@ -54,10 +50,10 @@ public struct KeySigner: BlockSigner {
         return client.send(call).flatMapThrowing { answer in
             let text = String(buffer: answer.body)
             guard answer.status == .created || answer.status == .ok else {
-                throw Failure(description: "keosd at \(url) answers \(answer.status.code): is its wallet unlocked?")
+                throw PlainError("keosd at \(url) answers \(answer.status.code): is its wallet unlocked?")
             }
             guard text.count <= 200, let signature = try? Signature(text: text.filter { $0 != "\"" && $0 != "\n" })
-            else { throw Failure(description: "keosd at \(url) does not answer with a signature") }
+            else { throw PlainError("keosd at \(url) does not answer with a signature") }
             return signature
         }
     }

@@ -63,9 +63,9 @@ struct Access {
         let operators = try configuration.tokenFile.map(TokenList.init(file:))
         let readers = try configuration.readTokenFile.map(TokenList.init(file:))
         if let operators, let readers, operators.sharesToken(readers) {
-            throw TokenFileError(
-                path: configuration.readTokenFile ?? "",
-                problem: "a token of it is also in \(configuration.tokenFile ?? ""): who may read could also operate")
+            throw PlainError(
+                "\(configuration.readTokenFile ?? ""): a token of it is also in \(configuration.tokenFile ?? ""): "
+                    + "who may read could also operate")
         }
         return Access(
             operators: operators, readers: readers,

@@ -40,7 +40,7 @@ extension SigningKey {
         case .file(let path):
             let found = try KeyFile.read(path)
             guard found.publicKey == key.publicKey else {
-                throw DaemonError(
+                throw PlainError(
                     "the key in \(path) is that of \(found.publicKey), not of nodeos.signer's \(key.publicKey): give the file "
                         + "of the right key, or the key that nodeos's signature-provider names")
             }
@@ -56,7 +56,7 @@ extension FinalizerSettings {
             account = try Name(finalizer.account)
             permission = try Name(finalizer.permission)
         } catch {
-            throw DaemonError("nodeos.finalizer: \(error)")
+            throw PlainError("nodeos.finalizer: \(error)")
         }
         key = try KeyFile.read(finalizer.keyFile)
         delay = .seconds(finalizer.delay)

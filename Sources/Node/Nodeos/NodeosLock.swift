@@ -12,7 +12,7 @@ struct NodeosLock: ~Copyable {
     init(_ url: ServiceURL) throws {
         let failure = "cannot check whether another prodha guards this nodeos"
         let descriptor = socket(AF_UNIX, Int32(SOCK_DGRAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
-        guard descriptor >= 0 else { throw DaemonError("\(failure): \(errorText())") }
+        guard descriptor >= 0 else { throw PlainError("\(failure): \(errorText())") }
         // Treat all loopback addresses as the same.
         let host = url.endpoint.isLoopback ? "loopback" : url.host
         let code = withUnixAddress("\0prodha-guards-\(host):\(url.port)") {
@@ -20,8 +20,8 @@ struct NodeosLock: ~Copyable {
         }
         guard code == 0 else {
             close(descriptor)
-            guard code == EADDRINUSE else { throw DaemonError("\(failure): \(errorText(code))") }
-            throw DaemonError(
+            guard code == EADDRINUSE else { throw PlainError("\(failure): \(errorText(code))") }
+            throw PlainError(
                 "another prodha of this machine guards the nodeos at \(url.endpoint); two would give it two signatures. "
                     + "End that one, or give this peer its own nodeos.http")
         }

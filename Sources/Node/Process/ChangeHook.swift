@@ -73,16 +73,16 @@ final class ChangeHook: Sendable {
             // This also ends everything that the command has started.
             kill(-child, SIGKILL)
             while waitpid(child, nil, 0) < 0, errno == EINTR {}
-            throw DaemonError("it was killed after \(Self.longestMS) ms\(suffix)")
+            throw PlainError("it was killed after \(Self.longestMS) ms\(suffix)")
         }
-        if status & 0x7f != 0 { throw DaemonError("it died of signal \(status & 0x7f)\(suffix)") }
-        if status != 0 { throw DaemonError("exit \(status >> 8 & 0xff)\(suffix)") }
+        if status & 0x7f != 0 { throw PlainError("it died of signal \(status & 0x7f)\(suffix)") }
+        if status != 0 { throw PlainError("exit \(status >> 8 & 0xff)\(suffix)") }
     }
 
     /// The command does not inherit the ends. Setting that late is safe, because the daemon starts no other program.
     private static func makePipe() throws -> (read: Int32, write: Int32) {
         var ends: [Int32] = [-1, -1]
-        guard pipe(&ends) == 0 else { throw DaemonError("no pipe: \(errorText())") }
+        guard pipe(&ends) == 0 else { throw PlainError("no pipe: \(errorText())") }
         for end in ends { _ = fcntl(end, F_SETFD, FD_CLOEXEC) }
         return (ends[0], ends[1])
     }
@@ -124,7 +124,7 @@ final class ChangeHook: Sendable {
                 command, environment: ["PATH": path, "PRODHA_EVENT": type], isolation: .processGroup,
                 input: .descriptor(input), output: .descriptor(output))
         } catch {
-            throw DaemonError("cannot run \(command[0]): \(error)")
+            throw PlainError("cannot run \(command[0]): \(error)")
         }
     }
 }

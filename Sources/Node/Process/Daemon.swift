@@ -198,10 +198,3 @@ public struct Daemon {
         }
     }
 }
-
-/// An error that is only shown to the operator.
-struct DaemonError: Error, CustomStringConvertible {
-    let description: String
-
-    init(_ description: String) { self.description = description }
-}

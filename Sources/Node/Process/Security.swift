@@ -17,7 +17,7 @@ struct Security: Sendable {
     /// For calls to other regions; nil: no TLS.
     var regions: ClientSecurity?
 
-    /// Fails with `TokenFileError` and `TransportError.tlsFiles`.
+    /// Fails with `PlainError` and `TransportError.tlsFiles`.
     init(_ configuration: Configuration) throws {
         access = try Access.load(configuration)
         links = try configuration.tls.map { try LinkSecurity($0) }

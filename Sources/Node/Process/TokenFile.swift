@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Keys
+import Vocabulary
 
 /// A bearer token in the syntax of RFC 6750.
 struct Token: Hashable, Sendable {
@@ -27,14 +28,6 @@ extension Collection<UInt8> {
         lazy.map { Character(Unicode.Scalar($0)) }
             .allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || symbols.contains($0)) }
     }
-}
-
-/// What is wrong with a token file. Never contains its content.
-struct TokenFileError: Error, Hashable, CustomStringConvertible {
-    var path: String
-    var problem: String
-
-    var description: String { "\(path): \(problem)" }
 }
 
 /// The tokens of a file: one on each line, after its owner's name or alone. Lines that begin with `#` and empty lines
@@ -65,15 +58,15 @@ struct TokenList: Hashable, Sendable {
         !Set(owners.map(\.token)).isDisjoint(with: other.owners.map(\.token))
     }
 
-    /// Reads a file that only its owner may access.
-    init(file path: String) throws(TokenFileError) {
+    /// Reads a file that only its owner may access. An error never quotes its content.
+    init(file path: String) throws(PlainError) {
         do {
             self = try PrivateFile.withContents(of: path, longest: Self.longestFile) { contents in
                 Result { try TokenList(parsing: contents) }
             }.get()
         } catch {
             let problem = (error as? PrivateFile.Problem)?.description(of: path) ?? "\(error)"
-            throw TokenFileError(path: path, problem: problem)
+            throw PlainError("\(path): \(problem)")
         }
     }
 
@@ -88,17 +81,17 @@ struct TokenList: Hashable, Sendable {
             let name = fields.count == 2 ? String(decoding: fields[0], as: UTF8.self) : ""
             let isName = name.utf8.count <= Self.longestName && name.utf8.isAlphanumeric(or: "-._@")
             guard fields.count <= 2, isName, let token = Token(last) else {
-                throw DaemonError(
+                throw PlainError(
                     "line \(number) is no token: \(Token.length.lowerBound) to \(Token.length.upperBound) "
                         + "letters, digits and -._~+/=, and a name of letters, digits and -._@ before it or none; \(advice)"
                 )
             }
             guard !owners.contains(where: { $0.token == token || !name.isEmpty && $0.name == name }) else {
-                throw DaemonError("line \(number) has the name or the token of an earlier line")
+                throw PlainError("line \(number) has the name or the token of an earlier line")
             }
-            if owners.count == Self.mostTokens { throw DaemonError("more than \(Self.mostTokens) tokens") }
+            if owners.count == Self.mostTokens { throw PlainError("more than \(Self.mostTokens) tokens") }
             owners.append(Owner(name: name, token: token))
         }
-        guard !owners.isEmpty else { throw DaemonError("it holds no token; \(advice)") }
+        guard !owners.isEmpty else { throw PlainError("it holds no token; \(advice)") }
     }
 }

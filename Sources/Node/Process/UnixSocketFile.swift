@@ -2,6 +2,7 @@
 
 import Configuration
 import POSIX
+import Vocabulary
 
 // Manages the file of the API's unix socket. A process that crashes leaves it behind, and then nobody can listen there.
 
@@ -26,7 +27,7 @@ extension UnixSocket {
     }
 
     private func failure(_ problem: String) -> some Error {
-        DaemonError("api.unix_socket \(path): \(problem)")
+        PlainError("api.unix_socket \(path): \(problem)")
     }
 
     private func hasListener() -> Bool {

@@ -34,11 +34,11 @@ extension Node {
         case .ownHead: return nil
         case .block(let id):
             if let block = beacon?.block(id) { return block }
-            throw DaemonError(
+            throw PlainError(
                 "another region has come to block \(id.blockNumber), \(id.hex), which this peer has not fetched yet: "
                     + "try again in a second, or name it as base")
         case .overtaken(let region, let head):
-            throw DaemonError(
+            throw PlainError(
                 "region \(region) was active after this one, and ended at block \(head.blockNumber), \(head.hex): what this "
                     + "region has beyond is not the chain's; force it, and name the block to go on from as base")
         }

@@ -106,15 +106,15 @@ final class RegionBeacon {
     private func receive(_ answer: HTTPAnswer, from member: Member, at api: ServiceURL) throws {
         let body = answer.body.readableBytesView
         guard answer.status == .ok else {
-            throw DaemonError((try? ErrorDocument(json: body))?.error.name ?? "HTTP \(answer.status.code)")
+            throw PlainError((try? ErrorDocument(json: body))?.error.name ?? "HTTP \(answer.status.code)")
         }
         let document = try RegionReportDocument(json: body)
         guard document.region == member.region else {
-            throw DaemonError("a peer of \(printable(document.region)) answers there")
+            throw PlainError("a peer of \(printable(document.region)) answers there")
         }
         let state = node.replica.state
         guard let report = RegionReport(document, heardBy: state.region, on: state.head?.block.id) else {
-            throw DaemonError("its report cannot be read")
+            throw PlainError("its report cannot be read")
         }
         note(nil, member)
         contacts[member] = Clock.now()

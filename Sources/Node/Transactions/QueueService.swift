@@ -244,7 +244,7 @@ final class QueueService {
             case .json: ("application/json", reply.body)
             case .packed: ("application/octet-stream", reply.packedBody)
             }
-        do throws(AMQPPublishError) {
+        do throws(PlainError) {
             try session.consumer.publish(
                 to: reply.queue, correlationID: reply.correlationID, contentType: type, body: body)
         } catch {
