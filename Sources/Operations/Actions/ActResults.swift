@@ -115,24 +115,23 @@ extension ActRunner {
     }
 
     /// Looks for the request in the peers' histories. One peer's record proves that it was committed.
-    func findInHistory(_ region: RegionView, _ run: Run) -> Step? {
+    func findInHistory(_ region: RegionView, _ run: Run) -> HistoryEntry? {
         for peer in region.peers where peer.status != nil {
-            guard let history = inspector.history(of: peer),
-                let entry = history.entries.last(where: { $0.act?.operation == run.metadata.operation })
-            else { continue }
-            let facts: Tree = ["index": entry.index, "epoch": entry.epoch]
-            let evidence = "its answer was lost, and the history has it as entry \(entry.index)"
-            switch entry.result {
-            case .done:
-                return run.end(
-                    .done, "it was done: \(evidence)\(entry.outcome.map { "; \(printable($0))" } ?? "")", facts)
-            case .failed:
-                return run.end(
-                    .failed, reason: "transfer_failed", "\(evidence): \(printable(entry.outcome ?? "it failed"))", facts
-                )
-            default: return .again
-            }
+            let entries = inspector.history(of: peer)?.entries ?? []
+            if let entry = entries.last(where: { $0.act?.operation == run.metadata.operation }) { return entry }
         }
         return nil
+    }
+
+    /// Returns nil while the entry has no result.
+    func outcome(of entry: HistoryEntry, _ run: Run) -> ActOutcome? {
+        let facts: Tree = ["index": entry.index, "epoch": entry.epoch]
+        let evidence = "its answer was lost, and the history has it as entry \(entry.index)"
+        let detail = entry.outcome.map { printable($0) }
+        return switch entry.result {
+        case .done: run.outcome(.done, "it was done: \(evidence)\(detail.map { "; \($0)" } ?? "")", facts)
+        case .failed: run.outcome(.failed, reason: "transfer_failed", "\(evidence): \(detail ?? "it failed")", facts)
+        default: nil
+        }
     }
 }

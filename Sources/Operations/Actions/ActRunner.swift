@@ -48,18 +48,13 @@ public final class ActRunner: Sendable {
             if Invocation.current.isStopped { return run.stopped() }
             // A rejected token would be rejected again.
             if view.isDenied { return run.giveUp(view) }
-            if case .end(let outcome) = attempt(at: view, regionName, &run) { return outcome }
+            if let outcome = attempt(at: view, regionName, &run) { return outcome }
             guard clock.now < run.deadline else { return run.giveUp(view) }
             progress(
                 run.mayBeApplied ? "finding out whether it was done" : "waiting: \(run.obstacle?.text ?? view.headline)"
             )
             Pause.until(clock.now + .milliseconds(Self.pauseMS))
         }
-    }
-
-    enum Step {
-        case end(ActOutcome)
-        case again
     }
 
     /// The state of an act across its attempts.
@@ -84,10 +79,6 @@ public final class ActRunner: Sendable {
         var remark: String?
         /// The region's state when the act was first sent.
         var before: RegionView?
-
-        func end(_ kind: OutcomeKind, reason: String? = nil, _ message: String, _ facts: Tree = [:]) -> Step {
-            .end(outcome(kind, reason: reason, message, facts))
-        }
 
         func outcome(
             _ kind: OutcomeKind, reason: String? = nil, _ message: String, _ facts: Tree = [:]
@@ -127,10 +118,11 @@ public final class ActRunner: Sendable {
 
     // MARK: - One attempt
 
-    private func attempt(at view: ClusterView, _ regionName: String?, _ run: inout Run) -> Step {
+    /// Returns nil if another attempt is needed, as do the functions that it calls.
+    private func attempt(at view: ClusterView, _ regionName: String?, _ run: inout Run) -> ActOutcome? {
         guard let region = view.region(named: regionName) else {
             let error = view.unknown(regionName ?? "")
-            return run.end(.usage, reason: error.name, "\(error)")
+            return run.outcome(.usage, reason: error.name, "\(error)")
         }
         run.region = region
         if run.before == nil {
@@ -140,42 +132,42 @@ public final class ActRunner: Sendable {
         if run.act == .confirm, let other = view.regions.first(where: { $0.name != region.name && $0.isActive == true })
         {
             run.remark = nil
-            return run.end(
+            return run.outcome(
                 .refused, reason: ErrorKind.otherRegionActive.name,
                 "nothing was done: \(other.label) says that it is active; stop it first, or switch with prodha failover"
             )
         }
-        if run.mayBeApplied, let found = findInHistory(region, run) { return found }
+        if run.mayBeApplied, let entry = findInHistory(region, run) { return outcome(of: entry, run) }
         if let settled = settled(region, run) { return settled }
         let request: Call
         do { request = try call(for: run.act, in: region) } catch {
             // This very request may have removed the peer.
-            return run.mayBeApplied ? .again : run.end(.usage, reason: "unknown_peer", error.description)
+            return run.mayBeApplied ? nil : run.outcome(.usage, reason: "unknown_peer", error.description)
         }
         if !run.isConfirmed, region.up > 0 { return confirm(region, &run) }
         // A request to a leader that did not answer just now would only time out.
         guard let leader = region.leader, leader.isSelfDeclared, let target = region.target(of: leader.id) else {
             run.obstacle = ("no_leader", region.headline)
-            return .again
+            return nil
         }
         if case .removeMember(let peer, _) = run.act, region.peer(named: peer) == leader.id {
             return handOver(region, &run)
         }
-        if waitForTurn(region, leader.id, &run) { return .again }
+        if waitForTurn(region, leader.id, &run) { return nil }
         if run.before == nil { run.before = region }
         return send(request, to: target, region, &run)
     }
 
     /// Asks the operator. The answer may take long, so the region is inspected again afterwards.
-    private func confirm(_ region: RegionView, _ run: inout Run) -> Step {
+    private func confirm(_ region: RegionView, _ run: inout Run) -> ActOutcome? {
         let question = run.act.question(region: region.label)
         guard question.isConfirmed(by: ask?((run.remark.map { "\($0)\n" } ?? "") + question.prompt)) else {
             run.remark = nil
-            return run.end(.refused, reason: "not_confirmed", "nothing was done: it was not confirmed")
+            return run.outcome(.refused, reason: "not_confirmed", "nothing was done: it was not confirmed")
         }
         run.isConfirmed = true
         run.deadline = clock.now + .milliseconds(patienceMS)
-        return .again
+        return nil
     }
 
     /// Delays a change of leader until the producer's turn has ended. Returns whether it waited.
@@ -229,59 +221,59 @@ public final class ActRunner: Sendable {
         return known.name
     }
 
-    private func send(_ call: Call, to target: PeerTarget, _ region: RegionView, _ run: inout Run) -> Step {
+    private func send(_ call: Call, to target: PeerTarget, _ region: RegionView, _ run: inout Run) -> ActOutcome? {
         let body = run.metadata.body(requesting: call.change)
         progress("\(target.name) leads: waiting for its answer to \(run.act.name)")
         let rest = min(Self.answerMS, Int64(Milliseconds(run.deadline - clock.now).value))
         // A request just before the deadline could not be answered in time, and would leave the outcome unknown.
-        guard rest >= Self.shortestTimeoutMS else { return .again }
+        guard rest >= Self.shortestTimeoutMS else { return nil }
         do {
             let answer = try inspector.wait(
                 for: inspector.send(.POST, "/v1/prodha/" + call.route, to: target, body: body, timeoutMS: rest))
             return interpret(answer, from: target, region, &run)
         } catch is Inspector.Stopped {
             run.mayBeApplied = true
-            return .end(run.stopped())
+            return run.stopped()
         } catch let error as HTTPClientError where error.conclusion == .outcomeUnknown {
             run.mayBeApplied = true
         } catch {
             run.obstacle = ("unreachable", "\(target.name) leads, and \(error)")
         }
-        return .again
+        return nil
     }
 
     private func interpret(_ answer: HTTPAnswer, from target: PeerTarget, _ region: RegionView, _ run: inout Run)
-        -> Step
+        -> ActOutcome?
     {
         let bytes = answer.body.readableBytesView
         guard answer.status == .ok else {
             guard let error = try? ErrorDocument(json: bytes) else {
-                return run.end(
+                return run.outcome(
                     .failed, reason: "http_error", "\(target.name) answered HTTP \(answer.status.code) and no reason")
             }
             switch error.error.name {
             case ErrorKind.outcomeUnknown.name:
                 run.mayBeApplied = true
-                return .again
+                return nil
             case ErrorKind.notLeader.name, CanProduceReason.termNotApplied.rawValue, ErrorKind.overloaded.name,
                 ErrorKind.busy.name:
                 // The leader may be busy with an earlier attempt of this same request.
                 run.obstacle = (error.error.name, "\(target.name): \(printable(error.message))")
-                return .again
+                return nil
             case ErrorKind.unauthorized.name, ErrorKind.forbidden.name:
-                return run.end(
+                return run.outcome(
                     .denied, reason: error.error.name,
                     "\(target.name): \(printable(error.message, limit: 400)); \(CredentialChoice.hint)")
             case ErrorKind.transferFailed.name:
-                return run.end(.failed, reason: error.error.name, printable(error.message, limit: 400))
+                return run.outcome(.failed, reason: error.error.name, printable(error.message, limit: 400))
             default:
-                return run.end(.refused, reason: error.error.name, printable(error.message, limit: 400))
+                return run.outcome(.refused, reason: error.error.name, printable(error.message, limit: 400))
             }
         }
         do {
-            return .end(try done(bytes, region, run))
+            return try done(bytes, region, run)
         } catch {
-            return run.end(
+            return run.outcome(
                 .unknown, reason: "garbage",
                 "\(target.name) says that it was done, and nothing that can be read: \(error)")
         }

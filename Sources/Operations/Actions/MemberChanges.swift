@@ -96,34 +96,34 @@ extension ActRunner {
     // MARK: - Parts of an act
 
     /// Ends the act without a question or a request if the peer has already been added or removed.
-    func settled(_ region: RegionView, _ run: Run) -> Step? {
+    func settled(_ region: RegionView, _ run: Run) -> ActOutcome? {
         guard let members = region.leaderStatus.map({ MembersDocument($0) }) else { return nil }
         if case .removeMember(let peer, _) = run.act, let id = region.peer(named: peer),
             !members.members.contains(where: { $0.id == id })
         {
-            return run.end(.unchanged, "peer \(id) is not a member of \(region.label) any more; nothing was done")
+            return run.outcome(.unchanged, "peer \(id) is not a member of \(region.label) any more; nothing was done")
         }
         guard case .addMember(let new, _) = run.act else { return nil }
         guard let member = members.members.first(where: { $0.id == new.id }) else { return nil }
         guard member.address == new.address else {
-            return run.end(
+            return run.outcome(
                 .refused, reason: ErrorKind.memberRefused.name,
                 "peer \(new.id) is a member of \(region.label) already, with the address \(printable(member.address)); nothing was done"
             )
         }
-        return .end(run.added(new.id, members, .unchanged))
+        return run.added(new.id, members, .unchanged)
     }
 
     /// The leader cannot be removed, so another peer takes over first.
-    func handOver(_ region: RegionView, _ run: inout Run) -> Step {
+    func handOver(_ region: RegionView, _ run: inout Run) -> ActOutcome? {
         let voters = region.leaderStatus.map { MembersDocument($0).members.count(where: \.voter) } ?? 0
         guard voters > Self.fewestVoters else {
-            return run.end(
+            return run.outcome(
                 .refused, reason: ErrorKind.memberRefused.name,
                 "a group has at least \(Self.fewestVoters) peers with a vote: add another one first; nothing was done")
         }
         guard run.handOvers < TurnWait.maxWaits else {
-            return run.end(
+            return run.outcome(
                 .refused, reason: ErrorKind.memberRefused.name,
                 "leadership returned to the peer that is to be removed: keep it from leading, with prodha maintenance on"
             )
@@ -134,10 +134,10 @@ extension ActRunner {
             isNow: run.isNow, isConfirmed: true)
         guard outcome.kind.exitCode == 0 else {
             outcome.message = "the peer leads and could not hand over, so it was not removed: \(outcome.message)"
-            return .end(outcome)
+            return outcome
         }
         run.deadline = clock.now + .milliseconds(patienceMS)
-        return .again
+        return nil
     }
 
     /// The group enforces the same limit.
