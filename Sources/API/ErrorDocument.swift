@@ -22,92 +22,65 @@ extension ErrorKind {
     private init(_ name: String, _ status: Int, _ what: String) { self.init(name: name, status: status, what: what) }
 
     // The request is at fault.
-    public static let malformedRequest = Self(
-        "malformed_request", 400, "The request cannot be understood; nothing was done; correct it.")
+    public static let malformedRequest = Self("malformed_request", 400, "The request is invalid; nothing was done.")
     public static let malformedBlock = Self(
-        "malformed_block", 400,
-        "The bytes are not a packed signed_block; nothing was appended; send the block as the chain packs it.")
-    public static let unauthorized = Self(
-        "unauthorized", 401, "The call needs a token; nothing was done; give one that is configured.")
-    public static let forbidden = Self(
-        "forbidden", 403, "This token or address may not make this call; nothing was done; use an operator's token.")
+        "malformed_block", 400, "This is not a packed signed_block; nothing was done.")
+    public static let unauthorized = Self("unauthorized", 401, "The call needs a valid token; nothing was done.")
+    public static let forbidden = Self("forbidden", 403, "The call needs an operator; nothing was done.")
     public static let misdirected = Self(
-        "misdirected_request", 421, "The request names a host that this API is not; nothing was done; use its address.")
-    public static let notFound = Self("not_found", 404, "There is nothing at this path; check its spelling.")
+        "misdirected_request", 421, "The host name is not this API's; nothing was done; use its address.")
+    public static let notFound = Self("not_found", 404, "There is no such path.")
     public static let blockNotFound = Self(
-        "block_not_found", 404, "The block is no longer, or not yet, in this peer's log; ask the chain, or wait for it."
-    )
+        "block_not_found", 404, "The block is not yet, or no longer, in this peer's log.")
     public static let methodNotAllowed = Self(
-        "method_not_allowed", 405, "The path does not take this method; nothing was done; see Allow.")
+        "method_not_allowed", 405, "The method is wrong; nothing was done; see Allow.")
     public static let requestTimeout = Self(
-        "request_timeout", 408, "The request did not arrive whole in time; nothing was done; send it again.")
-    public static let waitTimeout = Self(
-        "wait_timeout", 408, "The block was not committed within the time given; ask again.")
+        "request_timeout", 408, "The request arrived too slowly; nothing was done; send it again.")
+    public static let waitTimeout = Self("wait_timeout", 408, "The block was not committed in time; ask again.")
     public static let transactionUnknown = Self(
-        "transaction_unknown", 408,
-        "Whether a block will hold it is unknown; ask /v1/prodha/transaction, or send the same one again.")
-    public static let bodyTooLarge = Self(
-        "body_too_large", 413, "The body is over the limit of this call; nothing was done.")
-    public static let headersTooLarge = Self(
-        "headers_too_large", 431, "The head of the request is over the limit; nothing was done.")
+        "transaction_unknown", 408, "The outcome is unknown; ask /v1/prodha/transaction, or send the same one again.")
+    public static let bodyTooLarge = Self("body_too_large", 413, "The body is too large; nothing was done.")
+    public static let headersTooLarge = Self("headers_too_large", 431, "The headers are too large; nothing was done.")
 
     // The group's state does not allow the request.
     public static let notLeader = Self("not_leader", 409, "This peer does not lead; nothing was done; ask the leader.")
     public static let noQuorum = Self(
-        "no_quorum", 409, "The group has no quorum; nothing was done; bring back the peers that are down.")
+        "no_quorum", 409, "There is no quorum; nothing was done; start the missing peers.")
     public static let epochChanged = Self(
-        "epoch_changed", 409,
-        "The region's epoch is not the expected one; nothing was done; look at what changed and decide again.")
-    public static let busy = Self(
-        "busy", 409,
-        "Another change, or a hand-over, is under way; nothing was done; wait for its end and send it again.")
+        "epoch_changed", 409, "The region has changed meanwhile; nothing was done; check it and decide again.")
+    public static let busy = Self("busy", 409, "Another change is in progress; nothing was done; try again.")
     public static let switchRunning = Self(
-        "switch_running", 409,
-        "Another switch between regions has begun and not ended; nothing was done; see it through first, with "
-            + "failover --resume or --rollback.")
-    public static let noSuchSwitch = Self(
-        "no_such_switch", 409,
-        "The switch that this is a step of is not, or no longer, open in this region; nothing was done.")
+        "switch_running", 409, "Another switch is open; nothing was done; use failover --resume or --rollback.")
+    public static let noSuchSwitch = Self("no_such_switch", 409, "That switch is not open here; nothing was done.")
     public static let otherRegionActive = Self(
-        "other_region_active", 409,
-        "Another region says that it is active; nothing was done; use failover, which stops it first.")
+        "other_region_active", 409, "Another region is active; nothing was done; use failover.")
     public static let otherRegionSilent = Self(
-        "other_region_silent", 409,
-        "Another region cannot be asked whether it is active; nothing was done; reach it, or force the switch.")
+        "other_region_silent", 409, "Another region does not answer; nothing was done; reach it, or force the switch.")
     public static let baseRefused = Self(
-        "base_refused", 409, "The region cannot go on from that block; nothing was done; see the message.")
-    public static let transferRefused = Self(
-        "transfer_refused", 409, "The other peer could not take over; nothing was done; leadership stays.")
+        "base_refused", 409, "The region cannot continue from that block; nothing was done.")
+    public static let transferRefused = Self("transfer_refused", 409, "That peer cannot take over; nothing was done.")
     public static let memberRefused = Self(
-        "member_refused", 409, "The members of the group cannot be changed in this way; nothing was done.")
+        "member_refused", 409, "The members cannot change in this way; nothing was done.")
     public static let maintenanceRefused = Self(
-        "maintenance_refused", 409,
-        "No other peer could lead; nothing was done; end another peer's maintenance, or bring one up, first.")
+        "maintenance_refused", 409, "No other peer could lead; nothing was done; make one available first.")
     public static let transferFailed = Self(
-        "transfer_failed", 409, "The other peer did not take over in time; ask status which peer leads now.")
-    public static let unknownPeer = Self(
-        "unknown_peer", 409, "The group has no such peer; nothing was done; see its configuration.")
+        "transfer_failed", 409, "That peer did not take over in time; check prodha status.")
+    public static let unknownPeer = Self("unknown_peer", 409, "The group has no such peer; nothing was done.")
     public static let outcomeUnknown = Self(
-        "outcome_unknown", 409, "Leadership was lost on the way; whether it was done is unknown; ask the new leader.")
+        "outcome_unknown", 409, "Leadership was lost, so the outcome is unknown; ask the new leader.")
 
     // This peer is at fault.
-    public static let internalError = Self(
-        "internal_error", 500, "This peer could not serve the request; its log says why.")
-    public static let overloaded = Self(
-        "overloaded", 503, "This peer is overloaded; nothing was done; send it again.")
+    public static let internalError = Self("internal_error", 500, "The outcome is unknown; see this peer's log.")
+    public static let overloaded = Self("overloaded", 503, "This peer is overloaded; nothing was done; try again.")
     public static let tooManyConnections = Self(
-        "too_many_connections", 503,
-        "All connections of this peer are taken; nothing was done; close some and try again.")
-    public static let unhealthy = Self(
-        "unhealthy", 503, "The peer is not in the state that was asked for; the reason is in details.")
+        "too_many_connections", 503, "All connections are taken; nothing was done; close some.")
+    public static let unhealthy = Self("unhealthy", 503, "The health check failed.")
 
     // The peer to which the request was forwarded is at fault.
     public static let peerUnreachable = Self(
-        "peer_unreachable", 502,
-        "This peer cannot reach the one that was asked for; nothing was done; ask that one, or by way of another.")
+        "peer_unreachable", 502, "The call could not be forwarded; nothing was done; ask another peer.")
     public static let peerSilent = Self(
-        "peer_silent", 504,
-        "The peer that was asked for gave no answer; whether it was done is unknown; check prodha status.")
+        "peer_silent", 504, "The forwarded call got no answer, so the outcome is unknown; check prodha status.")
 
     /// All errors, for the reference. Those of `commit_block` come last, and repeat three of the names.
     public static let catalogue: [ErrorKind] =

@@ -37,25 +37,19 @@ public struct CommitBlockReason: Word {
     public static func ~= (why: CanProduceReason, reason: Self) -> Bool { why.rawValue == reason.rawValue }
 
     public static let overloaded = Self(
-        "overloaded", "Too many blocks are on their way; the block was not appended; send it again in a moment.")
+        "overloaded", "Too many blocks are pending; the block was not appended; send it again.")
     public static let conflictsWithHead = Self(
         "conflicts_with_head",
-        "Another block of this height is committed or on its way; this one was not appended; ask for that height and take "
-            + "what is committed there.")
+        "Another block of this height is committed or pending; the block was not appended; fetch that one.")
     public static let unlinkable = Self(
-        "unlinkable", "The block does not follow the head; it was not appended; send the blocks between first.")
+        "unlinkable", "It does not follow the head; the block was not appended; send the missing blocks first.")
     public static let stale = Self(
-        "stale",
-        "The block is at or below the head and no longer in the log; it was not appended; ask the chain for that height."
-    )
+        "stale", "This height is no longer in the log; the block was not appended; ask the chain.")
     public static let notSignedHere = Self(
-        "not_signed_here",
-        "The block bears no signature that this peer's gate gave; it was not appended; let nodeos sign through the gate."
-    )
+        "not_signed_here", "The signature is not from this peer's gate; the block was not appended.")
     public static let leadershipLost = Self(
         "leadership_lost", isFinal: false,
-        "This peer lost leadership while the block was on its way; whether it is committed is unknown; ask the new leader "
-            + "for that height.")
+        "This peer lost leadership, so the outcome is unknown; ask the new leader for that height.")
 
     public static let known: [Self] =
         CanProduceReason.known.filter { $0 != .noLeader && !$0.isOfNodeos }.map { Self($0) }

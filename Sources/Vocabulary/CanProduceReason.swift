@@ -38,80 +38,63 @@ public struct CanProduceReason: Word {
     /// True if the group allows the peer to produce, but its nodeos cannot.
     public var isOfNodeos: Bool { rawValue.hasPrefix("nodeos_") }
 
-    public static let notLeader = Self(
-        "not_leader", .intended,
-        "Another peer leads this group and produces, or may; nothing is to be done here.")
+    public static let notLeader = Self("not_leader", .intended, "Another peer leads this group.")
     public static let noLeader = Self(
-        "no_leader", .trouble,
-        "The group has no leader yet; if this lasts, see which peers are down or cannot reach each other.")
+        "no_leader", .trouble, "The group has no leader; look for peers that are down or cut off.")
     public static let noQuorum = Self(
         "no_quorum", .trouble, clause: "but hears too few",
-        "This peer leads but cannot reach a quorum; start the peers that are down or repair the network between them.")
+        "The leader cannot reach a quorum; start the missing peers or repair the network.")
     public static let leaseExpired = Self(
         "lease_expired", .trouble, clause: "but its lease has run out",
-        "This peer leads, but a quorum has not confirmed its lease in time; if this lasts, look for slow peers, "
-            + "disks or links.")
+        "A quorum has not renewed the lease in time; look for slow peers, disks or links.")
     public static let leaseWait = Self(
         "lease_wait", .passing, clause: "and waits for an earlier lease",
-        "An earlier leader's lease may still run; production starts by itself when it has passed.")
+        "Production starts when an earlier leader's lease has expired.")
     public static let termNotApplied = Self(
         "term_not_applied", .passing, clause: "and has applied nothing of its term",
-        "This peer has just been elected and has not applied an entry of its own term; it does so by itself "
-            + "once a quorum answers.")
+        "The new leader waits for its first commit; if this lasts, look for full disks.")
     public static let regionStandby = Self(
-        "region_standby", .intended,
-        "This region is standby, so none of its peers produces; use failover to switch to it.")
-    public static let regionPaused = Self(
-        "region_paused", .intended,
-        "An operator paused this region; use resume to let it produce again.")
+        "region_standby", .intended, "This region is standby; use failover to activate it.")
+    public static let regionPaused = Self("region_paused", .intended, "An operator paused this region; use resume.")
     public static let regionUnconfirmed = Self(
         "region_unconfirmed", .trouble, clause: "but the other regions have not confirmed it",
-        "This region was silent for long and another region does not say that it is not active; reach that "
-            + "region or confirm this one by hand.")
+        "Another region may have taken over and does not answer; reach it, or use confirm.")
     public static let regionsInConflict = Self(
         "regions_in_conflict", .trouble, clause: "but two regions are active with the same epoch",
-        "Another region became active later, and this one is about to become standby; or two did with the same epoch "
-            + "and both have stopped, then failover --region NAME --accept-loss says which one goes on.")
+        "Two regions are active; if this lasts, choose one with failover --region NAME --accept-loss.")
     public static let nodeosUnreachable = Self(
         "nodeos_unreachable", .trouble, clause: "but its nodeos does not answer",
-        "The local nodeos does not answer; check that it runs and that its address is right.")
+        "The local nodeos does not answer; check its process and its address.")
     public static let nodeosBehind = Self(
         "nodeos_behind", .passing, clause: "and its nodeos is behind",
-        "The local nodeos has not reached the committed head yet; it is being fed and needs time.")
+        "The local nodeos is catching up; for many blocks it needs p2p links.")
     public static let nodeosDiverged = Self(
         "nodeos_diverged", .trouble, clause: "but its nodeos is on another branch",
-        "The local nodeos is on another branch than the committed head; it is being given the committed blocks, "
-            + "and if this lasts, resynchronise it.")
+        "The local nodeos is on another branch; if this lasts, restore it from a snapshot.")
     public static let nodeosWrongChain = Self(
         "nodeos_wrong_chain", .trouble, clause: "but its nodeos is on another chain",
-        "The local nodeos is on another chain than this group; point it or the group at the right one.")
+        "The local nodeos is on another chain; check nodeos.http.")
     public static let nodeosClockOff = Self(
         "nodeos_clock_off", .trouble, clause: "but its clock is off",
-        "The clock of this machine, or of its nodeos, differs by seconds from those of the others; set it right, "
-            + "since nodeos writes its time into the blocks.")
+        "The clock of this machine or its nodeos is off by seconds; set it.")
     public static let nodeosPaused = Self(
         "nodeos_paused", .passing, clause: "and its nodeos is being resumed",
-        "The local nodeos is being told to produce and has not said yes; if this lasts, see what its log says.")
+        "The local nodeos has not resumed yet; if this lasts, read its log.")
     public static let nodeosSignerFailed = Self(
         "nodeos_signer_failed", .trouble, clause: "but no signature can be made",
-        "No signature can be made: nodeos asks for another key, or the keosd does not sign; see what the status of "
-            + "nodeos says.")
+        "The local nodeos asks for an unknown key, or keosd does not sign; see the status.")
     public static let nodeosUnsupported = Self(
         "nodeos_unsupported", .trouble, clause: "but its nodeos cannot be guarded",
-        "The local nodeos is of a version that prodha cannot guard; use Spring 1.x, or Leap 4 or 5.")
+        "This version of nodeos is not supported; use Spring 1.x, or Leap 4 or 5.")
     public static let nodeosWithoutVotes = Self(
         "nodeos_without_votes", .trouble, clause: "but its nodeos gets no finalizers' votes",
-        "The local nodeos has stopped producing since no finalizers' votes come in; check that it has p2p links to the "
-            + "chain. It goes on by itself once they come.")
+        "The local nodeos gets no finalizer votes; check its p2p links, and that enough finalizers run.")
     public static let witness = Self(
-        "witness", .passing, clause: "but has no nodeos",
-        "This peer is a witness, which has no nodeos; it hands leadership to another peer as soon as one can take it.")
+        "witness", .passing, clause: "but has no nodeos", "This peer has no nodeos, and hands leadership on.")
     public static let draining = Self(
-        "draining", .intended, clause: "but is handing leadership over",
-        "This peer is handing leadership over and signs nothing more; another peer takes over by itself.")
+        "draining", .intended, clause: "but is handing leadership over", "This peer is handing leadership over.")
     public static let shuttingDown = Self(
-        "shutting_down", .intended, clause: "but is shutting down",
-        "This peer is shutting down; another peer takes over by itself.")
+        "shutting_down", .intended, clause: "but is shutting down", "This peer is shutting down.")
 
     public static let known: [Self] = [
         .notLeader, .noLeader, .noQuorum, .leaseExpired, .leaseWait, .termNotApplied, .regionStandby, .regionPaused,

@@ -32,6 +32,8 @@ import Vocabulary
     func theTableSaysWhatTheCodeDeclares(_ index: Int) throws {
         let (name, head, rows) = Self.tables[index]
         let table = ([head] + rows.map { "| \($0.joined(separator: " | ")) |" }).joined(separator: "\n")
+            // The page says this once.
+            .replacing(/; (nothing was done|the block was not appended)/, with: "")
         let text = try String(contentsOf: Self.page, encoding: .utf8)
         let start = try #require(text.range(of: "<!-- \(name) -->\n"))
         let end = try #require(text.range(of: "\n<!-- end -->", range: start.upperBound..<text.endIndex))
