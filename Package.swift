@@ -128,7 +128,9 @@ let tests: [Target] = [
     .testTarget(name: "LayersTests"),
     .testTarget(name: "ConfigurationTests", dependencies: ["Configuration"]),
     .testTarget(name: "AntelopeTests", dependencies: ["Antelope"], resources: [.copy("Fixtures")]),
-    .testTarget(name: "KeysTests", dependencies: ["Antelope", "Keys", product("Crypto", "swift-crypto")]),
+    .target(name: "KeyRecovery", dependencies: ["Antelope", "CSecp256k1", "Keys"], path: "Tests/KeyRecovery"),
+    .testTarget(
+        name: "KeysTests", dependencies: ["Antelope", "KeyRecovery", "Keys", product("Crypto", "swift-crypto")]),
     .testTarget(
         name: "TransportTests",
         dependencies: [
@@ -156,8 +158,8 @@ let tests: [Target] = [
     .testTarget(
         name: "GateTests",
         dependencies: [
-            "API", "Antelope", "Configuration", "Gate", "HTTP", "Harness", "Keys", "ProducerHA", "Raft", "Vocabulary",
-            product("Logging", "swift-log"),
+            "API", "Antelope", "Configuration", "Gate", "HTTP", "Harness", "KeyRecovery", "Keys", "ProducerHA", "Raft",
+            "Vocabulary", product("Logging", "swift-log"),
             product("NIOConcurrencyHelpers", "swift-nio"), product("NIOCore", "swift-nio"),
             product("NIOHTTP1", "swift-nio"), product("NIOPosix", "swift-nio"),
         ]),
@@ -216,8 +218,8 @@ let tests: [Target] = [
     .testTarget(
         name: "LabTests",
         dependencies: [
-            "API", "Antelope", "Gate", "HTTP", "Harness", "Keys", "Lab", "Operations", "POSIX", "Vocabulary",
-            product("Logging", "swift-log"),
+            "API", "Antelope", "Gate", "HTTP", "Harness", "KeyRecovery", "Keys", "Lab", "Operations", "POSIX",
+            "Vocabulary", product("Logging", "swift-log"),
             product("NIOConcurrencyHelpers", "swift-nio"), product("NIOCore", "swift-nio"),
             product("NIOHTTP1", "swift-nio"), product("NIOPosix", "swift-nio"),
         ]),

@@ -231,7 +231,7 @@ private func checkPublicKey(_ text: String) {
     do throws(InvalidKey) {
         let key = try PublicKey(text: text)
         check(text == key.text || text == key.description, "\(text) is written as \(key.text)")
-        check((try? PublicKey(packed: key.packed)) == key, "\(text) is packed as another")
+        check((try? PublicKey(key.curve, Array(key.packed.dropFirst()))) == key, "\(text) is packed as another")
     } catch {
         checkSentence(error.description)
     }
@@ -239,7 +239,8 @@ private func checkPublicKey(_ text: String) {
 
 private func checkPackedKey(_ bytes: [UInt8]) {
     do throws(InvalidKey) {
-        let key = try PublicKey(packed: bytes)
+        guard let curve = bytes.first.flatMap(Curve.init) else { return }
+        let key = try PublicKey(curve, Array(bytes.dropFirst()))
         check(key.packed == bytes, "packed otherwise: \(key)")
         check((try? PublicKey(text: key.text)) == key && (try? PublicKey(text: "\(key)")) == key, "\(key) is another")
     } catch {
@@ -264,9 +265,6 @@ private func checkPackedSignature(_ bytes: [UInt8]) {
     check(signature.packed == bytes, "packed otherwise: \(signature.text)")
     let text = signature.text
     check(text.utf8.count > Signature.longestText || Signature(inBlock: text) == signature, "\(text) is another")
-    // Whoever it is from, or nobody; for a digest that anybody might ask for.
-    let key = try? PublicKey(recoveredFrom: signature, of: .zero)
-    check(key == nil || (try? PublicKey(packed: key?.packed ?? [])) == key, "recovered: \(text)")
 }
 
 private func checkKeyFile(_ contents: [UInt8]) {

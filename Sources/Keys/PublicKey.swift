@@ -37,14 +37,6 @@ public struct PublicKey: Hashable, Sendable {
         try self.init(named?.curve ?? .k1, bytes)
     }
 
-    /// Reads a key from a producer schedule: the curve's number, then 33 bytes.
-    public init(packed: some Collection<UInt8>) throws(InvalidKey) {
-        guard let first = packed.first, let curve = Curve(rawValue: first) else {
-            throw .unknownForm(wanted: "0 (K1) or 1 (R1)")
-        }
-        try self.init(curve, Array(packed.dropFirst()))
-    }
-
     /// The key's form in a producer schedule.
     public var packed: [UInt8] {
         [curve.rawValue] + bytes
@@ -53,13 +45,6 @@ public struct PublicKey: Hashable, Sendable {
     /// `PUB_K1_...` or `PUB_R1_...`.
     public var text: String {
         CheckedText.encode("PUB_\(curve.letters)_", bytes, salt: curve.letters)
-    }
-
-    /// The key that made `signature` of `digest`. Every well-formed K1 signature has such a key, so compare it with the
-    /// expected one.
-    public init(recoveredFrom signature: Signature, of digest: Checksum256) throws(InvalidSignature) {
-        guard signature.kind == .k1 else { throw .unsupported(signature.kind) }
-        try self.init(unchecked: .k1, Secp256k1.shared.recover(signature.bytes, of: digest))
     }
 }
 

@@ -34,10 +34,13 @@ final class Secp256k1: @unchecked Sendable {
     /// The compressed point of a private key with 32 bytes; nil if it is not a valid key.
     func publicKey(of secret: UnsafeRawBufferPointer) -> [UInt8]? {
         var key = secp256k1_pubkey()
-        guard secret.count == 32, let bytes = secret.bindMemory(to: UInt8.self).baseAddress,
-            secp256k1_ec_pubkey_create(context, &key, bytes) == 1
+        guard secret.count == 32, let number = secret.bindMemory(to: UInt8.self).baseAddress,
+            secp256k1_ec_pubkey_create(context, &key, number) == 1
         else { return nil }
-        return compressed(key)
+        var bytes = [UInt8](repeating: 0, count: PublicKey.size)
+        var count = bytes.count
+        _ = secp256k1_ec_pubkey_serialize(context, &bytes, &count, &key, UInt32(SECP256K1_EC_COMPRESSED))
+        return bytes
     }
 
     /// A canonical signature in the chain's compact form: the recovery id + 31, then r and s. It is identical to
@@ -63,26 +66,6 @@ final class Secp256k1: @unchecked Sendable {
             }
         }
         throw .notCanonical
-    }
-
-    /// The compressed point of the key that made `compact`, a signature as `sign` returns it.
-    func recover(_ compact: [UInt8], of digest: Checksum256) throws(InvalidSignature) -> [UInt8] {
-        var recoverable = secp256k1_ecdsa_recoverable_signature()
-        var key = secp256k1_pubkey()
-        guard compact.count == 65, (31...34).contains(compact[0]),
-            secp256k1_ecdsa_recoverable_signature_parse_compact(
-                context, &recoverable, Array(compact.dropFirst()), Int32(compact[0]) - 31) == 1,
-            secp256k1_ecdsa_recover(context, &key, &recoverable, digest.bytes) == 1
-        else { throw .unrecoverable }
-        return compressed(key)
-    }
-
-    private func compressed(_ key: secp256k1_pubkey) -> [UInt8] {
-        var key = key
-        var bytes = [UInt8](repeating: 0, count: PublicKey.size)
-        var count = bytes.count
-        _ = secp256k1_ec_pubkey_serialize(context, &bytes, &count, &key, UInt32(SECP256K1_EC_COMPRESSED))
-        return bytes
     }
 
     /// `data` points to a counter that replaces the library's own.

@@ -6,7 +6,7 @@ import Antelope
 extension Signature {
     static let compactSize = 65
 
-    /// Reads `SIG_K1_...` or `SIG_R1_...`. Only `PublicKey.init(recoveredFrom:of:)` shows whose signature it is.
+    /// Reads `SIG_K1_...` or `SIG_R1_...`. It does not check whose signature it is.
     public init(text: some StringProtocol) throws(InvalidKey) {
         guard !text.utf8.starts(with: "SIG_WA_".utf8) else { throw .unsupported("SIG_WA_") }
         let packed = try CheckedText.decode(text.utf8, kind: "SIG", count: Self.compactSize) { [$0.rawValue] + $1 }
@@ -48,19 +48,5 @@ extension Signature {
     /// (`elliptic_common.cpp`, `is_canonical`). False for other kinds.
     public var isCanonical: Bool {
         kind == .k1 && [1, 33].allSatisfy { bytes[$0] < 0x80 && (bytes[$0] != 0 || bytes[$0 + 1] >= 0x80) }
-    }
-}
-
-/// Why a signature has no public key.
-public enum InvalidSignature: Error, Hashable, Sendable, CustomStringConvertible {
-    case unsupported(Signature.Kind)
-    /// No key can have made these numbers from this digest.
-    case unrecoverable
-
-    public var description: String {
-        switch self {
-        case .unsupported(let kind): "signatures of the kind \(kind) are not supported; use a K1 key"
-        case .unrecoverable: "the signature is damaged: no key could have made it"
-        }
     }
 }

@@ -2,6 +2,7 @@
 
 import Antelope
 import Crypto
+import KeyRecovery
 import Testing
 
 @testable import Keys
