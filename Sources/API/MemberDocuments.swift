@@ -67,3 +67,20 @@ public struct MembersDocument: Document {
         self.members = members
     }
 }
+
+extension MembersDocument {
+    /// Builds the answer of `GET /v1/prodha/members` from a status.
+    public init(_ status: StatusDocument) {
+        let itself = Member(
+            id: status.peer.id, address: status.peer.address, api: status.peer.api, site: status.peer.site,
+            witness: status.peer.witness ?? false, voter: status.peer.joining != true)
+        let others = status.peers.map { peer in
+            Member(
+                id: peer.id, address: peer.address, api: peer.api ?? "", site: peer.site,
+                witness: peer.witness ?? false, voter: peer.joining != true)
+        }
+        self.init(
+            index: status.raft.membersIndex ?? 0, quorumSize: status.raft.quorumSize, leaderID: status.raft.leaderID,
+            members: ([itself] + others).sorted { $0.id < $1.id })
+    }
+}

@@ -16,7 +16,7 @@ extension NodeAPI {
         router.on([.POST], "/v1/prodha/member/remove", operation(removeMember))
     }
 
-    private var members: Response { .document(node.membersDocument) }
+    private var members: Response { .document(MembersDocument(node.status())) }
 
     private func addMember(_ body: MemberAddRequest, _ act: OperatorAct) throws -> Answer {
         let peer = try Peer(body, hasTLS: node.configuration.apiTLS != nil)
@@ -91,18 +91,5 @@ extension Peer {
         }
         site = request.site
         isWitness = request.witness ?? false
-    }
-}
-
-extension Node {
-    var membersDocument: MembersDocument {
-        let learners = replica.raft.members.learners
-        return MembersDocument(
-            index: replica.state.membersAt, quorumSize: quorum, leaderID: Int(leaderID),
-            members: peers.map {
-                .init(
-                    id: $0.id, address: $0.address.description, api: $0.api.description, site: $0.site,
-                    witness: $0.isWitness, voter: !learners.contains(PeerID($0.id)))
-            })
     }
 }
