@@ -38,7 +38,7 @@ let package = Package(
         layer(
             "Transport", ["Configuration", "POSIX", "Raft", "Vocabulary"],
             without: [
-                "Calls.swift", "Complaints.swift", "Connection.swift", "LinkStatus.swift", "PeerCertificate.swift",
+                "Calls.swift", "Connection.swift", "LinkStatus.swift", "PeerCertificate.swift",
                 "PeerLinks.swift", "ConnectionEvents.swift", "Dialing.swift", "RemotePeer.swift",
             ]),
         layer("HTTP", ["POSIX", "Vocabulary"]),

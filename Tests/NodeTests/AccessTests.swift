@@ -170,7 +170,7 @@ import Testing
         wrong.end()
         let again = wrong.begin()
         #expect(again)
-        let start = Clock.now()
+        let start = ContinuousClock.now
         let told = [0, 1, 59, 60, 61, 120].map { wrong.complaint(at: start + .seconds($0)) }
         #expect(told == [1, nil, nil, 3, nil, 2])
     }

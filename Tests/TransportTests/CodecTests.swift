@@ -283,8 +283,8 @@ private func decodeAll(_ bytes: ByteBuffer, limit: Int = 24 << 20) throws(FrameE
     }
 
     @Test func complaintsPassOnceInAnIntervalAndTellHowManyWereHeldBack() {
-        var complaints = Complaints(interval: .seconds(60))
-        let start = NIODeadline.uptimeNanoseconds(1)
+        var complaints = WarningLimiter(interval: .seconds(60))
+        let start = ContinuousClock.now
         #expect(complaints.pass("a", at: start) == 0)
         #expect(complaints.pass("b", at: start) == 0)
         #expect(complaints.pass("a", at: start + .seconds(59)) == nil)
@@ -295,7 +295,7 @@ private func decodeAll(_ bytes: ByteBuffer, limit: Int = 24 << 20) throws(FrameE
         for number in 0..<10_000 where complaints.pass("made up \(number)", at: start + .seconds(62)) != nil {
             passed += 1
         }
-        #expect(passed <= Complaints.maxKinds + 1)
+        #expect(passed <= WarningLimiter.maxKinds + 1)
     }
 }
 

@@ -43,7 +43,7 @@ public final class P2PGate {
     public private(set) var withheldTransactions: UInt64 = 0
     /// Connections that were closed before they became a link: above a limit, invalid or too slow.
     public private(set) var turnedAway: UInt64 = 0
-    private var warnings: [String: (at: NIODeadline, suppressed: Int)] = [:]
+    private lazy var warnings = WarningLimiter(interval: limits.warningInterval)
     /// By how much nodeos's clock was ahead, and when that was measured.
     private var nodeosClock: (ahead: Int64, at: NIODeadline)?
     /// See P2PGateDialling.swift.
@@ -287,15 +287,9 @@ public final class P2PGate {
     public var finalizers: [StatusDocument.Finalizer] { votes.own.map(\.status) }
     public var lastVoteReceived: NIODeadline? { votes.receivedAt }
 
-    /// Logs a warning, but each kind only once in `P2PLimits.warningInterval`. The number of kinds must be fixed.
+    /// Logs a warning, but each kind only once in `P2PLimits.warningInterval`.
     func warn(kind: String, _ message: String) {
-        let now = NIODeadline.now()
-        if let last = warnings[kind], now - last.at < TimeAmount(limits.warningInterval) {
-            warnings[kind]?.suppressed += 1
-            return
-        }
-        let suppressed = warnings[kind]?.suppressed ?? 0
-        warnings[kind] = (now, 0)
+        guard let suppressed = warnings.pass(kind, at: .now) else { return }
         logger.warning("\(message)\(suppressed > 0 ? " (and \(suppressed) more like it)" : "")")
     }
 }

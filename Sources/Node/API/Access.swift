@@ -4,8 +4,6 @@ import API
 import Configuration
 import HTTP
 import NIOCore
-import Raft
-import Transport
 
 /// Authenticates and authorizes requests to the API.
 struct Access {
@@ -120,7 +118,7 @@ struct WrongTokens {
 
     private(set) var waiting = 0
     private(set) var count: UInt64 = 0
-    private var complaints = Complaints(interval: .seconds(60))
+    private var complaints = WarningLimiter(interval: .seconds(60))
 
     /// Returns false if too many responses are delayed already.
     mutating func begin() -> Bool {
@@ -133,9 +131,7 @@ struct WrongTokens {
     mutating func end() { waiting -= 1 }
 
     /// Once a minute, returns the number of wrong tokens since the last warning.
-    mutating func complaint(at now: Instant) -> Int? {
-        complaints.pass("token", at: .uptimeNanoseconds(UInt64(now.nanoseconds))).map { $0 + 1 }
-    }
+    mutating func complaint(at now: ContinuousClock.Instant) -> Int? { complaints.pass("", at: now).map { $0 + 1 } }
 }
 
 extension NodeAPI {
@@ -185,7 +181,7 @@ extension NodeAPI {
 
     private func refuseToken(_ request: Request) -> EventLoopFuture<Response> {
         let response = Response.error(.unauthorized, message: "the token is none of this peer's; nothing was done")
-        if let times = node.wrongTokens.complaint(at: Clock.now()) {
+        if let times = node.wrongTokens.complaint(at: .now) {
             node.logger.warning(
                 "a call of the API with a wrong token, \(printable(request.path)) from \(request.originText)\(times > 1 ? "; \(times) in all lately" : "")"
             )

@@ -1,11 +1,9 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import NIOCore
-
 /// Limits repeated warnings: the same one passes once in an interval, with the number of suppressed ones.
-public struct Complaints {
+public struct WarningLimiter {
     private struct Record {
-        var passedAt: NIODeadline
+        var passedAt: ContinuousClock.Instant
         var suppressed = 0
     }
 
@@ -14,13 +12,13 @@ public struct Complaints {
     public static let maxKinds = 64
     private static let overflow = "anything else"
 
-    private let interval: TimeAmount
+    private let interval: Duration
     private var records: [String: Record] = [:]
 
-    public init(interval: Duration) { self.interval = TimeAmount(interval) }
+    public init(interval: Duration) { self.interval = interval }
 
     /// - Returns: how many equal warnings were suppressed since the last one; nil if this one is to be suppressed, too.
-    public mutating func pass(_ kind: String, at now: NIODeadline) -> Int? {
+    public mutating func pass(_ kind: String, at now: ContinuousClock.Instant) -> Int? {
         var kind = kind
         if records[kind] == nil, records.count >= Self.maxKinds {
             records = records.filter { now - $0.value.passedAt < interval }
