@@ -20,8 +20,6 @@ public struct Members: Hashable, Sendable {
         self.quorum = quorum
     }
 
-    public func contains(_ peer: PeerID) -> Bool { voters.contains(peer) || learners.contains(peer) }
-
     public func others(than peer: PeerID) -> [PeerID] {
         (voters + learners + (departing.map { [$0] } ?? [])).filter { $0 != peer }
     }

@@ -2,6 +2,7 @@
 
 import NIOCore
 import Raft
+import Vocabulary
 
 /// What is wrong with the bytes that a connection received.
 package enum FrameError: Error, Hashable, CustomStringConvertible {
@@ -105,19 +106,10 @@ struct BodyReader {
 }
 
 extension String {
-    var isPrintable: Bool { unicodeScalars.allSatisfy(\.isPrintable) }
+    var isPrintable: Bool { printable == self }
 
     /// The same text without characters that could forge or damage a log line.
-    var printable: String { String(UnicodeScalarView(unicodeScalars.map { $0.isPrintable ? $0 : "?" })) }
-}
-
-extension Unicode.Scalar {
-    fileprivate var isPrintable: Bool {
-        switch properties.generalCategory {
-        case .control, .format, .lineSeparator, .paragraphSeparator, .unassigned, .privateUse, .surrogate: false
-        default: true
-        }
-    }
+    var printable: String { Vocabulary.printable(self, limit: .max) }
 }
 
 extension ByteBuffer {

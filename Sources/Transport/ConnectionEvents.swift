@@ -49,7 +49,6 @@ extension PeerLinks {
         remote.connection = connection
         remote.unreachedSince = nil
         remote.status.connectedSince = wallClock()
-        remote.status.remoteVersion = greeting.softwareVersion
         remote.status.wireVersion = connection.wireVersion
         remote.status.lastRefusal = nil
         remote.status.linksMade += 1

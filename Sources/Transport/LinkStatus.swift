@@ -4,9 +4,6 @@
 public struct LinkStatus: Hashable, Sendable {
     /// In milliseconds since 1970; nil without a link.
     public var connectedSince: Int64?
-    public var remoteAddress: String?
-    /// The software version on the last link.
-    public var remoteVersion: String?
     /// The wire version on the last link.
     public var wireVersion: UInt16 = 0
     public var roundTrip: Duration?

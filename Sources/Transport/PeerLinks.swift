@@ -270,7 +270,6 @@ public final class PeerLinks {
         return remotes.mapValues { remote in
             var status = remote.status
             if let connection = remote.connection {
-                status.remoteAddress = connection.remoteAddress
                 status.roundTrip = connection.roundTrip
                 status.clockOffset = connection.clockOffset
                 status.queuedBytes = connection.queuedBytes
