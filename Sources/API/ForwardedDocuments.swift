@@ -4,20 +4,10 @@
 
 /// The head of a forwarded request. The body follows it.
 public struct ForwardedCall: Document {
-    public struct Parameter: Codable, Hashable, Sendable {
-        public var name: String
-        public var value: String
-
-        public init(name: String, value: String) {
-            self.name = name
-            self.value = value
-        }
-    }
-
     public var method: String
     /// Percent-decoded.
     public var path: String
-    public var query: [Parameter]
+    public var query: [QueryItem]
     public var accept: String?
     /// What the forwarding peer has authorized the caller to do.
     public var permission: Permission
@@ -25,7 +15,7 @@ public struct ForwardedCall: Document {
     public var from: String
 
     public init(
-        method: String, path: String, query: [Parameter], accept: String?, permission: Permission, from: String
+        method: String, path: String, query: [QueryItem], accept: String?, permission: Permission, from: String
     ) {
         self.method = method
         self.path = path

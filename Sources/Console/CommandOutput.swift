@@ -2,6 +2,7 @@
 import Glibc
 import NIOConcurrencyHelpers
 import Operations
+import POSIX
 
 /// Sends one command's output to the terminal and the transcript, until the operator stops the command.
 final class CommandOutput: OutputSink {
@@ -25,7 +26,7 @@ final class CommandOutput: OutputSink {
     /// Suppresses all further output.
     func abandon() { state.withLockedValue { $0 = .abandoned } }
 
-    func write(_ text: String) throws(StandardOutput.Closed) {
+    func write(_ text: String) throws(SystemError) {
         try write(text, to: STDOUT_FILENO, while: [.open])
         transcript?.note(.output, text)
     }
@@ -47,7 +48,7 @@ final class CommandOutput: OutputSink {
         transcript?.note(.error, text)
     }
 
-    private func write(_ text: String, to descriptor: Int32, while states: Set<State>) throws(StandardOutput.Closed) {
+    private func write(_ text: String, to descriptor: Int32, while states: Set<State>) throws(SystemError) {
         writing.lock()
         defer { writing.unlock() }
         try StandardOutput.write(text, to: descriptor) { states.contains(self.state.withLockedValue { $0 }) }

@@ -58,7 +58,7 @@ struct LineHistory {
         let descriptor = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0o600)
         guard descriptor >= 0 else { throw Failure(path, number: errno) }
         var failure: Failure?
-        do throws(StandardOutput.Closed) {
+        do throws(SystemError) {
             try StandardOutput.write(text, to: descriptor)
         } catch {
             failure = Failure(path, number: error.number)

@@ -53,7 +53,7 @@ final class Transcript: Sendable {
             }
             state.open[kind] = rest
             guard !lines.isEmpty else { return nil }
-            do throws(StandardOutput.Closed) {
+            do throws(SystemError) {
                 try StandardOutput.write(lines, to: state.descriptor)
                 return nil
             } catch {

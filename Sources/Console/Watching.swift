@@ -2,6 +2,7 @@
 import API
 import NIOConcurrencyHelpers
 import Operations
+import POSIX
 
 /// The arguments of the console command `watch [SECONDS] COMMAND [until CONDITION]`.
 struct WatchRequest: Equatable {
@@ -129,7 +130,7 @@ private final class CopyingOutput: OutputSink {
     /// What was written since the last call.
     func take() -> String { copy.withLockedValue { exchange(&$0, with: "") } }
 
-    func write(_ text: String) throws(StandardOutput.Closed) {
+    func write(_ text: String) throws(SystemError) {
         copy.withLockedValue { if $0.utf8.count < Self.maxBytes { $0 += text } }
         try base.write(text)
     }

@@ -10,6 +10,8 @@ public struct RecentIDs<ID: Hashable> {
 
     public init(limit: Int) { self.limit = limit }
 
+    public var latestFirst: [ID] { order.reversed() }
+
     public func contains(_ id: ID) -> Bool { ids.contains(id) }
 
     /// Returns false if the id is already known.

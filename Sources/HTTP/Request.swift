@@ -48,19 +48,9 @@ public struct Request: Sendable {
 
 /// The query of a target, percent-decoded, in order, with repeated names.
 public struct Query: Hashable, Sendable {
-    public struct Item: Hashable, Sendable {
-        public var name: String
-        public var value: String
+    public var items: [QueryItem]
 
-        public init(name: String, value: String) {
-            self.name = name
-            self.value = value
-        }
-    }
-
-    public var items: [Item]
-
-    public init(_ items: [Item] = []) { self.items = items }
+    public init(_ items: [QueryItem] = []) { self.items = items }
 
     /// Reads `a=1&b=2`. A plus sign is a space, as in forms. Nil for a broken escape or text that is not UTF-8.
     public init?(parsing text: some StringProtocol) {
@@ -70,7 +60,7 @@ public struct Query: Hashable, Sendable {
                 .split(separator: UInt8(ascii: "="), maxSplits: 1, omittingEmptySubsequences: false)
             guard let name = percentDecoded(halves[0]), let value = halves.count == 2 ? percentDecoded(halves[1]) : ""
             else { return nil }
-            items.append(Item(name: name, value: value))
+            items.append(QueryItem(name: name, value: value))
         }
     }
 

@@ -7,6 +7,8 @@
 public struct SystemError: Error, CustomStringConvertible {
     public let number: Int32
     public var description: String { errorText(number) }
+
+    public init(number: Int32) { self.number = number }
 }
 
 public func errorText(_ number: Int32 = errno) -> String { String(cString: strerror(number)) }

@@ -79,3 +79,14 @@ public func percentDecoded(_ text: some Collection<UInt8>) -> String? {
     guard !bytes.contains(0) else { return nil }
     return String(validating: bytes, as: UTF8.self)
 }
+
+/// A parameter in a URL's query, percent-decoded.
+public struct QueryItem: Codable, Hashable, Sendable {
+    public var name: String
+    public var value: String
+
+    public init(name: String, value: String) {
+        self.name = name
+        self.value = value
+    }
+}

@@ -3,6 +3,7 @@
 import ArgumentParser
 import Configuration
 import Operations
+import POSIX
 
 /// The options of every command that calls peers.
 struct TargetOptions: ParsableArguments {
@@ -59,11 +60,11 @@ struct TargetOptions: ParsableArguments {
 extension Invocation {
     /// Prints a result. A write error fails the command, silently in the case of a broken pipe.
     func print(_ text: String, isJSON: Bool) throws {
-        do throws(StandardOutput.Closed) {
+        do throws(SystemError) {
             try sink.write(text)
         } catch {
-            if error.isBrokenPipe { throw ExitCode.failure }
-            throw ExitCode(CommandError("\(error)", name: "output_failed", exitCode: 1).report(isJSON: isJSON))
+            if error.number == EPIPE { throw ExitCode.failure }
+            throw ExitCode(CommandError.outputFailed(error).report(isJSON: isJSON))
         }
     }
 }

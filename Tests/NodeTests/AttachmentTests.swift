@@ -3,6 +3,7 @@
 import Antelope
 import Configuration
 import Foundation
+import Gate
 import HTTP
 import ProducerHA
 import Raft
@@ -87,12 +88,12 @@ private func id(_ number: UInt32, _ fill: UInt8 = 1) -> BlockID {
     }
 
     @Test func thePlacesOfANodeosAreTheLatest() {
-        var recentBlocks = RecentBlocks()
+        var recentBlocks = RecentIDs<BlockID>(limit: PeerReport.mostBlocks)
         for number in 1...40 as ClosedRange<UInt32> {
             recentBlocks.insert(id(number))
             recentBlocks.insert(id(number))
         }
-        #expect(recentBlocks.ids == (25...40).reversed().map { id($0) })
+        #expect(recentBlocks.latestFirst == (25...40).reversed().map { id($0) })
     }
 }
 

@@ -84,7 +84,7 @@ struct Forwarding {
         let (permission, caller) = node.access.permission(of: request)
         let call = ForwardedCall(
             method: request.method.rawValue, path: request.path,
-            query: request.query.items.map { .init(name: $0.name, value: $0.value) },
+            query: request.query.items,
             accept: request.headers.first(name: "accept"), permission: permission,
             from:
                 "\(request.originText)\(caller.proof.map { " (\($0))" } ?? "") by way of peer \(node.id)")
@@ -117,7 +117,7 @@ struct Forwarding {
             let (call, body) = try ForwardedCall.unpack(bytes[...])
             var request = Request(
                 method: HTTPMethod(rawValue: call.method), path: call.path,
-                query: Query(call.query.map { .init(name: $0.name, value: $0.value) }),
+                query: Query(call.query),
                 headers: call.accept.map { ["accept": $0] } ?? [:], body: ByteBuffer(bytes: body))
             request.voucher = Access.Voucher(permission: call.permission, from: printable(call.from, limit: 200))
             return serve(request).map(Self.packed)

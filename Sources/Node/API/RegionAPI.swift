@@ -215,7 +215,7 @@ extension NodeAPI {
                 "\(block), is not on top of this region's last block, \(head.number), \(head.id.hex): "
                     + "see which of the two is the chain's; only a forced switch or a rebase goes back")
         }
-        if let attachment = node.attachment, !attachment.recentBlocks.ids.contains(base.id) {
+        if let attachment = node.attachment, !attachment.recentBlocks.contains(base.id) {
             throw rejection(.baseRefused, "the nodeos of peer \(node.id) has not come to \(block)")
         }
     }

@@ -82,7 +82,7 @@ extension NodeosAttachment {
         guard others.count >= node.linkedPeers || activation?.isForced == true || bootstrap.isReportWaitOver(now),
             others.count + 1 >= node.quorum
         else { return }
-        let base = recentBlocks.ids.filter { id in
+        let base = recentBlocks.latestFirst.filter { id in
             id.blockNumber >= irreversible
                 && others.count { $0.recentBlocks.contains(id) } + 1 >= node.quorum
         }.max { $0.blockNumber < $1.blockNumber }
@@ -152,18 +152,5 @@ struct BootstrapProgress {
     mutating func shouldWarn(_ now: Instant) -> Bool {
         guard let since, now - since >= .seconds(10) else { return false }
         return warnings.isDue(now)
-    }
-}
-
-/// The latest blocks that a nodeos reported as its head or irreversible block.
-struct RecentBlocks {
-    static let most = 16
-
-    private(set) var ids: [BlockID] = []
-
-    mutating func insert(_ id: BlockID) {
-        guard !ids.contains(id) else { return }
-        ids.insert(id, at: 0)
-        if ids.count > Self.most { ids.removeLast() }
     }
 }

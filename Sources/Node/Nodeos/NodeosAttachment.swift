@@ -40,8 +40,8 @@ final class NodeosAttachment: NodeosDriverOwner {
     private var lastSigningConnection: UInt64 = 0
     /// Ids of committed blocks by height, as far as the log has them.
     var committedIDs = CommittedIDs()
-    /// The latest blocks that nodeos reported, latest first.
-    private(set) var recentBlocks = RecentBlocks()
+    /// The latest blocks that nodeos reported as its head or as irreversible.
+    private(set) var recentBlocks = RecentIDs<BlockID>(limit: PeerReport.mostBlocks)
     var handOvers = Backoff(first: .seconds(3), last: .seconds(60))
     private(set) lazy var publicBlocks = PublicBlockSearch(self)
     var bootstrap = BootstrapProgress()

@@ -32,6 +32,7 @@ struct PeerReport {
 
     /// Version 1 had no source and age of second-hand reports.
     private static let version: UInt8 = 2
+    static let mostBlocks = 16
     static let mostRegions = 16
 
     func encoded() -> [UInt8] {
@@ -69,7 +70,7 @@ extension PeerReport {
         }
         if let health = input.readInteger(as: UInt8.self), health > 0 {
             guard let chain = checksum(), let irreversible = input.readInteger(endianness: .little, as: UInt32.self),
-                let count = input.readInteger(as: UInt8.self), count <= RecentBlocks.most
+                let count = input.readInteger(as: UInt8.self), count <= PeerReport.mostBlocks
             else { return nil }
             let recentBlocks = (0..<count).compactMap { _ in checksum().map { BlockID($0) } }
             guard recentBlocks.count == count else { return nil }
@@ -95,7 +96,7 @@ extension PeerReport.Nodeos {
             // A peer with `is_active_raft_cluster: false` must not be chosen as a successor.
             isHealthy: attachment.isHealthy && status.isReachable && !attachment.node.replica.isForbidden(),
             chainID: chainID,
-            irreversible: status.irreversible?.blockNumber ?? 0, recentBlocks: attachment.recentBlocks.ids)
+            irreversible: status.irreversible?.blockNumber ?? 0, recentBlocks: attachment.recentBlocks.latestFirst)
     }
 }
 

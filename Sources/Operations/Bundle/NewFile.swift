@@ -14,7 +14,7 @@ public enum NewFile {
 
     public static func write(_ path: String, _ bytes: [UInt8]) throws(CommandError) {
         try create(path) { descriptor throws(CommandError) in
-            do throws(StandardOutput.Closed) {
+            do throws(SystemError) {
                 try StandardOutput.write(bytes, to: descriptor)
             } catch {
                 throw .cannotWrite(path, number: error.number)
@@ -55,6 +55,10 @@ public enum NewFile {
 extension CommandError {
     static func cannotWrite(_ path: String, number: Int32) -> Self {
         .cannotWrite("cannot write \(path): \(errorText(number))")
+    }
+
+    package static func outputFailed(_ error: SystemError) -> Self {
+        Self("cannot write the result to standard output: \(error)", name: "output_failed", exitCode: 1)
     }
 
     fileprivate static func exists(_ path: String) -> Self {

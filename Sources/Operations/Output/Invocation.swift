@@ -3,11 +3,12 @@
 import FoundationEssentials
 import Glibc
 import NIOPosix
+import POSIX
 
 /// Receives a command's output.
 public protocol OutputSink: Sendable {
     /// Writes a part of the result.
-    func write(_ text: String) throws(StandardOutput.Closed)
+    func write(_ text: String) throws(SystemError)
     /// Writes a diagnostic, such as an error.
     func writeError(_ text: String)
     /// Writes transient output: progress and escape sequences.
@@ -87,7 +88,7 @@ public struct Invocation: Sendable {
 
 /// Standard output and standard error of the process.
 private struct StandardStreams: OutputSink {
-    func write(_ text: String) throws(StandardOutput.Closed) { try StandardOutput.write(text) }
+    func write(_ text: String) throws(SystemError) { try StandardOutput.write(text) }
 
     func writeError(_ text: String) {
         // A failure to write to standard error cannot be reported anywhere.

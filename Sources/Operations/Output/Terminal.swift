@@ -70,16 +70,6 @@ public struct Terminal: Hashable, Sendable {
 
 /// Blocking writes to standard output or another descriptor.
 public enum StandardOutput {
-    public struct Closed: Error, Hashable, Sendable, CustomStringConvertible {
-        public var number: Int32
-
-        /// The reader has exited, which needs no error message.
-        public var isBrokenPipe: Bool { number == EPIPE }
-        public var description: String {
-            "cannot write the result to standard output: \(errorText(number))"
-        }
-    }
-
     /// The size of an interruptible write. A terminal that is ready accepts this much without blocking.
     private static let chunk = 512
     private static let sliceMS: Int32 = 50
@@ -87,18 +77,19 @@ public enum StandardOutput {
     /// Writes all of `text`. If `shouldContinue` returns false first, the write fails like a broken pipe.
     public static func write(
         _ text: String, to descriptor: Int32 = STDOUT_FILENO, while shouldContinue: (() -> Bool)? = nil
-    ) throws(Closed) {
+    ) throws(SystemError) {
         try write(Array(text.utf8), to: descriptor, while: shouldContinue)
     }
 
-    static func write(_ bytes: [UInt8], to descriptor: Int32, while shouldContinue: (() -> Bool)? = nil) throws(Closed)
+    static func write(_ bytes: [UInt8], to descriptor: Int32, while shouldContinue: (() -> Bool)? = nil)
+        throws(SystemError)
     {
         var rest = bytes[...]
         var writable = pollfd(fd: descriptor, events: Int16(POLLOUT), revents: 0)
         while !rest.isEmpty {
             if let shouldContinue {
                 while shouldContinue(), poll(&writable, 1, sliceMS) == 0 {}
-                guard shouldContinue() else { throw Closed(number: EPIPE) }
+                guard shouldContinue() else { throw SystemError(number: EPIPE) }
             }
             let part = shouldContinue == nil ? rest : rest.prefix(chunk)
             let (count, number) = part.withUnsafeBytes { (Glibc.write(descriptor, $0.baseAddress, $0.count), errno) }
@@ -107,7 +98,7 @@ public enum StandardOutput {
             } else if number == EAGAIN {
                 _ = poll(&writable, 1, -1)
             } else if number != EINTR {
-                throw Closed(number: number)
+                throw SystemError(number: number)
             }
         }
     }
