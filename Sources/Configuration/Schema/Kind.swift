@@ -137,9 +137,10 @@ extension Kind<LoggingLevel> {
 // MARK: - Texts
 
 /// Why a value is invalid, and what to write instead.
-public struct Malformed: Error, Hashable, Sendable {
+public struct Malformed: Error, Hashable, Sendable, CustomStringConvertible {
     public var message: String
     public var suggestion: String
+    public var description: String { "\(message); \(suggestion)" }
 
     init(_ message: String, _ suggestion: String) { (self.message, self.suggestion) = (message, suggestion) }
 }

@@ -92,7 +92,7 @@ public struct TargetChoice: Hashable, Sendable {
         do {
             return try ServiceURL(parsing: text)
         } catch {
-            throw Self.usage("\(origin): \(error.message); \(error.suggestion)")
+            throw Self.usage("\(origin): \(error)")
         }
     }
 }

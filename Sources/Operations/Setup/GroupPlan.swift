@@ -85,7 +85,7 @@ public struct GroupPlan: Hashable, Sendable {
         do throws(Malformed) {
             return try HostPort(parsing: full)
         } catch {
-            throw .usage("\(error.message); \(error.suggestion)")
+            throw .usage("\(error)")
         }
     }
 
