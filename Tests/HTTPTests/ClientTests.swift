@@ -90,8 +90,14 @@ import Vocabulary
 
     /// A listener whose queue is full does not answer connections: the deadline covers that too.
     @Test func aConnectionThatHangsEndsAtTheDeadline() async throws {
-        // An address of a documentation network: nobody answers, or the network refuses at once.
-        let url = ServiceURL(endpoint: HostPort(host: "192.0.2.1", port: 9), path: "/")
+        let group = MultiThreadedEventLoopGroup.singleton
+        let listener = try await ServerBootstrap(group: group).serverChannelOption(.backlog, value: 0)
+            .serverChannelOption(.autoRead, value: false).bind(host: "127.0.0.1", port: 0).get()
+        defer { listener.close(promise: nil) }
+        let port = try #require(listener.localAddress?.port)
+        let queued = try await ClientBootstrap(group: group).connect(host: "127.0.0.1", port: port).get()
+        defer { queued.close(promise: nil) }
+        let url = ServiceURL(endpoint: HostPort(host: "127.0.0.1", port: port), path: "/")
         let (error, took) = await failure(HTTPCall(.GET, url, timeout: .milliseconds(1000)))
         #expect(error?.conclusion == .nothingWasSent)
         #expect(took < .seconds(10))
