@@ -6,8 +6,7 @@ extension StatusDocument {
         /// Its HTTP address.
         public var http: String
         public var reachable: Bool
-        /// `well`, `unreachable`, `wrong_chain`, `unsupported`, `behind` or `diverged`.
-        public var condition: String
+        public var condition: NodeosCondition
         /// `unknown`, `pausing`, `paused` or `resumed`: nodeos's production state, as far as it is known.
         public var production: String
         /// This member and the following ones are null until nodeos has answered.
@@ -29,7 +28,7 @@ extension StatusDocument {
         /// Null unless `nodeos.finalizer` is configured.
         @Nullable public var finalizerActivation: FinalizerActivation?
 
-        public init(http: String, reachable: Bool, condition: String = "well", production: String = "unknown") {
+        public init(http: String, reachable: Bool, condition: NodeosCondition = .well, production: String = "unknown") {
             self.http = http
             self.reachable = reachable
             self.condition = condition
@@ -151,4 +150,16 @@ extension StatusDocument {
             public init(address: String) { self.address = address }
         }
     }
+}
+
+public struct NodeosCondition: Word {
+    public let rawValue: String
+    public init(rawValue: String) { self.rawValue = rawValue }
+
+    public static let well: Self = "well"
+    public static let unreachable: Self = "unreachable"
+    public static let wrongChain: Self = "wrong_chain"
+    public static let unsupported: Self = "unsupported"
+    public static let behind: Self = "behind"
+    public static let diverged: Self = "diverged"
 }

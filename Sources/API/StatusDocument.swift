@@ -324,10 +324,10 @@ extension StatusDocument {
     private var nodeosText: String {
         guard let nodeos else { return "" }
         switch nodeos.condition {
-        case "unreachable": return "down"
-        case "behind": return "behind \(nodeos.distance.map(String.init) ?? "?")"
-        case "well": return nodeos.production == "resumed" ? "produces" : printable(nodeos.production, limit: 16)
-        default: return printable(nodeos.condition, limit: 16)
+        case .unreachable: return "down"
+        case .behind: return "behind \(nodeos.distance.map(String.init) ?? "?")"
+        case .well: return nodeos.production == "resumed" ? "produces" : printable(nodeos.production, limit: 16)
+        default: return printable(nodeos.condition.rawValue, limit: 16)
         }
     }
 }

@@ -17,7 +17,7 @@ struct NodeosScenario {
     }
 
     mutating func answer(
-        _ peer: Int, leads: Bool = false, condition: String = "well", nodeosHead: UInt32? = nil,
+        _ peer: Int, leads: Bool = false, condition: NodeosCondition = "well", nodeosHead: UInt32? = nil,
         reason: CanProduceReason? = .notLeader, at time: Duration
     ) {
         var nodeos = StatusDocument.Nodeos(http: "", reachable: condition != "unreachable", condition: condition)
@@ -189,7 +189,8 @@ struct NodeosScreenTests {
             for condition in ["well", "unreachable", "wrong_chain", "behind", "diverged"] {
                 for reason in CanProduceReason.known {
                     scenario.answer(1, leads: true, at: .milliseconds(13_300))
-                    scenario.answer(3, condition: condition, reason: reason, at: .milliseconds(13_300))
+                    scenario.answer(
+                        3, condition: NodeosCondition(rawValue: condition), reason: reason, at: .milliseconds(13_300))
                     let lines = scenario.state.screen(at: .milliseconds(13_300)).lines(next: "x")
                     #expect(lines.count <= 23)
                     for line in lines { #expect(line.description.count <= 79, "\(line)") }

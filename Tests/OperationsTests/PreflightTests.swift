@@ -90,7 +90,7 @@ struct Flaw: Sendable, CustomTestStringConvertible {
 }
 
 private func nodeos(
-    _ head: UInt32, chain: String = "aca376", condition: String = "well", key: String? = "EOS6key"
+    _ head: UInt32, chain: String = "aca376", condition: NodeosCondition = "well", key: String? = "EOS6key"
 ) -> StatusDocument.Nodeos {
     var nodeos = StatusDocument.Nodeos(http: "http://127.0.0.1:8888", reachable: true, condition: condition)
     nodeos.head = BlockReference(blockNum: head, blockID: "00")

@@ -85,7 +85,7 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
 
     // MARK: - The chain
 
-    private func nodeos(_ head: UInt32, _ id: String, condition: String = "well") -> StatusDocument.Nodeos {
+    private func nodeos(_ head: UInt32, _ id: String, condition: NodeosCondition = "well") -> StatusDocument.Nodeos {
         var nodeos = StatusDocument.Nodeos(http: "", reachable: true, condition: condition)
         nodeos.head = BlockReference(blockNum: head, blockID: id)
         return nodeos

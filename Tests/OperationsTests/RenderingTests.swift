@@ -134,7 +134,7 @@ private enum Scene: String, CaseIterable {
             }
             return regions.view
         case .nodeos:
-            func beside(_ condition: String, _ problem: String?) -> StatusDocument.Nodeos {
+            func beside(_ condition: NodeosCondition, _ problem: String?) -> StatusDocument.Nodeos {
                 var nodeos = StatusDocument.Nodeos(
                     http: "http://127.0.0.1:8888", reachable: condition != "unreachable", condition: condition)
                 nodeos.problem = problem

@@ -191,10 +191,10 @@ struct DemoScreen: Sendable {
 
     private func activity(of nodeos: StatusDocument.Nodeos, _ peer: DemoState.Peer) -> (String, TextStyle) {
         switch (nodeos.condition, nodeos.production) {
-        case ("unreachable", _) where peer.isCatchingUp: ("starting", .faint)
-        case ("well", "resumed"): ("producing", .good)
-        case ("well", let production): (production, .faint)
-        case (let condition, _): (condition.replacing("_", with: " "), .bad)
+        case (.unreachable, _) where peer.isCatchingUp: ("starting", .faint)
+        case (.well, "resumed"): ("producing", .good)
+        case (.well, let production): (production, .faint)
+        case (let condition, _): (condition.rawValue.replacing("_", with: " "), .bad)
         }
     }
 

@@ -281,7 +281,7 @@ struct DemoState: Sendable {
         heads[region] = [heads[region], own].compactMap { $0 }.max()
         guard peers[peer]?.isCatchingUp == true, status.hasLeader, isNearHead(own, region) else { return }
         if case .runs(_, let nodeosSince)? = peers[peer]?.nodeos {
-            guard let nodeos = status.nodeos, nodeos.condition == "well", isNearHead(nodeos.head?.blockNum, region)
+            guard let nodeos = status.nodeos, nodeos.condition == .well, isNearHead(nodeos.head?.blockNum, region)
             else { return }
             since = max(since, nodeosSince)
         } else if hasNodeos {

@@ -7,14 +7,14 @@ import Gate
 
 extension NodeosStatus.Condition {
     /// The name in the status document.
-    fileprivate var name: String {
+    fileprivate var name: NodeosCondition {
         switch self {
-        case .unreachable: "unreachable"
-        case .wrongChain: "wrong_chain"
-        case .unsupported: "unsupported"
-        case .behind: "behind"
-        case .diverged: "diverged"
-        case .well: "well"
+        case .unreachable: .unreachable
+        case .wrongChain: .wrongChain
+        case .unsupported: .unsupported
+        case .behind: .behind
+        case .diverged: .diverged
+        case .well: .well
         }
     }
 }
@@ -70,7 +70,7 @@ extension NodeosAttachment {
                 + "other; give each nodeos a key of its own"
         }
         if isOrphaned, let superseder = node.replica.state.region.superseded?.by {
-            document.condition = "diverged"
+            document.condition = .diverged
             document.problem =
                 "\(superseder.name) went on without what is irreversible here, and nodeos never undoes that: stop it, remove "
                 + "its data, and start it from a snapshot of the chain or from the genesis"

@@ -19,8 +19,8 @@ extension RegionView {
         guard let status = peer.status else { return "it gives no status" }
         if maintenance.contains(where: { $0.peer == peer.id }) { return "it is in maintenance" }
         if let lag = peer.lag, lag > ClusterView.maxLag { return "it is \(lag) entries behind" }
-        if let nodeos = status.nodeos, nodeos.condition != "well" {
-            return "its nodeos is \(printable(nodeos.condition))"
+        if let nodeos = status.nodeos, nodeos.condition != .well {
+            return "its nodeos is \(printable(nodeos.condition.rawValue))"
         }
         return nil
     }

@@ -108,7 +108,7 @@ extension Chain {
             self = .none
             return
         }
-        let heads = chains.filter { $0.reachable && $0.condition != "wrong_chain" && $0.condition != "diverged" }
+        let heads = chains.filter { $0.reachable && $0.condition != .wrongChain && $0.condition != .diverged }
             .compactMap(\.head)
         guard heads.count >= needed, needed > 0 else {
             self = .unknown
