@@ -119,8 +119,9 @@ extension Replica {
     private func editors(to isActive: Bool) -> [PeerID] {
         var edits = flags.reported.compactMapValues { $0 }
         edits[raft.id] = raft.isVoter ? flagReport : flags.record.edit
+        lazy var everyEditCounts = !isActive && state.isActiveByEditedFiles
         return edits.filter { _, edit in
-            edit.isActive == isActive && (edit.epoch >= state.region.epoch || !isActive && state.isActiveByEditedFiles)
+            edit.isActive == isActive && (edit.epoch >= state.region.epoch || everyEditCounts)
         }.keys.sorted()
     }
 
