@@ -10,9 +10,17 @@ import Testing
         let page = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
             .deletingLastPathComponent().appending(path: "Documentation/reference.md")
         let text = try String(contentsOf: page, encoding: .utf8)
-        let table = try #require(text.firstMatch(of: /(?s)<!-- metrics -->.*?<!-- end -->/)).output
-        let documented = table.matches(of: /prodha_\w+/).map { String($0.output) }
-        #expect(documented.sorted() == Node.metrics.map(\.name).sorted())
+        let documented = try #require(text.firstMatch(of: /(?s)<!-- metrics -->\n(.*?)<!-- end -->/)).1
+        let subjects = ["region", "raft", "store", "http", "nodeos", "p2p", "transaction", "queue"]
+        let names = Dictionary(grouping: Node.metrics.map(\.name)) { name in
+            subjects.first { name.hasPrefix("prodha_" + $0) } ?? "general"
+        }
+        let list = (["general"] + subjects).map { "- \($0): `\(names[$0, default: []].joined(separator: "`, `"))`\n" }
+        if ProcessInfo.processInfo.environment["PRODHA_UPDATE_SNAPSHOTS"] == "1" {
+            return try text.replacing(documented, with: list.joined()).write(
+                to: page, atomically: true, encoding: .utf8)
+        }
+        #expect(documented == list.joined(), "PRODHA_UPDATE_SNAPSHOTS=1 writes the list anew")
     }
 
     @Test func bucketsAreCumulative() {

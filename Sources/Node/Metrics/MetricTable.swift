@@ -3,7 +3,7 @@
 import ProducerHA
 
 extension Node {
-    /// Every metric that a peer serves. A test compares this table with Documentation/reference.md. As is usual for
+    /// Every metric that a peer serves. The list in Documentation/reference.md is generated from it. As is usual for
     /// Prometheus, a name that ends with `_total` makes a counter.
     static var metrics: [Metric<Node>] {
         var all: [Metric<Node>] = [
