@@ -2,6 +2,8 @@
 
 import HTTP
 import NIOCore
+import ProducerHA
+import Raft
 
 /// Proxies nodeos's read-only API, so that a wallet or client library needs one address for reads and transactions.
 ///
@@ -16,6 +18,12 @@ enum ChainReads {
     static let most = 32
     static let timeout = TimeAmount.seconds(10)
 
+    /// The followers whose nodeos is known to be healthy, or else all that have one.
+    static func servers(among followers: [PeerID], _ members: GroupMembers, healthy: Set<PeerID>) -> [PeerID] {
+        let best = followers.filter(healthy.contains)
+        return best.isEmpty ? followers.filter { !members.isWitness($0) } : best
+    }
+
     static func isRead(_ path: String) -> Bool {
         guard path.hasPrefix(prefix) else { return false }
         let call = path.dropFirst(prefix.count)
@@ -24,14 +32,17 @@ enum ChainReads {
 }
 
 extension Forwarding {
-    /// A follower asks its own nodeos. The leader forwards the request to a follower.
+    /// A follower asks its own nodeos. The leader and a witness forward the request to such a follower.
     func readChain(_ request: Request) -> EventLoopFuture<Response> {
-        guard let attachment = node.attachment else { return noNodeos("this peer has none") }
-        guard node.isLeader else { return readChain(request, at: attachment) }
+        if let attachment = node.attachment, !node.isLeader { return readChain(request, at: attachment) }
+        let members = node.replica.groupMembers
+        guard node.attachment != nil || members.isWitness(node.id) else { return noNodeos("this peer has none") }
         // A request is forwarded only once.
-        guard request.voucher == nil else { return noNodeos("leadership has just changed") }
-        guard let follower = node.others.filter(node.isLinked).randomElement() else {
-            return noNodeos("no other peer is linked, and the nodeos that produces is not asked")
+        guard request.voucher == nil else { return noNodeos("this peer leads, or is a witness") }
+        let followers = node.others.filter { node.isLinked(to: $0) && $0 != node.replica.raft.leader }
+        let servers = ChainReads.servers(among: followers, members, healthy: node.replica.peersWithHealthyNodeos)
+        guard let follower = servers.randomElement() else {
+            return noNodeos("no follower with a nodeos is linked, and the nodeos that produces is not asked")
         }
         return forward(request, to: follower)
     }
