@@ -79,8 +79,9 @@ extension MembersDocument {
                 id: peer.id, address: peer.address, api: peer.api ?? "", site: peer.site,
                 witness: peer.witness ?? false, voter: peer.joining != true)
         }
+        // A peer that was removed has no address in its group.
         self.init(
             index: status.raft.membersIndex ?? 0, quorumSize: status.raft.quorumSize, leaderID: status.raft.leaderID,
-            members: ([itself] + others).sorted { $0.id < $1.id })
+            members: (itself.address.isEmpty ? others : [itself] + others).sorted { $0.id < $1.id })
     }
 }

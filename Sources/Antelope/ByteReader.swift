@@ -119,7 +119,6 @@ public struct MalformedBlock: Error, Hashable, Sendable, CustomStringConvertible
         case noNumberLeft
         /// The block is longer than `ChainLimits.blockSize`.
         case tooLong(Int)
-        case wrongRoot
     }
 
     /// What was being read, for example "producer signature".
@@ -142,7 +141,6 @@ public struct MalformedBlock: Error, Hashable, Sendable, CustomStringConvertible
             case .outOfRange(let value, let limit): "the value \(value) is above \(limit), the most that it can be here"
             case .moreThan32Bits: "the number has more than 32 bits"
             case .notShortest: "the number is not written in its shortest form"
-            case .wrongRoot: "the transactions are not those of the header's transaction_mroot"
             case .emptyText: "the text is empty"
             case .noNumberLeft: "the block before it has the largest number there is"
             case .tooLong(let count): "the block has \(count) bytes; \(ChainLimits.blockSize) are the most"

@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Vocabulary
+
 /// A complete packed `signed_block` (`block.hpp`): header, producer's signature, transaction receipts, extensions.
 ///
 /// If it parses, the bytes are the only form of this block. That does not mean that the signature is valid, or that the
@@ -35,10 +37,12 @@ public struct SignedBlock: Hashable, Sendable {
         try reader.end("end of the block")
     }
 
-    /// Reads a block, and checks that its transactions belong to its header.
-    public init(checking bytes: [UInt8]) throws(MalformedBlock) {
+    /// Reads a block, and checks that its transactions belong to its header, which alone the id covers.
+    public init(checking bytes: [UInt8]) throws {
         try self.init(parsing: bytes)
-        if transactionRoot != header.transactionRoot { throw .init(reading: "block", offset: 0, problem: .wrongRoot) }
+        guard transactionRoot == header.transactionRoot else {
+            throw PlainError("the transactions are not those of the header's transaction_mroot")
+        }
     }
 
     /// The root computed from the receipts. In a valid block it equals `header.transactionRoot` (`controller.cpp`,

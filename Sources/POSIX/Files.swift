@@ -7,7 +7,7 @@ public struct GrowingFile: Sendable {
     /// Longer lines are cut.
     private let maxLineBytes: Int
     /// The most bytes that one call reads.
-    private static let maxBytes = 256 << 10
+    private static let maxBytes = 4 << 20
 
     private let path: String
     private var offset: off_t
@@ -26,7 +26,7 @@ public struct GrowingFile: Sendable {
         let file = open(path, O_RDONLY | O_CLOEXEC)
         guard file >= 0 else { return [] }
         defer { close(file) }
-        var buffer = [UInt8](repeating: 0, count: Self.maxBytes)
+        var buffer = [UInt8](repeating: 0, count: max(0, min(lseek(file, 0, SEEK_END) - offset, Self.maxBytes)))
         let count = max(0, pread(file, &buffer, buffer.count, offset))
         offset += off_t(count)
         let parts = (rest + buffer.prefix(count)).split(separator: 10, omittingEmptySubsequences: false)

@@ -48,6 +48,6 @@ struct BenchCommand: ParsableCommand {
             throw ExitCode(CommandError("\(error)", name: "bench_failed", exitCode: 1).report(isJSON: output == .json))
         }
         guard let text else { throw ExitCode(130) }
-        try invocation.sink.write(text)
+        try invocation.print(text, isJSON: output == .json)
     }
 }

@@ -130,6 +130,13 @@ private let id1034 = String(repeating: "0", count: 5) + "40a" + String(repeating
         #expect(try StatusDocument(json: asked.json()) == asked)
     }
 
+    @Test func aRemovedPeerDoesNotListItself() {
+        var status = status
+        #expect(MembersDocument(status).members.map(\.id).contains(status.peer.id))
+        status.peer.address = ""
+        #expect(MembersDocument(status).members.map(\.id) == status.peers.map(\.id).sorted())
+    }
+
     @Test func transactionsAreSpelledAsTheReferenceSays() throws {
         var status = status
         var transactions = StatusDocument.Transactions()

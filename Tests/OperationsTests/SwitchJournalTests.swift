@@ -14,6 +14,8 @@ import Testing
         let reader = try SwitchJournal.Reader(path)
         writer.progress("begin")
         #expect(reader.isAlive && reader.next() == [.init(says: "begin")])
+        for _ in 0..<300 { writer.progress(String(repeating: "x", count: 2000)) }
+        #expect(reader.next().count == 300)
         let second = #expect(throws: CommandError.self) { _ = try SwitchJournal.Writer(path) }
         #expect(second?.exitCode == 74)
         let outcome = FailoverOutcome(.rolledBack, "rolled back")

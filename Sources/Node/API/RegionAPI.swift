@@ -200,7 +200,7 @@ extension NodeAPI {
             throw Rejection.malformed("base is not a block in hex of at most \(Self.maxBlockBytes) bytes")
         }
         do { return (bytes, try SignedBlock(checking: bytes).header) } catch {
-            throw rejection(.malformedBlock, "base is \(error)")
+            throw rejection(.malformedBlock, "base: \(error)")
         }
     }
 
