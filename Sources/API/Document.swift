@@ -10,7 +10,8 @@
 import FoundationEssentials
 @_exported import Vocabulary
 
-/// A JSON object that the HTTP API sends or receives. The property `uptimeMS` becomes the member `uptime_ms`.
+/// A JSON object that the HTTP API sends or receives. The property `uptimeMS` becomes the member `uptime_ms`. A new
+/// property must be optional, because older peers do not send it and decoding ignores default values.
 public protocol Document: Codable, Hashable, Sendable {}
 
 /// A value inside a document.

@@ -4,7 +4,7 @@
 public struct ErrorKind: Hashable, Sendable {
     public let name: String
     public let status: Int
-    /// One sentence: what happened, what is known now, what to do.
+    /// What happened and, unless it is obvious, what to do.
     public let what: String
 
     public init(name: String, status: Int, what: String) {

@@ -29,5 +29,4 @@ extension [UInt8] {
         }
         append(UInt8(truncatingIfNeeded: rest))
     }
-
 }

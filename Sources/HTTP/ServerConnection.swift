@@ -13,8 +13,8 @@ private struct SocketCredentials {
 /// A client's connection behind the parser: assembles each request, passes it to the server's handler, writes the
 /// response and enforces the time limits.
 ///
-/// NIO's pipelining handler precedes it, so requests come one at a time. It buffers one read; the rest stays in the
-/// socket.
+/// NIO's pipelining handler precedes it, so requests come one at a time. That handler buffers one read; the rest stays
+/// in the socket.
 final class ServerConnection: ChannelInboundHandler {
     typealias InboundIn = HTTPServerRequestPart
     typealias OutboundOut = HTTPServerResponsePart

@@ -1,6 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import Antelope
 import Crypto
 
 /// A public key, a point of its curve (`fc/crypto/public_key.hpp`).

@@ -107,6 +107,7 @@ public struct OrderedQueue: Sendable {
     public let limit: Int
     /// The number of such messages.
     private var earlyAcknowledgements = 0
+    /// Only the counters are set. The node adds the other members for the status.
     public private(set) var counters: StatusDocument.Queue
     public private(set) var isOver = false
     private var items: Deque<Item> = []

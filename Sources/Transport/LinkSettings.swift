@@ -101,7 +101,7 @@ public struct LinkLimits: Sendable {
     /// After this time without a link, the log warns about it.
     public var patience: Duration = .seconds(5)
     /// The same warning about the same peer is logged once in this time.
-    public var complaintInterval: Duration = .seconds(60)
+    public var warningInterval: Duration = .seconds(60)
 
     public init() {}
 }

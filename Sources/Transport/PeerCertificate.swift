@@ -101,8 +101,8 @@ public struct OwnCertificate: Hashable, Sendable {
     /// Seconds since 1970.
     public var expiresAt: Int64
     /// Whether `extendedKeyUsage` permits its use as a server's and as a client's certificate.
-    public var servesServers = true
-    public var servesClients = true
+    public var isForServers = true
+    public var isForClients = true
 }
 
 extension OwnCertificate {
@@ -110,11 +110,11 @@ extension OwnCertificate {
         subject = CertificateNames(certificate).description
         expiresAt = Int64(certificate.notValidAfter)
         let fields = CertificateFields(certificate)
-        servesServers = fields?.allows(.serverAuthentication) ?? true
-        servesClients = fields?.allows(.clientAuthentication) ?? true
+        isForServers = fields?.allows(.serverAuthentication) ?? true
+        isForClients = fields?.allows(.clientAuthentication) ?? true
     }
 
-    /// Reads the PEM files of a server. Returns its own certificate, and settings that trust only `authority`.
+    /// Reads a server's PEM files into its certificate and settings. `authority` replaces the system's authorities.
     public static func load(_ file: String, key: String, authority: String?) throws -> (Self, TLSConfiguration) {
         let chain = try certificates(in: file)
         var tls = TLSConfiguration.makeServerConfiguration(

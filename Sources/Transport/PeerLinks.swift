@@ -35,7 +35,7 @@ public final class PeerLinks {
     /// Nil after `stop`.
     private(set) weak var owner: (any PeerLinksOwner)?
     let logger: Logger
-    private var complaints: WarningLimiter
+    private var warnings: WarningLimiter
     private(set) var remotes: [PeerID: RemotePeer] = [:]
     private var started: EventLoopFuture<Void>?
     private var stopped: EventLoopFuture<Void>?
@@ -65,7 +65,7 @@ public final class PeerLinks {
         self.owner = owner
         self.logger = logger
         self.wallClock = wallClock
-        complaints = WarningLimiter(interval: limits.complaintInterval)
+        warnings = WarningLimiter(interval: limits.warningInterval)
         for (id, address) in settings.peers where id != settings.id { add(id, address) }
     }
 
@@ -282,7 +282,7 @@ public final class PeerLinks {
 
     /// Logs a message, unless one of the same kind was logged recently.
     func logThrottled(_ level: Logger.Level, kind: String, _ text: @autoclosure () -> String) {
-        guard let suppressed = complaints.pass(kind, at: .now) else { return }
+        guard let suppressed = warnings.pass(kind, at: .now) else { return }
         let suffix = suppressed == 0 ? "" : " (and \(suppressed) times more since this was last logged)"
         logger.log(level: level, "\(text())\(suffix)")
     }

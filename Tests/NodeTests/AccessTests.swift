@@ -171,7 +171,7 @@ import Testing
         let again = wrong.begin()
         #expect(again)
         let start = ContinuousClock.now
-        let told = [0, 1, 59, 60, 61, 120].map { wrong.complaint(at: start + .seconds($0)) }
+        let told = [0, 1, 59, 60, 61, 120].map { wrong.countToReport(at: start + .seconds($0)) }
         #expect(told == [1, nil, nil, 3, nil, 2])
     }
 

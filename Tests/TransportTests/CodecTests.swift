@@ -1,6 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import Configuration
 import NIOCore
 import Raft
 import Testing
@@ -282,17 +281,17 @@ private func decodeAll(_ bytes: ByteBuffer, limit: Int = 24 << 20) throws(FrameE
         }
     }
 
-    @Test func complaintsPassOnceInAnIntervalAndTellHowManyWereHeldBack() {
-        var complaints = WarningLimiter(interval: .seconds(60))
+    @Test func warningsPassOnceInAnIntervalAndTellHowManyWereHeldBack() {
+        var warnings = WarningLimiter(interval: .seconds(60))
         let start = ContinuousClock.now
-        #expect(complaints.pass("a", at: start) == 0)
-        #expect(complaints.pass("b", at: start) == 0)
-        #expect(complaints.pass("a", at: start + .seconds(59)) == nil)
-        #expect(complaints.pass("a", at: start + .seconds(59)) == nil)
-        #expect(complaints.pass("a", at: start + .seconds(60)) == 2)
-        #expect(complaints.pass("a", at: start + .seconds(61)) == nil)
+        #expect(warnings.pass("a", at: start) == 0)
+        #expect(warnings.pass("b", at: start) == 0)
+        #expect(warnings.pass("a", at: start + .seconds(59)) == nil)
+        #expect(warnings.pass("a", at: start + .seconds(59)) == nil)
+        #expect(warnings.pass("a", at: start + .seconds(60)) == 2)
+        #expect(warnings.pass("a", at: start + .seconds(61)) == nil)
         var passed = 0
-        for number in 0..<10_000 where complaints.pass("made up \(number)", at: start + .seconds(62)) != nil {
+        for number in 0..<10_000 where warnings.pass("made up \(number)", at: start + .seconds(62)) != nil {
             passed += 1
         }
         #expect(passed <= WarningLimiter.maxKinds + 1)

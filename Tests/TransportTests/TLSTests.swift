@@ -164,9 +164,9 @@ private func stop(_ peers: PeerHandle...) async throws { for peer in peers { try
 
     @Test func theUsesOfACertificateAreRead() throws {
         let limited = try #require(try NIOSSLCertificate.fromPEMBytes(Array(Certificates.manyAttributes.utf8)).first)
-        #expect(OwnCertificate(limited).servesServers && !OwnCertificate(limited).servesClients)
+        #expect(OwnCertificate(limited).isForServers && !OwnCertificate(limited).isForClients)
         let free = try #require(try NIOSSLCertificate.fromPEMBytes(Array(Certificates.bp01.utf8)).first)
-        #expect(OwnCertificate(free).servesServers && OwnCertificate(free).servesClients)
+        #expect(OwnCertificate(free).isForServers && OwnCertificate(free).isForClients)
         // No prefix of a certificate is one, and none is read beyond its end.
         let bytes = try free.toDERBytes()
         for length in 0..<bytes.count { #expect(CertificateFields(der: Array(bytes.prefix(length))) == nil) }

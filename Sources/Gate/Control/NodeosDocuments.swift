@@ -2,7 +2,6 @@
 
 import API
 import Antelope
-import HTTP
 
 /// nodeos's report about itself (`/v1/chain/get_info`), as far as it is needed.
 public struct NodeosInfo: Hashable, Sendable {

@@ -2,7 +2,6 @@
 
 import API
 import Antelope
-import Configuration
 import DequeModule
 import NIOCore
 

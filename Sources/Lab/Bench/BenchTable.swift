@@ -1,6 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
-import Operations
 
 /// The text forms of the results.
 extension BenchDocument {

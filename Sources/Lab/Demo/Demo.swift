@@ -10,7 +10,6 @@
 // that has links to the peers' gates only, and TransactionFlow sends transactions.
 import API
 import Antelope
-import Glibc
 import HTTP
 import NIOCore
 import NIOPosix

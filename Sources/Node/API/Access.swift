@@ -118,7 +118,7 @@ struct WrongTokens {
 
     private(set) var waiting = 0
     private(set) var count: UInt64 = 0
-    private var complaints = WarningLimiter(interval: .seconds(60))
+    private var warnings = WarningLimiter(interval: .seconds(60))
 
     /// Returns false if too many responses are delayed already.
     mutating func begin() -> Bool {
@@ -131,7 +131,7 @@ struct WrongTokens {
     mutating func end() { waiting -= 1 }
 
     /// Once a minute, returns the number of wrong tokens since the last warning.
-    mutating func complaint(at now: ContinuousClock.Instant) -> Int? { complaints.pass("", at: now).map { $0 + 1 } }
+    mutating func countToReport(at now: ContinuousClock.Instant) -> Int? { warnings.pass("", at: now).map { $0 + 1 } }
 }
 
 extension NodeAPI {
@@ -181,7 +181,7 @@ extension NodeAPI {
 
     private func refuseToken(_ request: Request) -> EventLoopFuture<Response> {
         let response = Response.error(.unauthorized, message: "the token is none of this peer's; nothing was done")
-        if let times = node.wrongTokens.complaint(at: .now) {
+        if let times = node.wrongTokens.countToReport(at: .now) {
             node.logger.warning(
                 "a call of the API with a wrong token, \(printable(request.path)) from \(request.originText)\(times > 1 ? "; \(times) in all lately" : "")"
             )

@@ -11,7 +11,7 @@ public enum TLSFilesCheck {
         do {
             let (own, tls) = try OwnCertificate.load(certificate, key: key, authority: root)
             _ = try NIOSSLContext(configuration: tls)
-            return limit(of: own, in: certificate, use)
+            return problem(with: own, in: certificate, use)
         } catch TransportError.tlsFiles(let reason) {
             return reason
         } catch {
@@ -20,12 +20,12 @@ public enum TLSFilesCheck {
     }
 
     /// Why other programs will reject the certificate.
-    private static func limit(of certificate: OwnCertificate, in file: String, _ use: TLSUse) -> String? {
+    private static func problem(with certificate: OwnCertificate, in file: String, _ use: TLSUse) -> String? {
         let remedy = "make one with extendedKeyUsage=serverAuth,clientAuth, or without extendedKeyUsage"
-        if use.contains(.dialling), !certificate.servesClients {
+        if use.contains(.dialling), !certificate.isForClients {
             return "\(file) is for servers only, and this peer also dials others, which refuse it: \(remedy)"
         }
-        if use.contains(.accepting), !certificate.servesServers {
+        if use.contains(.accepting), !certificate.isForServers {
             return "\(file) is for clients only, and others dial this peer, which refuse it: \(remedy)"
         }
         return nil

@@ -118,7 +118,7 @@ public final class ActRunner: Sendable {
 
     // MARK: - One attempt
 
-    /// Returns nil if another attempt is needed, as do the functions that it calls.
+    /// Returns nil if another attempt is needed.
     private func attempt(at view: ClusterView, _ regionName: String?, _ run: inout Run) -> ActOutcome? {
         guard let region = view.region(named: regionName) else {
             let error = view.unknown(regionName ?? "")
