@@ -127,7 +127,7 @@ let layers: [Target] = [
 let tests: [Target] = [
     .testTarget(name: "LayersTests"),
     .testTarget(name: "ConfigurationTests", dependencies: ["Configuration"]),
-    .testTarget(name: "AntelopeTests", dependencies: ["Antelope"], resources: [.copy("Fixtures")]),
+    .testTarget(name: "AntelopeTests", dependencies: ["Antelope", "Raft"], resources: [.copy("Fixtures")]),
     .target(name: "KeyRecovery", dependencies: ["Antelope", "CSecp256k1", "Keys"], path: "Tests/KeyRecovery"),
     .testTarget(
         name: "KeysTests", dependencies: ["Antelope", "KeyRecovery", "Keys", product("Crypto", "swift-crypto")]),
@@ -179,8 +179,8 @@ let tests: [Target] = [
             "Transactions", "Transport", "Vocabulary",
         ], path: "Fuzz/Targets", exclude: ["Main.swift"]),
     .testTarget(name: "FuzzTests", dependencies: ["FuzzTargets"]),
-    .testTarget(name: "APITests", dependencies: ["API", "Vocabulary"]),
-    .testTarget(name: "FailoverTests", dependencies: ["Failover", "Vocabulary"]),
+    .testTarget(name: "APITests", dependencies: ["API", "Raft", "Vocabulary"]),
+    .testTarget(name: "FailoverTests", dependencies: ["Failover", "Raft", "Vocabulary"]),
     .target(name: "Harness", dependencies: ["Antelope", "Lab", "Vocabulary"], path: "Tests/Harness"),
     .testTarget(name: "HarnessTests", dependencies: ["Harness"]),
     .target(
@@ -202,7 +202,7 @@ let tests: [Target] = [
     .testTarget(name: "PackagingTests", dependencies: ["Harness"]),
     .target(name: "CHeldThread", path: "Tests/CHeldThread"),
     .testTarget(
-        name: "AcceptanceTests", dependencies: ["Antelope", "CHeldThread", "Harness"], path: "Tests/Acceptance"),
+        name: "AcceptanceTests", dependencies: ["Antelope", "CHeldThread", "Harness", "Raft"], path: "Tests/Acceptance"),
     .testTarget(
         name: "NodeosTests",
         dependencies: ["Antelope", "BrokerHarness", "Harness", "Keys", product("Crypto", "swift-crypto")],

@@ -2,6 +2,8 @@
 import API
 import Testing
 
+import struct Raft.SplitMix64
+
 /// A private key that guards nothing, in both spellings.
 private let wif = "5KQwrPbwdL6PhXujxW37FSSQZ1JiwsST4cqQzDeyXtP79zkvFD3"
 private let pvt = "PVT_K1_2bfGi9rYsXQSXXTvJbDAPhHLQUojjaNLomdm3cEJ1XTzMqUt3V"
@@ -96,7 +98,7 @@ private let pem = """
 
     /// Secrets put anywhere into any text are gone, and what comes out is text.
     @Test(arguments: 0..<200) func noNeighbourHidesASecret(_ seed: UInt64) {
-        var random = Generator(state: seed)
+        var random = SplitMix64(seed: seed)
         let secrets = [
             "amqp://u:hunter2hunter2@h", wif, pvt, pem, "Bearer hunter2hunter2", " password=hunter2hunter2 ",
             "known-hunter2",
@@ -118,18 +120,5 @@ private let pem = """
             #expect(!clean.contains(secret), "seed \(seed): \(text) became \(clean)")
         }
         #expect(scrubber.scrubbed(clean) == clean, "seed \(seed): \(text)")
-    }
-}
-
-private struct Generator: RandomNumberGenerator {
-    var state: UInt64
-
-    mutating func next() -> UInt64 {
-        // SplitMix64
-        state &+= 0x9e37_79b9_7f4a_7c15
-        var z = state
-        z = (z ^ (z >> 30)) &* 0xbf58_476d_1ce4_e5b9
-        z = (z ^ (z >> 27)) &* 0x94d0_49bb_1331_11eb
-        return z ^ (z >> 31)
     }
 }

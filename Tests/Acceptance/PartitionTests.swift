@@ -3,6 +3,8 @@
 import Foundation
 import Testing
 
+import struct Raft.SplitMix64
+
 @testable import Harness
 
 extension Acceptance {
@@ -109,8 +111,9 @@ extension Acceptance {
         /// `PRODHA_SEED` repeats the disturbances of a run, though not what the peers make of them.
         @Test func linksThatFailAtRandomCostNoAcknowledgedBlock() async throws {
             let given = ProcessInfo.processInfo.environment["PRODHA_SEED"].flatMap(UInt64.init)
-            var random = SeededGenerator(seed: given ?? .random(in: 1...999_999))
-            print("links fail at random: PRODHA_SEED=\(random.seed)")
+            let seed: UInt64 = given ?? .random(in: 1...999_999)
+            var random = SplitMix64(seed: seed)
+            print("links fail at random: PRODHA_SEED=\(seed)")
             try await withNetwork { cluster, network in
                 try await cluster.start()
                 try await cluster.underWatch { _ in
@@ -129,7 +132,7 @@ extension Acceptance {
             }
         }
 
-        private func disturb(_ cluster: Cluster, _ network: Network, _ random: inout SeededGenerator) throws {
+        private func disturb(_ cluster: Cluster, _ network: Network, _ random: inout SplitMix64) throws {
             let ids = cluster.peers.map(\.id).shuffled(using: &random)
             switch Int.random(in: 0..<8, using: &random) {
             case 0, 1: network.cut(ids[0], ids[1], by: .drop)
@@ -143,24 +146,6 @@ extension Acceptance {
             default: try network.join()
             }
         }
-    }
-}
-
-/// SplitMix64.
-private struct SeededGenerator: RandomNumberGenerator {
-    let seed: UInt64
-    private var state: UInt64
-
-    init(seed: UInt64) {
-        (self.seed, state) = (seed, seed)
-    }
-
-    mutating func next() -> UInt64 {
-        state &+= 0x9e37_79b9_7f4a_7c15
-        var value = state
-        value = (value ^ (value >> 30)) &* 0xbf58_476d_1ce4_e5b9
-        value = (value ^ (value >> 27)) &* 0x94d0_49bb_1331_11eb
-        return value ^ (value >> 31)
     }
 }
 

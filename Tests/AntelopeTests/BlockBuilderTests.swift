@@ -3,13 +3,15 @@
 import Antelope
 import Testing
 
+import struct Raft.SplitMix64
+
 @Suite struct BlockBuilderTests {
     private func builder() throws -> BlockBuilder {
         try BlockBuilder(startingAt: 100, timestamp: BlockTimestamp(slot: 1000), producer: Name("prodha.bp1"))
     }
 
     @Test func builtBlocksParseAndLink() throws {
-        var generator = SeededGenerator(seed: 8)
+        var generator = SplitMix64(seed: 8)
         var builder = try builder()
         for number: UInt32 in 100..<160 {
             builder.transactions = (0..<Int.random(in: 0...9, using: &generator)).map { _ in

@@ -3,6 +3,8 @@
 import Antelope
 import Testing
 
+import struct Raft.SplitMix64
+
 /// Bytes from strangers: nothing but the one spelling of a block is accepted, and nothing traps.
 @Suite struct HostileBlockTests {
     @Test func everyTruncationIsRefused() throws {
@@ -51,7 +53,7 @@ import Testing
 
     @Test(arguments: [1, 2, 3, 4] as [UInt64])
     func randomBytesNeverTrap(seed: UInt64) {
-        var generator = SeededGenerator(seed: seed)
+        var generator = SplitMix64(seed: seed)
         for _ in 0..<3000 {
             let garbage = generator.bytes(Int.random(in: 0...400, using: &generator))
             #expect((try? SignedBlock(parsing: garbage)) == nil, "seed \(seed)")
@@ -62,7 +64,7 @@ import Testing
     /// Real blocks with bytes overwritten, taken out, put in and doubled get deeper into the parser than noise does.
     @Test(arguments: [1, 2, 3, 4] as [UInt64])
     func damagedBlocksNeverTrapNorPassForTheOriginal(seed: UInt64) throws {
-        var generator = SeededGenerator(seed: seed)
+        var generator = SplitMix64(seed: seed)
         for round in 0..<3000 {
             let recorded = try #require(Recording.shapes.randomElement(using: &generator))
             var bytes = recorded.packed

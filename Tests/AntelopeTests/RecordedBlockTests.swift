@@ -3,6 +3,8 @@
 import Antelope
 import Testing
 
+import struct Raft.SplitMix64
+
 /// Our reading of real blocks against what the node that made them says.
 @Suite struct RecordedBlockTests {
     @Test func theRecordingHoldsEveryShapeOfBlock() throws {
@@ -74,7 +76,7 @@ import Testing
     }
 
     @Test func theHeaderAloneIsTheHeaderOfTheBlockWhateverFollows() throws {
-        var generator = SeededGenerator(seed: 1)
+        var generator = SplitMix64(seed: 1)
         for recorded in Recording.shapes {
             let block = try SignedBlock(parsing: recorded.packed)
             let front = recorded.packed.prefix(block.header.packedSize)

@@ -4,6 +4,8 @@ import Antelope
 import Foundation
 import Testing
 
+import struct Raft.SplitMix64
+
 /// What a real nodeos made and said, see Fixtures/README.md.
 enum Recording {
     /// One line of `nodeos-blocks.tsv` and the block it is about.
@@ -62,27 +64,6 @@ enum Recording {
     }
 }
 
-/// SplitMix64: the same numbers for the same seed, everywhere.
-struct SeededGenerator: RandomNumberGenerator {
-    private var state: UInt64
-
-    init(seed: UInt64) {
-        state = seed
-    }
-
-    mutating func next() -> UInt64 {
-        state &+= 0x9e37_79b9_7f4a_7c15
-        var value = state
-        value = (value ^ value >> 30) &* 0xbf58_476d_1ce4_e5b9
-        value = (value ^ value >> 27) &* 0x94d0_49bb_1331_11eb
-        return value ^ value >> 31
-    }
-
-    mutating func bytes(_ count: Int) -> [UInt8] {
-        (0..<count).map { _ in UInt8.random(in: .min ... .max, using: &self) }
-    }
-}
-
 extension SignedBlock {
     /// The transactions' ids in the block's order. Nil for a zlib-compressed transaction, whose id depends on the
     /// uncompressed bytes, and for one that cannot be read.
@@ -97,5 +78,11 @@ extension SignedBlock {
                 }
             }
         }
+    }
+}
+
+extension SplitMix64 {
+    mutating func bytes(_ count: Int) -> [UInt8] {
+        (0..<count).map { _ in UInt8.random(in: .min ... .max, using: &self) }
     }
 }

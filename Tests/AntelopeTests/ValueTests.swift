@@ -3,6 +3,8 @@
 import Antelope
 import Testing
 
+import struct Raft.SplitMix64
+
 @Suite struct NameTests {
     @Test(
         arguments: [
@@ -15,7 +17,7 @@ import Testing
     }
 
     @Test func everyValueIsANameThatReadsBack() throws {
-        var generator = SeededGenerator(seed: 5)
+        var generator = SplitMix64(seed: 5)
         for _ in 0..<5000 {
             // Few bits, many bits, and dots at the end.
             let value = generator.next() & generator.next() << UInt64.random(in: 0..<64, using: &generator)
@@ -55,7 +57,7 @@ import Testing
 
 @Suite struct BlockIDTests {
     @Test func hexReadsBackAndNothingElseIsHex() throws {
-        var generator = SeededGenerator(seed: 6)
+        var generator = SplitMix64(seed: 6)
         for _ in 0..<500 {
             let bytes = generator.bytes(32)
             let checksum = try #require(Checksum256(bytes))
@@ -123,7 +125,7 @@ import Testing
     }
 
     @Test func textReadsBack() {
-        var generator = SeededGenerator(seed: 7)
+        var generator = SplitMix64(seed: 7)
         for _ in 0..<2000 {
             let timestamp = BlockTimestamp(slot: UInt32(truncatingIfNeeded: generator.next()))
             #expect(BlockTimestamp(timestamp.description) == timestamp)

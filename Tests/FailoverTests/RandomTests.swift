@@ -5,23 +5,10 @@ import Glibc
 import Testing
 import Vocabulary
 
+import struct Raft.SplitMix64
+
 /// How often the tests with chance run, times what they do at least: `PRODHA_ROUNDS`, 1 unless told.
 private let rounds = max(1, getenv("PRODHA_ROUNDS").flatMap { Int(String(cString: $0)) } ?? 1)
-
-/// Splitmix64: a seed gives the same run everywhere.
-struct Dice: RandomNumberGenerator {
-    var state: UInt64
-
-    mutating func next() -> UInt64 {
-        state &+= 0x9e37_79b9_7f4a_7c15
-        var word = state
-        word = (word ^ (word >> 30)) &* 0xbf58_476d_1ce4_e5b9
-        word = (word ^ (word >> 27)) &* 0x94d0_49bb_1331_11eb
-        return word ^ (word >> 31)
-    }
-
-    mutating func percent(_ chance: Int) -> Bool { Int.random(in: 0..<100, using: &self) < chance }
-}
 
 /// What goes wrong in a random run.
 struct Faults: OptionSet {
@@ -60,7 +47,7 @@ struct RandomRun {
     }
 
     var world = World()
-    private var dice: Dice
+    private var dice: SplitMix64
     private let faults: Faults
     private var commands: [Command] = []
     private var flights: [Flight] = []
@@ -70,7 +57,7 @@ struct RandomRun {
     private(set) var endings: Set<String> = []
 
     init(seed: UInt64, faults: Faults, rules: Rules = .all) {
-        dice = Dice(state: seed)
+        dice = SplitMix64(seed: seed)
         self.faults = faults
         world.rules = rules
         world.lagMS = Int64.random(in: 0...90, using: &dice)
@@ -260,4 +247,8 @@ struct RandomTests {
         }
         Issue.record("nothing broke")
     }
+}
+
+extension SplitMix64 {
+    mutating func percent(_ chance: Int) -> Bool { Int.random(in: 0..<100, using: &self) < chance }
 }

@@ -35,7 +35,7 @@ struct NodeosSimulation {
         case wake
     }
 
-    var numbers: SeededNumbers
+    var numbers: SplitMix64
     var now = Instant(nanoseconds: 0)
     var agenda: [(at: Instant, order: UInt64, what: Happening)] = []
     var order: UInt64 = 0
@@ -69,7 +69,7 @@ struct NodeosSimulation {
     var trace: [String] = []
 
     init(seed: UInt64, faultsUntil: Duration) {
-        numbers = SeededNumbers(seed: seed)
+        numbers = SplitMix64(seed: seed)
         let first = Block(id: BlockID(number: 1, digest: .zero), previous: .zero)
         (chain, committed) = ([first], [first])
         known[first.id] = first

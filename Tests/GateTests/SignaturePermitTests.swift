@@ -3,6 +3,8 @@
 import Antelope
 import Testing
 
+import struct Raft.SplitMix64
+
 @testable import Gate
 
 /// A nodeos as the permit knows it: one signing call at a time, a chain, and an own head that may never be committed.
@@ -27,7 +29,7 @@ private struct Bench {
         var isWaiting = false
     }
 
-    var random: Numbers
+    var random: SplitMix64
     var permit = SignaturePermit()
     var committed: [Block] = []
     var chain: [Block] = []
@@ -63,7 +65,7 @@ private struct Bench {
     }
 
     init(seed: UInt64) {
-        random = Numbers(state: seed)
+        random = SplitMix64(seed: seed)
         commitForeign()
         chain = committed
     }
@@ -253,18 +255,6 @@ private struct Bench {
         else { return }
         committed.append(block)
         permit.committed(signature)
-    }
-}
-
-private struct Numbers: RandomNumberGenerator {
-    var state: UInt64
-
-    mutating func next() -> UInt64 {
-        state &+= 0x9E37_79B9_7F4A_7C15
-        var z = state
-        z = (z ^ (z >> 30)) &* 0xBF58_476D_1CE4_E5B9
-        z = (z ^ (z >> 27)) &* 0x94D0_49BB_1331_11EB
-        return z ^ (z >> 31)
     }
 }
 

@@ -5,6 +5,8 @@ import Foundation
 import Testing
 import Vocabulary
 
+import struct Raft.SplitMix64
+
 @testable import Gate
 @testable import Keys
 
@@ -105,7 +107,7 @@ enum RecordedBlocks {
         let json = try #require(
             try RecordedBlocks.packed.map { try SignedBlock(parsing: $0).json() }
                 .max { $0.count < $1.count })
-        var generator = SeededNumbers(seed: 7)
+        var generator = SplitMix64(seed: 7)
         for _ in 0..<2000 {
             var changed = json
             for _ in 0..<Int.random(in: 1...3, using: &generator) {
@@ -116,20 +118,5 @@ enum RecordedBlocks {
                 #expect(try SignedBlock(json: block.json()).bytes == block.bytes)
             }
         }
-    }
-}
-
-/// SplitMix64: the same numbers for the same seed, everywhere.
-struct SeededNumbers: RandomNumberGenerator {
-    private var state: UInt64
-
-    init(seed: UInt64) { state = seed }
-
-    mutating func next() -> UInt64 {
-        state &+= 0x9e37_79b9_7f4a_7c15
-        var value = state
-        value = (value ^ value >> 30) &* 0xbf58_476d_1ce4_e5b9
-        value = (value ^ value >> 27) &* 0x94d0_49bb_1331_11eb
-        return value ^ value >> 31
     }
 }

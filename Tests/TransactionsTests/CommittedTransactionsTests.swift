@@ -82,7 +82,7 @@ import Testing
 /// Random events; what must hold whatever happens. A failure names its seed.
 @Suite struct RandomTrackerTests {
     @Test(arguments: 0..<200) func everyClientIsAnsweredOnceAndTruly(_ seed: UInt64) {
-        var random = SeededGenerator(seed: seed)
+        var random = SplitMix64(seed: seed)
         var bounds = TransactionTracker.Bounds()
         bounds.attempts = Int.random(in: 1...4, using: &random)
         bounds.waiting = Int.random(in: 2...12, using: &random)
@@ -196,20 +196,5 @@ import Testing
         #expect(waiting.isEmpty, "seed \(seed): \(waiting.keys.sorted()) were never answered")
         check(stage.commit(height + 1000, []))
         #expect(stage.tracker.waiting == 0 && stage.tracker.waitingBytes == 0, "seed \(seed)")
-    }
-}
-
-/// SplitMix64: the same numbers for the same seed, everywhere.
-private struct SeededGenerator: RandomNumberGenerator {
-    private var state: UInt64
-
-    init(seed: UInt64) { state = seed }
-
-    mutating func next() -> UInt64 {
-        state &+= 0x9e37_79b9_7f4a_7c15
-        var value = state
-        value = (value ^ value >> 30) &* 0xbf58_476d_1ce4_e5b9
-        value = (value ^ value >> 27) &* 0x94d0_49bb_1331_11eb
-        return value ^ value >> 31
     }
 }
