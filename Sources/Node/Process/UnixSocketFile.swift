@@ -26,7 +26,7 @@ extension UnixSocket {
         guard chmod(path, mode_t(mode)) == 0 else { throw failure("its mode cannot be set: \(errorText())") }
     }
 
-    private func failure(_ problem: String) -> some Error {
+    private func failure(_ problem: String) -> PlainError {
         PlainError("api.unix_socket \(path): \(problem)")
     }
 
