@@ -231,7 +231,9 @@ private func checkPublicKey(_ text: String) {
     do throws(InvalidKey) {
         let key = try PublicKey(text: text)
         check(text == key.text || text == key.description, "\(text) is written as \(key.text)")
-        check((try? PublicKey(key.curve, Array(key.packed.dropFirst()))) == key, "\(text) is packed as another")
+        check(
+            key.packed.first == key.curve.rawValue && (try? PublicKey(key.curve, Array(key.packed.dropFirst()))) == key,
+            "\(text) is packed as another")
     } catch {
         checkSentence(error.description)
     }

@@ -2,7 +2,6 @@
 
 import NIOCore
 import Raft
-import Vocabulary
 
 /// What is wrong with the bytes that a connection received.
 package enum FrameError: Error, Hashable, CustomStringConvertible {
@@ -106,10 +105,19 @@ struct BodyReader {
 }
 
 extension String {
-    var isPrintable: Bool { printable == self }
+    var isPrintable: Bool { unicodeScalars.allSatisfy(\.isPrintable) }
 
     /// The same text without characters that could forge or damage a log line.
-    var printable: String { Vocabulary.printable(self, limit: .max) }
+    var printable: String { String(UnicodeScalarView(unicodeScalars.map { $0.isPrintable ? $0 : "?" })) }
+}
+
+extension Unicode.Scalar {
+    fileprivate var isPrintable: Bool {
+        switch properties.generalCategory {
+        case .control, .format, .lineSeparator, .paragraphSeparator, .unassigned, .privateUse, .surrogate: false
+        default: true
+        }
+    }
 }
 
 extension ByteBuffer {

@@ -312,10 +312,10 @@ import Testing
             Issue.record("\(String(describing: unknown))")
             return
         }
-        #expect(facts.blocks?.from == 1000 && facts.blocks?.to == 1011)
+        #expect(facts.blocks == BlockRange(from: 1000, to: 1011, toTime: stage.reference(1011).slot.instant))
         #expect(facts.id == id(1) && facts.mayBeHandedIn && !facts.isShuttingDown)
         let found = stage.tracker.lookUp(id(1))
-        #expect(found.state == .unknownHere && found.notInBlocks?.from == 1000 && found.notInBlocks?.to == 1011)
+        #expect(found.state == .unknownHere && found.notInBlocks == facts.blocks)
     }
 
     @Test func aNodeosThatExecutedItDidNotHaveItBefore() {
@@ -358,6 +358,7 @@ import Testing
             #expect(stage.tracker.lookUp(id(2)) == TransactionDocument(transactionID: "\(id(2))", state: .unknownHere))
             // Missing blocks do not undo what was known.
             #expect(stage.tracker.lookUp(id(1)).state == (isOrphaned ? .unknownHere : .expired))
+            #expect((stage.tracker.lookUp(id(1)).notInBlocks == nil) == isOrphaned)
             stage.commit(1020, [])
             #expect(stage.tracker.index.first == stage.reference(1020))
         }
@@ -409,7 +410,7 @@ import Testing
         #expect(found.expiration == UTCInstant(seconds: farOff))
         #expect(stage.sends(stage.step(.leader(stage.leader(3)))) == [1])
         #expect(stage.commit(10, [1]) == [.ended(id(1), .committed, after: .seconds(1))])
-        #expect(stage.tracker.lookUp(id(1)).blockNum == 10)
+        #expect(stage.tracker.lookUp(id(1)).blockNum == 10 && stage.tracker.index[id(1)] == stage.place(10, 1))
     }
 
     @Test func aClientThatGoesAwayFreesItsPlaceAndTheTransactionGoesOn() {

@@ -281,6 +281,8 @@ private func decodeAll(_ bytes: ByteBuffer, limit: Int = 24 << 20) throws(FrameE
         }
     }
 
+    @Test func privateAndUnassignedCharactersAreMasked() { #expect("a\u{e000}\u{ffff}".printable == "a??") }
+
     @Test func warningsPassOnceInAnIntervalAndTellHowManyWereHeldBack() {
         var warnings = WarningLimiter(interval: .seconds(60))
         let start = ContinuousClock.now
