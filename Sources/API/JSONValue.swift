@@ -1,7 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import FoundationEssentials
-
 /// Any JSON.
 public enum JSONValue: Codable, Hashable, Sendable {
     case null
@@ -11,15 +9,6 @@ public enum JSONValue: Codable, Hashable, Sendable {
     case string(String)
     case array([JSONValue])
     case object([String: JSONValue])
-
-    /// The wire form of a document, or of a part of one.
-    public init(encoding part: some Encodable) {
-        do {
-            self = try JSONDecoder().decode(Self.self, from: JSONEncoder.ofDocuments().encode(part))
-        } catch {
-            preconditionFailure("\(type(of: part)) cannot be written as JSON: \(error)")
-        }
-    }
 
     public init(from decoder: any Decoder) throws {
         let container = try decoder.singleValueContainer()

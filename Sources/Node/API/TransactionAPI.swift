@@ -82,7 +82,9 @@ extension Response {
             "state": "unknown", "transaction_id": unknown.id.map { .string("\($0)") } ?? .null,
             "handed_in": .bool(unknown.mayBeHandedIn),
             "expiration": unknown.expiration.map { .string(UTCInstant(seconds: $0).description) } ?? .null,
-            "not_in_blocks": JSONValue(encoding: blocks),
+            "not_in_blocks": blocks.map {
+                ["from": .integer(Int64($0.from)), "to": .integer(Int64($0.to)), "to_time": .string("\($0.toTime)")]
+            } ?? .null,
         ]
         var text = unknown.isShuttingDown ? "this peer ends: " : ""
         text += "no committed block holds transaction \(unknown.id.map { "\($0)" } ?? "(id not known)") yet"

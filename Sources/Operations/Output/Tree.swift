@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
+import FoundationEssentials
 
 /// A JSON or YAML document whose members keep their order. `TreeValue.swift` shows how to build one.
 public indirect enum Tree: Hashable, Sendable {
@@ -30,7 +31,13 @@ public indirect enum Tree: Hashable, Sendable {
     }
 
     /// Converts an API document, or a part of one, to its wire form, with the members in alphabetical order.
-    init(encoding part: some Encodable) { self.init(JSONValue(encoding: part)) }
+    init(encoding part: some Encodable) {
+        do {
+            self.init(try JSONDecoder().decode(JSONValue.self, from: try JSONEncoder.ofDocuments().encode(part)))
+        } catch {
+            preconditionFailure("\(type(of: part)) cannot be written as JSON: \(error)")
+        }
+    }
 
     private init(_ value: JSONValue) {
         switch value {
