@@ -103,6 +103,32 @@ import Testing
         await node.stop()
     }
 
+    @Test func aNodeThatCatchesUpGetsNoNewBlocksUntilItHasTheirParent() async throws {
+        let node = try await FakeNode.start()
+        try await TestGate.run(node: node.port) { gate in
+            let (outside, local) = try await gate.link(node)
+            for index in 3...4 { try await gate.release(index) }
+            let requested = (0...4).flatMap { Frames.block($0) }
+            try await local.send(requested)
+            try await outside.receives(Frames.handshake(2) + requested)
+            try await gate.release(5)
+            try await outside.receives(Frames.handshake(2) + requested + Frames.block(5))
+        }
+        await node.stop()
+    }
+
+    @Test func aHeldBlockIsReleasedEvenIfItsParentTookAnotherLink() async throws {
+        let node = try await FakeNode.start()
+        try await TestGate.run(node: node.port, hold: true) { gate in
+            let (outside, local) = try await gate.link(node)
+            try await local.send(Frames.block(3) + Frames.time(1))
+            try await outside.receives(Frames.handshake(2) + Frames.time(1))
+            try await gate.release(3)
+            try await outside.receives(Frames.handshake(2) + Frames.time(1) + Frames.block(3))
+        }
+        await node.stop()
+    }
+
     @Test func aReleaseDuringTheHandshakesIsNotLost() async throws {
         let node = try await FakeNode.start()
         try await TestGate.run(node: node.port, hold: true) { gate in
@@ -132,13 +158,13 @@ import Testing
             gate.owner.state.withLockedValue {
                 $0.hold = { block in
                     guard block.number == 3 else { return false }
-                    try? bound.value.release(Frames.blocks[5])
+                    try? bound.value.release(Frames.blocks[1])
                     return true
                 }
             }
             try await local.send(Frames.time(1) + Frames.block(0) + Frames.block(1) + Frames.time(2))
             try await outside.receives(
-                Frames.handshake(2) + Frames.time(1) + Frames.block(0) + Frames.block(5) + Frames.time(2))
+                Frames.handshake(2) + Frames.time(1) + Frames.block(0) + Frames.block(1) + Frames.time(2))
         }
         await node.stop()
     }

@@ -222,19 +222,19 @@ public final class P2PGate {
 
     // MARK: - Blocks
 
-    /// Sends a committed block to every established link, unless the node there already has it. Must be called in the
-    /// chain's order. `block` is a packed signed_block.
+    /// Sends a committed block over every link that needs it. Must be called in the chain's order. `block` is a packed
+    /// signed_block.
     public func release(_ block: [UInt8]) throws(MalformedBlock) {
         eventLoop.preconditionInEventLoop()
-        let id = try BlockHeader(parsingPrefixOf: block).id
+        let header = try BlockHeader(parsingPrefixOf: block)
         counters.released += 1
-        defer { for link in links { link.settleVotes(id) } }
+        defer { for link in links { link.settleVotes(header.id) } }
         guard !links.isEmpty else { return }
         guard block.count <= ChainLimits.blockSize else {
             throw MalformedBlock(reading: "block", offset: 0, problem: .tooLong(block.count))
         }
         let frame = P2PSessionOpening.frame(.signedBlock, ByteBuffer(bytes: block))
-        for link in links { link.release(id, frame: frame) }
+        for link in links { link.release(header.id, parent: header.previous, frame: frame) }
     }
 
     func isFirstHeld(_ id: BlockID) -> Bool {

@@ -253,13 +253,14 @@ final class P2PLink {
 
     // MARK: - Releasing
 
-    /// Sends a released block to the other node, unless it has the block.
-    func release(_ id: BlockID, frame: ByteBuffer) {
-        guard phase != .ended else { return }
+    /// Sends a released block to the other node, unless it has the block or may lack its parent. A Spring that is
+    /// catching up takes any block for progress, and so would never repeat a request that failed.
+    func release(_ id: BlockID, parent: BlockID, frame: ByteBuffer) {
+        // Every node has the first block.
+        let fits = isUp && waiting.isEmpty && (parent.blockNumber == 1 || known.contains(parent))
+        // Otherwise nodeos sends the block when it is due, but never a second time.
+        guard phase != .ended, fits || swallowed.contains(id) else { return }
         guard isUp, waiting.isEmpty else {
-            // Before the handshakes, nodeos itself announces the block and is asked for it. But it does not announce
-            // what it has already sent.
-            guard swallowed.contains(id) else { return }
             guard waiting.count < limits.maxWaitingBlocks else {
                 return gate.end(self, reason: "\(waiting.count) blocks waited for its handshake", by: .outside)
             }
