@@ -6,6 +6,9 @@ import Testing
 /// A violated guarantee. Unlike other errors, it ends a wait at once.
 struct Violation: Error, CustomStringConvertible {
     let description: String
+
+    /// `Tests/run` does not retry a test that fails with this prefix.
+    init(description: String) { self.description = "broken promise: \(description)" }
 }
 
 /// Records every acknowledged block. A second block at the same height is a violation.
