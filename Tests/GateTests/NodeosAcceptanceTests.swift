@@ -173,11 +173,16 @@ struct NodeosAcceptanceTests {
             let others = try await b.makeBlocks(2)
             let first = try await Guarded(a)
             try await first.commit(common + others.prefix(1))
-            try await first.until("it says so") {
-                $0.condition == .diverged(own) && $0.production == .paused && $0.distance == 0
+            // Of two blocks of one height, a nodeos may prefer the group's by its id.
+            let competitor = try BlockHeader(parsingPrefixOf: others[0]).id
+            try await eventually("it is not well any more, or has switched") {
+                try await a.info().head == competitor ? true : !first.isHealthy()
             }
-            try await eventually("not well any more") { try await !first.isHealthy() }
-            #expect(try await a.info().head == own)
+            if try await a.info().head != competitor {
+                try await first.until("it says so") {
+                    $0.condition == .diverged(own) && $0.production == .paused && $0.distance == 0
+                }
+            }
             try await first.commit(Array(others.dropFirst()))
             try await first.until("a took the group's blocks") { $0.condition == .well }
             for packed in others {

@@ -307,7 +307,8 @@ import Testing
             let expected = Frames.handshake(2) + (0..<400).flatMap { _ in large }
             let sending = Task { try await local.send(expected) }
             try await eventually("the gate holds back") {
-                (try await gate.status.links.first?.queuedBytes ?? 0) > 1 << 16
+                // Reading resumes only below half of the limit.
+                (try await gate.status.links.first?.queuedBytes ?? 0) >= 1 << 15
             }
             for _ in 0..<20 {
                 let queued = try await gate.status.links.first?.queuedBytes ?? 0
