@@ -30,6 +30,8 @@ public struct ChannelSecurity {
 
 /// An HTTP/1.1 server. Use it only on its event loop.
 public final class HTTPServer {
+    /// Called instead of the handler if a client has sent a whole request and then closed the connection.
+    public var onAbandonedRequest: () -> Void = {}
     /// Receives a complete request. If the future fails, `failureDocument` makes the response. If it never completes,
     /// the connection stays open, so a handler must limit its own waiting time.
     public typealias Handler = (Request) -> EventLoopFuture<Response>

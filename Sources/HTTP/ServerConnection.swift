@@ -101,6 +101,7 @@ final class ServerConnection: ChannelInboundHandler {
         context = nil
         setTimeout(nil)
         releaseRequest()
+        if case .complete = phase { server.onAbandonedRequest() }
         if case .streaming(let writer) = phase { writer.connectionClosed() }
         phase = .ending
     }

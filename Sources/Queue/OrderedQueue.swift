@@ -14,7 +14,7 @@ import Vocabulary
 /// - The session is the queue's only consumer, on a peer that produces, and ends when the peer stops producing.
 ///   Unacknowledged messages then return to their places in the queue and go to the next session, on whichever peer.
 /// - nodeos executes transactions one after the other, into the current block. So messages are given to it one at a
-///   time, in the queue's order, and blocks contain them in that order.
+///   time, in the queue's order, and blocks contain them in that order. `OvertakingWatch` covers discarded blocks.
 /// - nodeos refuses duplicates. A message that is delivered again after its transaction was committed is recognized by
 ///   its id.
 ///
@@ -53,7 +53,7 @@ public struct OrderedQueue: Sendable {
     public enum Action: Hashable, Sendable {
         /// Give the transaction to this peer's nodeos with `send_transaction`. `packed`: the digest of the packed
         /// transaction in it.
-        case execute(body: [UInt8], packed: Checksum256)
+        case execute(body: [UInt8], packed: Checksum256, id: TransactionID)
         case publish(QueueReply)
         case acknowledge(UInt64)
         /// Drop the message instead of returning it to the queue.
@@ -197,7 +197,7 @@ public struct OrderedQueue: Sendable {
                 continue
             }
             items[index].phase = .sending
-            actions.append(.execute(body: items[index].body, packed: items[index].packed))
+            actions.append(.execute(body: items[index].body, packed: items[index].packed, id: items[index].id))
         }
     }
 

@@ -22,7 +22,9 @@ private final class Owner: SignatureGateOwner {
     var obstacle: SigningObstacle?
     var questions: [SignaturePermit.Question] = []
     var refusals = 0
+    var isQueueInOrder = true
 
+    func keepsQueueOrder() -> Bool { isQueueInOrder }
     func obstacleToSigning() -> SigningObstacle? { obstacle }
     func askForHead(_ question: SignaturePermit.Question) { questions.append(question) }
     func sawRequest(isRefused: Bool) { if isRefused { refusals += 1 } }
@@ -180,6 +182,18 @@ private struct Stage {
             bench.gate.committed(signature)
             #expect(bench.ask("b").isSigned)
             #expect(bench.gate.counters.signed == 2 && bench.gate.counters.repeated == 1)
+        }
+    }
+
+    @Test func aBlockOutOfTheQueuesOrderIsRefusedAtOnceButNoSecondKeyOfASignedOne() async throws {
+        try await Stage(keys: [developmentKey, otherKey], wait: .hours(1)).turn { bench in
+            bench.gate.confirmedPaused()
+            bench.owner.isQueueInOrder = false
+            #expect(bench.ask("a").text.contains("queue_order") && bench.owner.refusals == 1)
+            bench.owner.isQueueInOrder = true
+            #expect(bench.ask("b").isSigned)
+            bench.owner.isQueueInOrder = false
+            #expect(bench.ask("b", key: otherPublicKey).isSigned)
         }
     }
 

@@ -21,6 +21,37 @@ extension Guarded {
             try await withQueuePromises { chain, _ in try await chain.stopLeaders() }
         }
 
+        /// The leader stalls until its nodeos gives up on a signature, and with it on the block's transactions.
+        @Test func theOrderOutlivesADiscardedBlock() async throws {
+            func prepare(_ chain: GuardedChain) throws {
+                for machine in chain.machines {
+                    try machine.peer.edit { document in
+                        for (key, value) in GroupSettings.calm.keys { document[key] = value }
+                        document["leadership_expiry_ms"] = 1400
+                    }
+                }
+            }
+            try await withQueuePromises(prepare: prepare) { chain, _ in
+                for _ in 0..<(3 * rounds) {
+                    try await consumes(chain)
+                    try await chain.advances()
+                    let machine = try await chain.producer()
+                    try await eventually("transactions wait for their block") {
+                        try await machine.queue()["waiting"]?.int ?? 0 > 0
+                    }
+                    let logged = machine.nodeos.log.utf8.count
+                    machine.send(SIGSTOP, to: .prodha)
+                    defer { machine.send(SIGCONT, to: .prodha) }
+                    try await eventually("nodeos gives up on the signature") {
+                        String(decoding: machine.nodeos.log.utf8.dropFirst(logged), as: UTF8.self).contains("post_sync")
+                    }
+                }
+                for machine in chain.machines {
+                    print("refused:", try await machine.status()["signer.refused"] ?? .null)
+                }
+            }
+        }
+
         /// The old leader still reaches the broker.
         @Test func theOrderOutlivesAPartition() async throws {
             let relay = try Relay()
@@ -45,11 +76,13 @@ extension Guarded {
                         try await broker.start()
                     }
                     try await consumes(chain)
-                    let machine = try await chain.producer()
-                    let other = try #require(chain.others(than: machine).first)
-                    let moved = try await machine.peer.post(
-                        "/v1/prodha/transfer", ["to": .int(other.peer.id)])
-                    #expect(moved.status == 200, "\(moved)")
+                    // The broker's start can stall the machine, so that leadership moves on its own.
+                    try await eventually("leadership is handed over") {
+                        let machine = try await chain.producer()
+                        let other = try #require(chain.others(than: machine).first)
+                        let moved = try await machine.peer.post("/v1/prodha/transfer", ["to": .int(other.peer.id)])
+                        return moved.status == 200
+                    }
                     try await consumes(chain)
                 }
             }

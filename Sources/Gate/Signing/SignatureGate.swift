@@ -17,6 +17,8 @@ public protocol BlockSigner {
 public protocol SignatureGateOwner: AnyObject {
     /// Why this peer may not produce now; nil if it may.
     func obstacleToSigning() -> SigningObstacle?
+    /// Asked once for each new block, just before its first signature is sent. If false, the request is refused.
+    func keepsQueueOrder() -> Bool
     /// Asks nodeos for its head, with a call that starts now. The result goes to `SignatureGate.answered`.
     func askForHead(_ question: SignaturePermit.Question)
     /// A signing request is being answered. This shows that nodeos is not hung and, if it is refused, how far a pause
@@ -172,6 +174,9 @@ public final class SignatureGate {
                 if let obstacle = owner.obstacleToSigning() {
                     permit.abandon(call)
                     waitOrRefuse(pending, .mayNotProduce(obstacle))
+                } else if permit.outstanding == nil, !owner.keepsQueueOrder() {
+                    permit.abandon(call)
+                    waitOrRefuse(pending, .mayNotProduce(SigningObstacle("queue_order", .lasting)))
                 } else if permit.signed(call, signature) {
                     counters.signed += 1
                     trouble = nil

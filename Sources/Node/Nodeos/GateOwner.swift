@@ -15,6 +15,8 @@ extension NodeosAttachment: SignatureGateOwner {
         }
     }
 
+    func keepsQueueOrder() -> Bool { node.transactions.queue?.overtaking.maySign() ?? true }
+
     func askForHead(_ question: SignaturePermit.Question) { driver.handle(.confirm(question)) }
 
     func sawRequest(isRefused: Bool) {
@@ -22,7 +24,7 @@ extension NodeosAttachment: SignatureGateOwner {
         let now = Clock.now()
         overdue.sawSigningRequest(at: now)
         if signatures?.trouble == nil { troubleSeen = nil } else { troubleSeen = (troubleSeen?.first ?? now, now) }
-        if !isRefused { halt?.at(.signed) }
+        if isRefused { node.transactions.queue?.signatureRefused() } else { halt?.at(.signed) }
     }
 }
 

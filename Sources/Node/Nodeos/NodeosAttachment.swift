@@ -101,6 +101,7 @@ final class NodeosAttachment: NodeosDriverOwner {
         let started = p2p?.start() ?? node.eventLoop.makeSucceededVoidFuture()
         guard let signer = settings.signer, let signatures else { return started }
         let server = makeSigningServer(signatures, names: HostNames([signer.listen.host]))
+        server.onAbandonedRequest = { [weak self] in self?.node.transactions.queue?.signatureRefused() }
         signingServer = server
         return started.assumeIsolated().flatMap { server.start(host: signer.listen.host, port: signer.listen.port) }
             .nonisolated()
@@ -206,7 +207,10 @@ final class NodeosAttachment: NodeosDriverOwner {
         } catch {
             node.logger.critical("block \(block.number) was committed but cannot be sent: \(error)")
         }
-        if let signatures, let signature = (try? FeedBlock(bytes))?.signature { signatures.committed(signature) }
+        if let signatures, let signature = (try? FeedBlock(bytes))?.signature {
+            if signatures.gave(signature) { node.transactions.queue?.overtaking.ownBlockCommitted() }
+            signatures.committed(signature)
+        }
         halt?.at(.released)
         lastBlockAt = node.isLeader ? Clock.now() : nil
         resumeDrains()

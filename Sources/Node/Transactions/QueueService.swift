@@ -55,7 +55,7 @@ final class QueueService {
     /// The transactions that nodeos received recently. They are held back from other nodes, which could pass them to
     /// the next leader's nodeos in another order than the queue's.
     private(set) var given = RecentIDs<Checksum256>(limit: 32_768)
-
+    var overtaking = OvertakingWatch()
     private let events = EventQueue<OrderedQueue.Event>()
 
     init(_ settings: QueueSettings, node: Node) {
@@ -74,7 +74,7 @@ final class QueueService {
         guard !isStopped else { return }
         let now = Clock.now()
         let mayConsume = !isHeld && node.visibleObstacle(at: now) == nil && !node.transactions.isLoading
-        if mayConsume { return open(now) }
+        if mayConsume, overtaking.isInOrder { return open(now) }
         // Another peer produces, or none.
         failure = nil
         close()
@@ -207,6 +207,7 @@ final class QueueService {
     /// Committed blocks must be passed in the order of the log.
     func handle(_ event: OrderedQueue.Event) {
         node.eventLoop.preconditionInEventLoop()
+        if case .committed(let block) = event { for one in block.transactions { overtaking.finished(one.receipt.id) } }
         guard let session, !session.isClosing else { return }
         let index = node.transactions.tracker.index
         events.process(event) { event in
@@ -214,11 +215,20 @@ final class QueueService {
         }
     }
 
+    func signatureRefused() {
+        guard overtaking.refused(), let session, !session.isClosing else { return }
+        carryOut(.end(why: "nodeos got no signature and has discarded a block"), session)
+    }
+
     private func carryOut(_ action: OrderedQueue.Action, _ session: Session) {
         switch action {
-        case .execute(let body, let packed):
+        case .execute(let body, let packed, let id):
             given.insert(packed)
+            // In the other modes, a lost transaction is not delivered again.
+            let isWatched = queue.mode == .inBlock && node.attachment?.signatures != nil
+            if isWatched { overtaking.gave(id) }
             node.transactions.execute(.sendTransaction, body).assumeIsolated().whenSuccess { [weak self] outcome in
+                if isWatched { self?.overtaking.answered() }
                 guard self?.session?.consumer === session.consumer else { return }
                 self?.handle(.outcome(outcome))
             }
@@ -232,7 +242,7 @@ final class QueueService {
             node.logger.warning("the queue \(settings.queue) will deliver its messages again: \(why)")
             close()
         case .done(let id, let ending, let time):
-            if ending == .committed { commitTime.note(time.inSeconds) }
+            if ending == .committed { commitTime.note(time.inSeconds) } else { overtaking.finished(id) }
             node.logger.debug(
                 "message \(ending)", metadata: ["id": "\(id)", "after_ms": "\(time.inMilliseconds)"])
         }
