@@ -113,48 +113,48 @@ extension OwnCertificate {
         isForServers = fields?.allows(.serverAuthentication) ?? true
         isForClients = fields?.allows(.clientAuthentication) ?? true
     }
+}
 
-    /// Reads a server's PEM files into its certificate and settings. `authority` replaces the system's authorities.
-    public static func load(_ file: String, key: String, authority: String?) throws -> (Self, TLSConfiguration) {
-        let chain = try certificates(in: file)
-        var tls = TLSConfiguration.makeServerConfiguration(
-            certificateChain: chain.map { .certificate($0) },
-            privateKey: .privateKey(try NIOSSLPrivateKey(file: key, format: .pem)))
-        tls.minimumTLSVersion = .tlsv12
-        tls.shutdownTimeout = .seconds(1)
-        if let authority { tls.trustRoots = .certificates(try certificates(in: authority)) }
-        return (OwnCertificate(chain[0]), tls)
+/// This peer's side of TLS connections: its certificate and key, and whom it trusts.
+public struct TLSIdentity: Sendable {
+    public let context: NIOSSLContext
+    public let certificate: OwnCertificate
+    /// For peer links. Empty: any certificate of the authority.
+    private(set) var allowedSubjectNames: [String] = []
+
+    /// Reads PEM files. Throws `TransportError.tlsFiles` when one is missing, malformed or does not fit the others.
+    /// `authority` replaces the system's authorities; without it, no certificate of the other side is verified.
+    public init(_ file: String, key: String, authority: String?, verification: CertificateVerification = .none) throws {
+        do {
+            let chain = try Self.certificates(in: file)
+            var tls = TLSConfiguration.makeServerConfiguration(
+                certificateChain: chain.map { .certificate($0) },
+                privateKey: .privateKey(try NIOSSLPrivateKey(file: key, format: .pem)))
+            tls.minimumTLSVersion = .tlsv12
+            tls.shutdownTimeout = .seconds(1)
+            if let authority {
+                tls.trustRoots = .certificates(try Self.certificates(in: authority))
+                tls.certificateVerification = verification
+            }
+            (certificate, context) = (OwnCertificate(chain[0]), try NIOSSLContext(configuration: tls))
+        } catch {
+            let files = [file, key, authority].compactMap { $0 }.joined(separator: ", ")
+            throw error as? TransportError
+                ?? .tlsFiles(reason: "\(files) cannot be read, or do not fit together: \(error)")
+        }
+    }
+
+    /// For peer links, on which both sides must present a certificate. Its names are compared with the list, not with
+    /// the host.
+    public init(_ files: PeerTLS) throws {
+        try self.init(
+            files.certificateFile, key: files.keyFile, authority: files.rootFile, verification: .noHostnameVerification)
+        allowedSubjectNames = files.allowedSubjectNames
     }
 
     private static func certificates(in file: String) throws -> [NIOSSLCertificate] {
         let all = try NIOSSLCertificate.fromPEMFile(file)
         guard !all.isEmpty else { throw TransportError.tlsFiles(reason: "\(file) holds no certificate") }
         return all
-    }
-}
-
-/// The mutual TLS configuration for outgoing and incoming peer connections. Only the configured authorities are
-/// trusted, not the system's.
-public struct LinkSecurity: Sendable {
-    let context: NIOSSLContext
-    let allowedSubjectNames: [String]
-    public let certificate: OwnCertificate
-
-    /// Reads the files. Throws `TransportError.tlsFiles` when one is missing, malformed or does not fit the others.
-    public init(_ files: PeerTLS) throws {
-        do {
-            var tls: TLSConfiguration
-            (certificate, tls) = try OwnCertificate.load(
-                files.certificateFile, key: files.keyFile, authority: files.rootFile)
-            // Both sides must present a certificate. Its names are compared with the list, not with the host.
-            tls.certificateVerification = .noHostnameVerification
-            allowedSubjectNames = files.allowedSubjectNames
-            context = try NIOSSLContext(configuration: tls)
-        } catch let error as TransportError {
-            throw error
-        } catch {
-            throw TransportError.tlsFiles(
-                reason: "\(files.certificateFile), \(files.keyFile) or \(files.rootFile) cannot be used (\(error))")
-        }
     }
 }

@@ -40,7 +40,7 @@ public final class PeerLinks {
     private var started: EventLoopFuture<Void>?
     private var stopped: EventLoopFuture<Void>?
     /// nil without TLS, and before `start`.
-    private(set) var security: LinkSecurity?
+    private(set) var security: TLSIdentity?
     private(set) var server: (any Channel)?
     /// Threads for name look-ups, started when the first is needed.
     var lookupPool: NIOThreadPool?
@@ -111,11 +111,11 @@ public final class PeerLinks {
 
     /// Listens, then connects. Fails with a `TransportError`. To be called once.
     /// - Parameter security: from the files in the settings, if they have been read already.
-    public func start(_ security: LinkSecurity? = nil) -> EventLoopFuture<Void> {
+    public func start(_ security: TLSIdentity? = nil) -> EventLoopFuture<Void> {
         eventLoop.preconditionInEventLoop()
         precondition(started == nil && stopped == nil, "the links are started twice")
         do {
-            self.security = try security ?? settings.tls.map { try LinkSecurity($0) }
+            self.security = try security ?? settings.tls.map { try TLSIdentity($0) }
         } catch {
             return eventLoop.makeFailedFuture(error)
         }
@@ -138,7 +138,7 @@ public final class PeerLinks {
 
     /// Uses new certificates for new links. Existing links continue, except for peers that are no longer on the list of
     /// allowed subjects.
-    public func renew(_ security: LinkSecurity) {
+    public func renew(_ security: TLSIdentity) {
         eventLoop.preconditionInEventLoop()
         precondition(settings.tls != nil, "TLS cannot be switched on without a restart")
         self.security = security

@@ -113,9 +113,9 @@ private func stop(_ peers: PeerHandle...) async throws { for peer in peers { try
         let port = try await one.start()
         let theirs = try Certificates.files(
             certificate: Certificates.bp02, key: Certificates.bp02Key, allowed: ["bp01"])
-        let client = try await RawClient(port: port, tls: try LinkSecurity(theirs))
+        let client = try await RawClient(port: port, tls: try TLSIdentity(theirs))
         // Its greeting would be taken, so the handshake is done and the old list is passed.
-        let other = try await RawClient(port: port, tls: try LinkSecurity(theirs))
+        let other = try await RawClient(port: port, tls: try TLSIdentity(theirs))
         let greeting = Greeting(
             to: PeerID(1), settings: settings(2), softwareVersion: "raw", group: nil, emptyDisk: true, lastIndex: 0,
             lastTerm: 0, session: 1)
@@ -123,7 +123,7 @@ private func stop(_ peers: PeerHandle...) async throws { for peer in peers { try
         try await eventually("the other one links up") { try await one.events() == ["up 2"] }
         var closed = files
         closed.allowedSubjectNames = ["bp03"]
-        let contexts = try LinkSecurity(closed)
+        let contexts = try TLSIdentity(closed)
         try await one.with { $0.renew(contexts) }
         try await eventually("the link is cut") { try await one.events() == ["up 2", "down 2"] }
         try await eventually("both are hung up on") { !client.isOpen && !other.isOpen }

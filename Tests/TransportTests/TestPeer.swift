@@ -202,7 +202,7 @@ final class RawClient: Sendable {
     private let channel: any Channel
     private let bytes: NIOLoopBoundBox<ByteBuffer>
 
-    init(port: Int, reads: Bool = true, tls: LinkSecurity? = nil) async throws {
+    init(port: Int, reads: Bool = true, tls: TLSIdentity? = nil) async throws {
         let eventLoop = MultiThreadedEventLoopGroup.singleton.next()
         let bytes = NIOLoopBoundBox.makeBoxSendingValue(ByteBuffer(), eventLoop: eventLoop)
         self.bytes = bytes

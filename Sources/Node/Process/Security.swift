@@ -11,17 +11,21 @@ import Transport
 struct Security: Sendable {
     var access: Access
     /// For links between peers; nil: no TLS.
-    var links: LinkSecurity?
+    var links: TLSIdentity?
     /// For the API; nil: no TLS.
-    var api: APICertificate?
+    var api: TLSIdentity?
     /// For calls to other regions; nil: no TLS.
     var regions: ClientSecurity?
 
     /// Fails with `PlainError` and `TransportError.tlsFiles`.
     init(_ configuration: Configuration) throws {
         access = try Access.load(configuration)
-        links = try configuration.tls.map { try LinkSecurity($0) }
-        api = try configuration.apiTLS.map { try APICertificate($0) }
+        links = try configuration.tls.map { try TLSIdentity($0) }
+        // A client certificate is optional because a token is sufficient. But if there is one, it must be valid.
+        api = try configuration.apiTLS.map {
+            try TLSIdentity(
+                $0.certificateFile, key: $0.keyFile, authority: $0.clientCAFile, verification: .optionalVerification)
+        }
         regions = try ClientSecurity.forRegions(of: configuration)
     }
 }
@@ -34,30 +38,6 @@ extension Daemon {
         do { _ = try Security(configuration) } catch { problems.append("\(error)") }
         do { _ = try AttachmentSettings(configuration) } catch { problems.append("\(error)") }
         return problems
-    }
-}
-
-/// The API's certificate and TLS settings.
-struct APICertificate: Sendable {
-    let context: NIOSSLContext
-    let certificate: OwnCertificate
-
-    /// Fails with `TransportError.tlsFiles`.
-    init(_ files: APITLS) throws {
-        do {
-            var tls: TLSConfiguration
-            (certificate, tls) = try OwnCertificate.load(
-                files.certificateFile, key: files.keyFile, authority: files.clientCAFile)
-            // A certificate is optional because a token is sufficient. But if there is one, it must be valid.
-            if files.clientCAFile != nil { tls.certificateVerification = .optionalVerification }
-            context = try NIOSSLContext(configuration: tls)
-        } catch let error as TransportError {
-            throw error
-        } catch {
-            throw TransportError.tlsFiles(
-                reason: "\(files.certificateFile), \(files.keyFile)"
-                    + "\(files.clientCAFile.map { " or \($0)" } ?? "") cannot be used for the API (\(error))")
-        }
     }
 }
 

@@ -1,7 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Configuration
-import NIOSSL
 import Transport
 
 /// Checks whether TLS files fit together, for `prodha validate`.
@@ -9,13 +8,12 @@ public enum TLSFilesCheck {
     /// Returns what is wrong with these files, or nil.
     public static func check(certificate: String, key: String, root: String?, use: TLSUse) -> String? {
         do {
-            let (own, tls) = try OwnCertificate.load(certificate, key: key, authority: root)
-            _ = try NIOSSLContext(configuration: tls)
-            return problem(with: own, in: certificate, use)
+            return problem(
+                with: try TLSIdentity(certificate, key: key, authority: root).certificate, in: certificate, use)
         } catch TransportError.tlsFiles(let reason) {
             return reason
         } catch {
-            return "\(certificate), \(key)\(root.map { " and \($0)" } ?? "") do not fit together: \(error)"
+            return "\(error)"
         }
     }
 
