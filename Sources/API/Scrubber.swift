@@ -149,6 +149,13 @@ private struct Scan {
         return end + 5
     }
 
+    /// Copies the input up to the secret, and continues after it. Always true.
+    private mutating func mask(_ secret: Range<Int>) -> Bool {
+        output += input[at..<secret.lowerBound] + Scrubber.mark.utf8
+        at = secret.upperBound
+        return true
+    }
+
     /// `PVT_K1_...` in base 58, or a finalizer's `PVT_BLS_...` in base64url.
     private mutating func maskPrivateKey() -> Bool {
         let isBLS = has("PVT_BLS_", at: at)
@@ -156,10 +163,7 @@ private struct Scan {
         let start = at + (isBLS ? 8 : 7)
         let end = end(from: start, while: isBLS ? Self.isNameByte : Self.isLetterOrDigit)
         guard end > start else { return false }
-        output += input[at..<start]
-        put(Scrubber.mark)
-        at = end
-        return true
+        return mask(start..<end)
     }
 
     /// A private key as wallets import it: 51 characters that begin with 5H, 5J or 5K.
@@ -167,9 +171,7 @@ private struct Scan {
         guard at + 51 <= input.count, "HJK".utf8.contains(input[at + 1]),
             input[at..<at + 51].allSatisfy(Self.isBase58)
         else { return false }
-        put(Scrubber.mark)
-        at += 51
-        return true
+        return mask(at..<at + 51)
     }
 
     /// `Bearer <token>`, `Basic <base64>`.
@@ -180,10 +182,7 @@ private struct Scan {
         guard start > word else { return false }
         let end = end(from: start) { Self.isLetterOrDigit($0) || "-._~+/=".utf8.contains($0) }
         guard end - start >= Scrubber.shortestKnown else { return false }
-        output += input[at..<start]
-        put(Scrubber.mark)
-        at = end
-        return true
+        return mask(start..<end)
     }
 
     // MARK: - URLs
@@ -204,10 +203,7 @@ private struct Scan {
         while scheme > 0, Self.isLetterOrDigit(input[scheme - 1]) { scheme -= 1 }
         let isAMQP = ["amqp", "amqps"].contains(String(decoding: input[scheme..<at - 1], as: UTF8.self).lowercased())
         if colon == nil, isAMQP, isName { return false }
-        output += input[at..<(isName ? colon.map { $0 + 1 } ?? start : start)]
-        put(Scrubber.mark)
-        at = mark
-        return true
+        return mask((isName ? colon.map { $0 + 1 } ?? start : start)..<mark)
     }
 
     /// Whether the byte can be part of a URL. A password may contain `'`.
@@ -256,10 +252,7 @@ private struct Scan {
             end = self.end(from: word) { $0 > 0x20 && !isQuote($0) && !",;&|<>()[]{}".utf8.contains($0) }
         }
         guard end > start else { return false }
-        output += input[at..<start]
-        put(Scrubber.mark)
-        at = end
-        return true
+        return mask(start..<end)
     }
 
     private func endOfQuoted(from start: Int, _ quote: UInt8, isNested: Bool) -> Int {
