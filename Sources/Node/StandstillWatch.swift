@@ -65,13 +65,12 @@ extension Node {
             roundTrip >= shortest, distanceWarnings.isDue(now)
         else { return }
         let time = roundTrip.inMilliseconds
-        // Round up to tenths of a second.
-        func multiple(_ factor: Double) -> Int { Int((time * factor / 100).rounded(.up)) * 100 }
+        let advice = advisedTimings(roundTrip: time)
         logger.warning(
             """
             no peer leads, and a round trip to a quorum takes \(Int(time)) ms, longer than the shortest election timer of \
-            \(Int(shortest.inMilliseconds)) ms: write "election_timeout_lower_bound_ms": \(multiple(4)) and \
-            "leadership_expiry_ms": \(multiple(3)), or more, into the file of every peer
+            \(Int(shortest.inMilliseconds)) ms: write "election_timeout_lower_bound_ms": \(advice.election) and \
+            "leadership_expiry_ms": \(advice.lease), or more, into the file of every peer
             """)
     }
 }

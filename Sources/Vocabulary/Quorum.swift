@@ -9,3 +9,10 @@ extension Sequence where Element: Comparable {
         return size > 1 && times.count >= size - 1 ? times[size - 2] : nil
     }
 }
+
+/// The lease and the shortest election timer that fit a round trip to a quorum, all in milliseconds. Both survive three
+/// late answers. They are multiples of 50, and never below the defaults.
+public func advisedTimings(roundTrip: Double) -> (lease: Int, election: Int) {
+    let time = Int((min(max(roundTrip, 0), 3_600_000) * 4 / 50).rounded(.up)) * 50
+    return (max(750, time), max(250, time))
+}

@@ -5,8 +5,7 @@ import API
 public struct TimingAdvice: Hashable, Sendable {
     /// The round trip from the leader to a quorum.
     public var roundTrip: Milliseconds
-    public var leadershipExpiry: Milliseconds
-    public var electionLower: Milliseconds
+    private var advice: (lease: Int, election: Int) { advisedTimings(roundTrip: roundTrip.value) }
     public var configuredExpiry: Milliseconds
 
     /// Nil while no leader has measured a quorum's round trips.
@@ -16,24 +15,20 @@ public struct TimingAdvice: Hashable, Sendable {
         else { return nil }
         roundTrip = time
         configuredExpiry = leader.raft.lease.expiryMS
-        // Multiples of 50 ms, never below the defaults. A lease survives three late answers, an election two.
-        func rounded(_ value: Double) -> Milliseconds { Milliseconds((value / 50).rounded(.up) * 50) }
-        leadershipExpiry = max(750, rounded(roundTrip.value * 4))
-        electionLower = max(250, rounded(roundTrip.value * 2))
     }
 
     /// The lease is shorter than two round trips, so that a late answer ends it.
     public var isUrgent: Bool { configuredExpiry.value < roundTrip.value * 2 }
 
     public var text: String {
-        "a round trip to a quorum takes \(span(roundTrip.value)); leadership_expiry_ms \(Int(leadershipExpiry.value)) and "
-            + "election_timeout_lower_bound_ms \(Int(electionLower.value)) fit"
+        "a round trip to a quorum takes \(span(roundTrip.value)); leadership_expiry_ms \(advice.lease) and "
+            + "election_timeout_lower_bound_ms \(advice.election) fit"
     }
 
     var document: Tree {
         [
-            "round_trip_ms": roundTrip, "leadership_expiry_ms": leadershipExpiry,
-            "election_timeout_lower_bound_ms": electionLower,
+            "round_trip_ms": roundTrip, "leadership_expiry_ms": advice.lease,
+            "election_timeout_lower_bound_ms": advice.election,
         ]
     }
 }
