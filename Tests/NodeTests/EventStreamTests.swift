@@ -69,19 +69,17 @@ import Testing
         for reader in readers { try reader.collect() }
     }
 
-    @Test func whatHappensInOneTurnIsOneWriteToEachReader() throws {
+    @Test func eachReaderGetsItsTypesInOrder() throws {
         let all = try Reader(server, on: loop)
         let some = try Reader(server, on: loop, path: "/?types=region")
         try turn(all, some)
-        let before = (all.writes.count, some.writes.count)
         for number in 0..<5 { streams.emit(number.isMultiple(of: 2) ? .region : .role, "event \(number)") }
         try turn(all, some)
         #expect(all.told == (0..<5).map { "event \($0)" })
         #expect(some.told == ["event 0", "event 2", "event 4"])
-        #expect(all.writes.count == before.0 + 1 && some.writes.count == before.1 + 1)
         streams.emit(.role, "event 5")
         try turn(all, some)
-        #expect(all.told.last == "event 5" && some.writes.count == before.1 + 1)
+        #expect(all.told.last == "event 5" && some.told.last == "event 4")
     }
 
     /// A reader that comes between two events of a turn is told each once, or as if it had come before or behind.
@@ -93,7 +91,7 @@ import Testing
         let id = streams.log.lastID
         let late = try Reader(server, on: loop)
         let resuming = try Reader(server, on: loop, path: "/?after=\(id)")
-        // Their requests are handled after this event, and before the other readers are told of it.
+        // Their requests are handled after this event.
         streams.emit(.role, "first")
         loop.assumeIsolated().execute { [streams] in streams.emit(.role, "second") }
         try turn(early, late, resuming)
@@ -116,7 +114,6 @@ import Testing
         let reader = try Reader(server, on: loop)
         try turn(reader)
         streams.emit(.role, "leads no more")
-        streams.flush()
         _ = server.stop()
         try turn(reader)
         #expect(reader.told == ["leads no more"] && reader.writes.last == "0\r\n\r\n")

@@ -16,8 +16,6 @@ final class EventStreams {
     private let hook: ChangeHook?
     private(set) var log: EventLog
     private var readers: [(writer: StreamWriter, types: Set<EventType>?)] = []
-    /// The events of this iteration of the event loop. They are sent together, in one write to each reader.
-    private var pending: [(type: EventType, frame: ByteBuffer)] = []
 
     init(eventLoop: any EventLoop, region: String, peer: PeerID, session: UInt64, hook: ChangeHook?) {
         self.eventLoop = eventLoop
@@ -29,35 +27,8 @@ final class EventStreams {
         let event = log.add(type, message, details, at: Clock.unixMilliseconds())
         if let hook, type != .commit, type != .peer { hook.enqueue(event) }
         guard !readers.isEmpty else { return }
-        pending.append((event.type, Self.frame(event)))
-        guard pending.count == 1 else { return }
-        eventLoop.assumeIsolated().execute { [weak self] in self?.flush() }
-    }
-
-    /// Sends the pending events. This happens automatically, but must be called before the streams are closed.
-    func flush() {
-        let events = pending
-        pending.removeAll(keepingCapacity: true)
-        for reader in readers {
-            let wanted = events.filter { reader.types?.contains($0.type) ?? true }
-            for piece in Self.joined(wanted.map(\.frame)) { reader.writer.send(piece) }
-        }
-    }
-
-    /// Limit for one write. It is far below a stream's buffer, so a burst does not disconnect a reader that keeps up.
-    private static let pieceBytes = 32 << 10
-
-    private static func joined(_ frames: [ByteBuffer]) -> [ByteBuffer] {
-        var pieces: [ByteBuffer] = []
-        for frame in frames {
-            // Append in place, because a second reference would copy the buffer.
-            if let count = pieces.last?.readableBytes, count + frame.readableBytes <= pieceBytes {
-                pieces[pieces.count - 1].writeImmutableBuffer(frame)
-            } else {
-                pieces.append(frame)
-            }
-        }
-        return pieces
+        let frame = Self.frame(event)
+        for reader in readers where reader.types?.contains(type) ?? true { reader.writer.send(frame) }
     }
 
     /// - Parameters:
@@ -71,8 +42,6 @@ final class EventStreams {
             ("content-type", "text/event-stream"), ("cache-control", "no-store"), ("x-accel-buffering", "no"),
         ]
         return .stream(on: eventLoop, headers: .init(headers)) { [self] writer in
-            // The new reader must not get pending events: it either did not ask for them, or gets them from the log.
-            flush()
             readers.append((writer, types))
             writer.closed.assumeIsolated().whenComplete { [weak self] _ in
                 self?.readers.removeAll { $0.writer === writer }

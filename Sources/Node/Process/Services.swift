@@ -112,7 +112,6 @@ final class Services {
             .flatMap { self.node.transactions.stop() }
             .flatMap { self.node.beacon?.stop() ?? self.done }
             .flatMap { self.node.attachment?.stop() ?? self.done }
-            .map { self.node.events.flush() }
             .flatMap { self.server.stop() }
             .map { if let socket = self.node.configuration.apiUnixSocket { unlink(socket.path) } }
             .flatMap { self.links.stop() }.nonisolated()
