@@ -29,8 +29,7 @@ public enum TransportError: Error, Hashable, CustomStringConvertible {
         case .cannotListen(let address, let reason):
             "cannot listen for peers on \(address): \(reason). Another process may hold the port (see ss -ltnp);"
                 + " stop it, or change this peer's address on all peers."
-        case .tlsFiles(let reason):
-            "the peers' TLS cannot be set up: \(reason). No link is made without it; correct the files and start again."
+        case .tlsFiles(let reason): "TLS cannot be set up: \(reason); correct the files"
         }
     }
 }

@@ -142,7 +142,7 @@ private func stop(_ peers: PeerHandle...) async throws { for peer in peers { try
         for files in files {
             let peer = try await PeerHandle.make(settings(1, tls: files))
             await #expect { _ = try await peer.start() } throws: { error in
-                "\(error)".contains(files.certificateFile) && "\(error)".hasPrefix("the peers' TLS cannot be set up")
+                "\(error)".contains(files.certificateFile) && "\(error)".hasPrefix("TLS cannot be set up")
             }
             try await peer.stop()
         }

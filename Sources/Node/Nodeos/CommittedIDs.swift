@@ -10,13 +10,7 @@ struct CommittedIDs {
 
     private var ids: [UInt32: BlockID] = [:]
     private var lowest: UInt32 = .max
-    private var branch = Branch()
-
-    /// Another region continued without the blocks from this height on, as far as is certain; nil if none has.
-    var lostFrom: UInt32? {
-        get { branch.lostFrom }
-        set { branch.lostFrom = newValue }
-    }
+    var branch = Branch()
 
     subscript(number: UInt32) -> BlockID? { ids[number] }
 

@@ -225,7 +225,7 @@ final class NodeosAttachment: NodeosDriverOwner {
 
     /// Records the committed ids that the state shows without the log.
     func prepareCommittedIDs() {
-        committedIDs.lostFrom = node.replica.state.region.superseded?.lostFrom
+        committedIDs.branch.lostFrom = node.replica.state.region.superseded?.lostFrom
         if let head = node.replica.state.head { committedIDs.insert(head.block.id) }
     }
 
