@@ -141,7 +141,8 @@ let tests: [Target] = [
         name: "HTTPTests",
         dependencies: [
             "HTTP", product("Logging", "swift-log"), product("NIOConcurrencyHelpers", "swift-nio"),
-            product("NIOCore", "swift-nio"), product("NIOHTTP1", "swift-nio"), product("NIOPosix", "swift-nio"),
+            product("NIOCore", "swift-nio"), product("NIOEmbedded", "swift-nio"), product("NIOHTTP1", "swift-nio"),
+            product("NIOPosix", "swift-nio"),
         ]),
     .target(
         name: "Simulation",

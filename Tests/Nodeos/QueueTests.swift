@@ -32,6 +32,13 @@ extension Guarded {
                 }
             }
             try await withQueuePromises(prepare: prepare) { chain, _ in
+                // Otherwise the leader hands over, and its nodeos does not make the next block.
+                let leader = try await chain.producer()
+                for other in chain.others(than: leader) {
+                    let answer = try await leader.peer.post(
+                        "/v1/prodha/maintenance", ["peer": .int(other.peer.id), "on": true])
+                    try #require(answer.status == 200, "\(answer)")
+                }
                 for _ in 0..<(3 * rounds) {
                     try await consumes(chain)
                     try await chain.advances()
@@ -46,9 +53,7 @@ extension Guarded {
                         String(decoding: machine.nodeos.log.utf8.dropFirst(logged), as: UTF8.self).contains("post_sync")
                     }
                 }
-                for machine in chain.machines {
-                    print("refused:", try await machine.status()["signer.refused"] ?? .null)
-                }
+                #expect(try await leader.status()["signer.refused.queue_order"] != nil, "the case has occurred")
             }
         }
 
