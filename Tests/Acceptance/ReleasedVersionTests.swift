@@ -18,6 +18,14 @@ extension Acceptance {
                 "election_timeout_upper_bound_ms": 2500,
             ])
 
+        @Test func benchMeasuresBesideTheReleasedVersion() async throws {
+            let program = try #require(released).appending(path: "prodha").path
+            let options = "bench --only commits --rounds 1 --seconds 1 --sizes 256 --clients 1 --entries 0 --beside"
+            let done = try await Program.run(
+                options.components(separatedBy: " ") + [program], in: FileManager.default.temporaryDirectory)
+            #expect(done.ending == .exit(0) && done.output.contains("other 256 B"), "\(done)")
+        }
+
         /// Peer by peer, the leader last, on data that this group did not write itself.
         @Test func aGroupOfTheReleasedVersionServesWhileItIsUpgraded() async throws {
             let released = try #require(released)

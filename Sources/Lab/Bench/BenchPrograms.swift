@@ -49,7 +49,7 @@ struct ProdhaProgram: BenchProgram {
     func setUp(_ member: LocalPeer, of members: [LocalPeer], dataDirectory: String) throws -> [String] {
         var keys: [String: JSONValue] = [
             "is_active_raft_cluster": true, "leader_election_quorum_size": .integer(Int64(members.count / 2 + 1)),
-            "peers": .array(members.map { .object($0.entry) }), "external_producer_control": true,
+            "peers": .array(members.map { .object($0.entry) }),
         ]
         if let snapshotDistance { keys["snapshot_distance"] = .integer(Int64(snapshotDistance)) }
         try JSONValue.object(keys).write(to: dataDirectory + ".json")
