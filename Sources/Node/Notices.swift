@@ -88,8 +88,8 @@ extension Node {
                     "index": JSONValue(entry.index), "term": JSONValue(entry.term),
                     "block_num": .integer(Int64(block.number)), "block_id": .string(block.id.hex),
                 ]
-                events.emit(.commit, "block \(block.number) is committed", details)
                 attachment?.applied(entry.payload, block)
+                events.emit(.commit, "block \(block.number) is committed", details)
             }
             transactions.applied(entry.payload)
         case .region:
