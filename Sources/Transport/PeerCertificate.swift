@@ -124,7 +124,7 @@ public struct TLSIdentity: Sendable {
 
     /// Reads PEM files. Throws `TransportError.tlsFiles` when one is missing, malformed or does not fit the others.
     /// `authority` replaces the system's authorities; without it, no certificate of the other side is verified.
-    public init(_ file: String, key: String, authority: String?, verification: CertificateVerification = .none) throws {
+    public init(_ file: String, key: String, authority: String?, verification: CertificateVerification) throws {
         do {
             let chain = try Self.certificates(in: file)
             var tls = TLSConfiguration.makeServerConfiguration(

@@ -8,8 +8,8 @@ public enum TLSFilesCheck {
     /// Returns what is wrong with these files, or nil.
     public static func check(certificate: String, key: String, root: String?, use: TLSUse) -> String? {
         do {
-            return problem(
-                with: try TLSIdentity(certificate, key: key, authority: root).certificate, in: certificate, use)
+            let identity = try TLSIdentity(certificate, key: key, authority: root, verification: .none)
+            return problem(with: identity.certificate, in: certificate, use)
         } catch TransportError.tlsFiles(let reason) {
             return reason
         } catch {
