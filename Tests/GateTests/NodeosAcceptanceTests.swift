@@ -179,6 +179,7 @@ struct NodeosAcceptanceTests {
                 try await a.info().head == competitor ? true : !first.isHealthy()
             }
             if try await a.info().head != competitor {
+                #expect(try await a.info().head == own)
                 try await first.until("it says so") {
                     $0.condition == .diverged(own) && $0.production == .paused && $0.distance == 0
                 }

@@ -157,12 +157,12 @@ import Testing
             let bound = gate.gate
             gate.owner.state.withLockedValue {
                 $0.hold = { block in
-                    guard block.number == 3 else { return false }
+                    guard block.number == 4 else { return false }
                     try? bound.value.release(Frames.blocks[1])
                     return true
                 }
             }
-            try await local.send(Frames.time(1) + Frames.block(0) + Frames.block(1) + Frames.time(2))
+            try await local.send(Frames.time(1) + Frames.block(0) + Frames.block(2) + Frames.time(2))
             try await outside.receives(
                 Frames.handshake(2) + Frames.time(1) + Frames.block(0) + Frames.block(1) + Frames.time(2))
         }
