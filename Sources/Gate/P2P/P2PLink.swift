@@ -258,7 +258,7 @@ final class P2PLink {
     func release(_ id: BlockID, parent: BlockID, frame: ByteBuffer) {
         // Every node has the first block.
         let fits = isUp && waiting.isEmpty && (parent.blockNumber == 1 || known.contains(parent))
-        // Otherwise nodeos sends the block when it is due, but never a second time.
+        // A block that does not fit is left to nodeos, unless the gate held back its copy: nodeos sends only one.
         guard phase != .ended, fits || swallowed.contains(id) else { return }
         guard isUp, waiting.isEmpty else {
             guard waiting.count < limits.maxWaitingBlocks else {

@@ -75,7 +75,7 @@ final class QueueService {
         let now = Clock.now()
         let mayConsume = !isHeld && node.visibleObstacle(at: now) == nil && !node.transactions.isLoading
         if mayConsume, overtaking.isInOrder { return open(now) }
-        // Another peer produces, or none.
+        // Not consuming is intended now, so it is no failure.
         failure = nil
         close()
     }
@@ -207,7 +207,7 @@ final class QueueService {
     /// Committed blocks must be passed in the order of the log.
     func handle(_ event: OrderedQueue.Event) {
         node.eventLoop.preconditionInEventLoop()
-        if case .committed(let block) = event { for one in block.transactions { overtaking.finished(one.receipt.id) } }
+        if case .committed(let block) = event { for receipt in block.receipts { overtaking.finished(receipt.id) } }
         guard let session, !session.isClosing else { return }
         let index = node.transactions.tracker.index
         events.process(event) { event in
