@@ -3,7 +3,7 @@
 # may (root or sudo), else they say which to install.
 
 PACKAGES := libreadline-dev librabbitmq-dev libsecp256k1-dev libsqlite3-dev libyaml-dev zlib1g-dev
-TEST_PACKAGES := curl faketime fish groff-base man-db mandoc openssl prometheus python3 rabbitmq-server strace systemd zsh
+TEST_PACKAGES := curl faketime fish groff-base man-db mandoc openssl prometheus python3 python3-venv rabbitmq-server strace systemd zsh
 SWIFT ?= swift
 # How much of what is random: seeds of the simulator, rounds of the tests, seconds of fuzzing. More by hand:
 # make test-all SEEDS=20000 ROUNDS=10 SECONDS=600
@@ -21,7 +21,7 @@ SOAK := .build-soak/release/soak
 
 export PRODHA_ROUNDS = $(ROUNDS)
 
-.PHONY: demo demo-sites demo-nodeos test check test-all sanitize-thread sanitize-address simulate soak replay bugs bugs-units fuzz lint format man release static bench bench-nodeos clean packages test-packages
+.PHONY: demo demo-sites demo-nodeos test check test-all sanitize-thread sanitize-address simulate soak replay bugs bugs-units fuzz lint lint-python format man release static bench bench-nodeos clean packages test-packages
 
 demo: packages
 	$(SWIFT) build --product prodha
@@ -88,6 +88,13 @@ lint:
 	$(SWIFT) format lint --strict --parallel --recursive $(CODE)
 	@Tests/Bugs/find.py --check
 	@! grep -rnE 'try!|Thread\.sleep' Sources || (echo 'Sources must not use these' && false)
+
+# The linters are installed from PyPI, into a folder of their own.
+PYTHON_LINTERS := ruff==0.17.8 mypy==2.5.0
+lint-python:
+	@[ -x .build-python/bin/pip ] || python3 -m venv .build-python
+	@.build-python/bin/pip install --quiet --disable-pip-version-check $(PYTHON_LINTERS)
+	Tests/lint-python .build-python/bin
 
 format:
 	$(SWIFT) format --in-place --recursive $(CODE)
