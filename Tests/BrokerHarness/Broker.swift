@@ -84,16 +84,18 @@ final class Broker: Sendable {
             ["/usr/bin/epmd", "-address", "127.0.0.1", "-port", "\(ports[2])"], in: directory,
             output: directory.appending(path: "epmd.log"), errors: directory.appending(path: "epmd.log"))
         let epmdPort = ports[2]
-        try await eventually("epmd listens", within: Self.bound) {
-            _ = try Socket(port: epmdPort, deadline: .now + .seconds(1))
-            return true
+        try await settingUp {
+            try await eventually("epmd listens", within: Self.bound) {
+                _ = try Socket(port: epmdPort, deadline: .now + .seconds(1))
+                return true
+            }
         }
     }
 
     /// Starts one with no queue, the user guest with the password guest, and the virtual host `/`.
     static func start(tls: TLS? = nil) async throws -> Broker {
         let broker = try await Broker(tls: tls)
-        try await broker.start()
+        try await settingUp { try await broker.start() }
         return broker
     }
 
@@ -124,9 +126,9 @@ final class Broker: Sendable {
                 let text = String(decoding: try Data(contentsOf: log).dropFirst(before), as: UTF8.self)
                 return text.contains("Server startup complete")
             }
-        } catch {
+        } catch let error as TimedOut {
             let text = (try? String(contentsOf: log, encoding: .utf8)) ?? ""
-            throw BrokerError("\(error); the end of \(log.path):\n\(text.suffix(3000))")
+            throw TimedOut(description: "\(error); the end of \(log.path):\n\(text.suffix(3000))")
         }
     }
 

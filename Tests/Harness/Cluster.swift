@@ -29,6 +29,7 @@ final class Cluster: Sendable {
     let directory: URL
     /// The peer that answered the last submission.
     private let lastLeader = Guarded<Peer?>(nil)
+    private let hasHadLeader = Guarded(false)
 
     init(_ settings: GroupSettings) throws {
         directory = try TemporaryDirectory.make()
@@ -69,6 +70,9 @@ final class Cluster: Sendable {
 
     var running: [Peer] { peers.filter(\.runs) }
 
+    /// Whether the group is still being set up: no block was acknowledged, and no peer was signalled or restarted.
+    var isStarting: Bool { ledger.count == 0 && peers.allSatisfy(\.isUndisturbed) }
+
     func peer(_ id: Int) throws -> Peer {
         try #require(peers.first { $0.id == id }, "no peer \(id)")
     }
@@ -89,6 +93,12 @@ final class Cluster: Sendable {
     /// Waits until all running peers name one leader, and it agrees.
     @discardableResult
     func leader() async throws -> Peer {
+        let leader = try await settingUp(if: isStarting && !hasHadLeader.withLock { $0 }) { try await agreedLeader() }
+        hasHadLeader.withLock { $0 = true }
+        return leader
+    }
+
+    private func agreedLeader() async throws -> Peer {
         try await value("one leader, known to all") {
             var named: Set<Int> = []
             for peer in running {

@@ -7,7 +7,6 @@ import Testing
 struct Violation: Error, CustomStringConvertible {
     let description: String
 
-    /// `Tests/run` does not retry a test that fails with this prefix.
     init(description: String) { self.description = "broken promise: \(description)" }
 }
 

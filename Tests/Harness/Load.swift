@@ -139,8 +139,9 @@ extension Cluster {
     /// Runs `body` under continuous commits. A violation that the producer detects fails the test.
     func underLoad(_ body: (Load) async throws -> Void) async throws {
         let load = Load(self)
+        let isStarting = isStarting
         try await alongside(load.run, stop: load.stop) {
-            try await load.advances(by: 5)
+            try await settingUp(if: isStarting) { try await load.advances(by: 5) }
             try await body(load)
         }
     }

@@ -20,6 +20,7 @@ package final class Nodeos: Sendable {
     /// Which of `Finalizer.all` it votes with, if it is a Spring.
     private let finalizer: Int?
     private let process = Guarded<ChildProcess?>(nil)
+    private let starts = Guarded(0)
 
     /// - Parameter directory: nil: one that is removed with this object.
     package init(
@@ -82,6 +83,7 @@ package final class Nodeos: Sendable {
         let started = try await ChildProcess.start(
             command + arguments, in: directory, output: logFile, errors: logFile, environment: environment)
         process.withLock { $0 = started }
+        starts.withLock { $0 += 1 }
     }
 
     /// Starts it and waits until it answers.
@@ -93,12 +95,14 @@ package final class Nodeos: Sendable {
     }
 
     package func serves() async throws {
-        try await eventually("nodeos answers") {
-            guard self.runs else {
-                throw CannotStart(description: "it has ended; the end of its log:\n\(self.log.suffix(2000))")
+        try await settingUp(if: starts.withLock { $0 <= 1 }) {
+            try await eventually("nodeos answers") {
+                guard self.runs else {
+                    throw CannotStart(description: "it has ended; the end of its log:\n\(self.log.suffix(2000))")
+                }
+                _ = try await self.info()
+                return true
             }
-            _ = try await self.info()
-            return true
         }
     }
 

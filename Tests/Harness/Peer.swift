@@ -41,6 +41,8 @@ final class Peer: Sendable {
     let directory: URL
     private let ledger: Ledger
     private let process = Guarded<ChildProcess?>(nil)
+    private let starts = Guarded(0)
+    private let wasSignalled = Guarded(false)
 
     init(id: Int, peerPort: Int, apiPort: Int, directory: URL, ledger: Ledger) throws {
         (self.id, self.peerPort, self.apiPort, self.directory) = (id, peerPort, apiPort, directory)
@@ -80,6 +82,8 @@ final class Peer: Sendable {
     var runs: Bool { process.withLock { $0?.runs ?? false } }
     var pid: pid_t? { process.withLock { $0?.pid } }
     var isStopped: Bool { process.withLock { $0?.isStopped ?? false } }
+    /// Whether the test has neither signalled nor restarted it.
+    var isUndisturbed: Bool { starts.withLock { $0 <= 1 } && !wasSignalled.withLock { $0 } }
 
     /// - Parameter program: another one than the program under test.
     func start(
@@ -90,6 +94,7 @@ final class Peer: Sendable {
         let started = try await ChildProcess.start(
             command, in: directory, output: outputFile, errors: errorFile, environment: environment)
         process.withLock { $0 = started }
+        starts.withLock { $0 += 1 }
     }
 
     /// Starts it and waits until its API answers.
@@ -99,13 +104,21 @@ final class Peer: Sendable {
     }
 
     func serves() async throws {
-        try await eventually("the API of peer \(id) answers") {
-            guard self.runs else { throw CannotStart(description: "it has ended") }
-            return try await self.get("/health/live").status == 200
+        let answers = try await settingUp(if: isUndisturbed) {
+            try await value("the API of peer \(id) answers") { () -> Bool? in
+                guard self.runs else { return false }
+                return try await self.get("/health/live").status == 200 ? true : nil
+            }
         }
+        guard !answers else { return }
+        let failure = "peer \(id) has ended: \(log.suffix(2000))"
+        // Another process has taken a port between its choice and the start.
+        let lostItsPort = isUndisturbed && process.withLock { $0?.ended } == .exit(75) && log.contains("cannot listen")
+        throw lostItsPort ? SetUpTimedOut(cause: failure) : CannotStart(description: failure)
     }
 
     func send(_ signal: Int32) {
+        wasSignalled.withLock { $0 = true }
         process.withLock { $0 }?.send(signal)
     }
 

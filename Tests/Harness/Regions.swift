@@ -119,8 +119,9 @@ final class RegionLoad: Sendable {
 extension Regions {
     func underLoad(_ body: (RegionLoad) async throws -> Void) async throws {
         let load = RegionLoad(self)
+        let isStarting = clusters.allSatisfy(\.isStarting)
         try await alongside(load.run, stop: load.stop) {
-            try await load.advances(by: 2)
+            try await settingUp(if: isStarting) { try await load.advances(by: 2) }
             try await body(load)
         }
     }

@@ -20,7 +20,30 @@ struct TimedOut: Error, CustomStringConvertible {
     let description: String
 }
 
-/// Polls until `condition` holds. A `Violation` ends the wait; other errors are retried, and reported on timeout.
+/// A wait timed out before the test had done anything to the system. It is the only failure that `Tests/run` retries.
+struct SetUpTimedOut: Error, CustomStringConvertible {
+    let cause: String
+
+    var description: String { "set-up timed out: \(cause)" }
+}
+
+/// A condition that had to hold for some time stopped holding.
+struct DidNotLast: Error, CustomStringConvertible {
+    let description: String
+}
+
+/// Marks the waits in `body` as the test's set-up. They must only start things, and assert nothing that is under test.
+@discardableResult
+func settingUp<Value>(if isSetUp: Bool = true, _ body: () async throws -> Value) async throws -> Value {
+    do {
+        return try await body()
+    } catch let error as TimedOut where isSetUp {
+        throw SetUpTimedOut(cause: error.description)
+    }
+}
+
+/// Polls until `condition` holds. A `Violation` or `SetUpTimedOut` ends the wait; other errors are retried, and
+/// reported on timeout.
 func eventually(
     _ promise: String, within bound: Duration = Bound.outcome, _ condition: () async throws -> Bool
 ) async throws {
@@ -39,6 +62,8 @@ func value<Value>(
             if let value = try await condition() { return value }
         } catch let violation as Violation {
             throw violation
+        } catch let error as SetUpTimedOut {
+            throw error
         } catch {
             last = "\(error)"
         }
@@ -53,7 +78,7 @@ func always(
 ) async throws {
     let end = ContinuousClock.now + time
     repeat {
-        guard try await condition() else { throw TimedOut(description: "\(promise): it did not last") }
+        guard try await condition() else { throw DidNotLast(description: "\(promise): it did not last") }
         try await Task.sleep(for: Bound.poll)
     } while ContinuousClock.now < end
 }

@@ -263,8 +263,10 @@ func withGuardedChain(
             try await chain.startAll()
             try await alongside(chain.watch.run, stop: chain.watch.stop) {
                 try await alongside(chain.traffic.run, stop: chain.traffic.stop) {
-                    try await chain.advances()
-                    try await chain.savanna?.begin()
+                    try await settingUp {
+                        try await chain.advances()
+                        try await chain.savanna?.begin()
+                    }
                     try await test(chain)
                     try await chain.settlesAtLast()
                 }

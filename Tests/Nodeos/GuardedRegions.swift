@@ -135,9 +135,11 @@ func withGuardedRegions(_ test: (GuardedRegions) async throws -> Void) async thr
             try await chain.start()
             try await alongside(chain.watch.run, stop: chain.watch.stop) {
                 try await alongside(chain.traffic.run, stop: chain.traffic.stop) {
-                    try await chain.advances()
-                    if try await Nodeos.isSpring() {
-                        try await Savanna(machines: chain.machines, outside: chain.outside).begin()
+                    try await settingUp {
+                        try await chain.advances()
+                        if try await Nodeos.isSpring() {
+                            try await Savanna(machines: chain.machines, outside: chain.outside).begin()
+                        }
                     }
                     try await test(chain)
                 }
