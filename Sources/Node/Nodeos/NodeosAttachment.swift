@@ -24,7 +24,7 @@ final class NodeosAttachment: NodeosDriverOwner {
         wallClock: Clock.unixMilliseconds)
     private(set) var signatures: SignatureGate?
     private(set) var p2p: P2PGate?
-    private var signingServer: HTTPServer?
+    var signingServer: HTTPServer?
 
     private var orders = NodeosOrders()
     private var leaseCheck: Scheduled<Void>?
@@ -37,7 +37,7 @@ final class NodeosAttachment: NodeosDriverOwner {
     var overdue: OverdueBlockWatch
     /// When this peer's log got its last block, while it led.
     private(set) var lastBlockAt: Instant?
-    private var lastSigningConnection: UInt64 = 0
+    var lastSigningConnection: UInt64 = 0
     /// Ids of committed blocks by height, as far as the log has them.
     var committedIDs = CommittedIDs()
     /// The latest blocks that nodeos reported as its head or as irreversible.
@@ -100,11 +100,7 @@ final class NodeosAttachment: NodeosDriverOwner {
         follow(Clock.now())
         let started = p2p?.start() ?? node.eventLoop.makeSucceededVoidFuture()
         guard let signer = settings.signer, let signatures else { return started }
-        let server = makeSigningServer(signatures, names: HostNames([signer.listen.host]))
-        server.onAbandonedRequest = { [weak self] in self?.node.transactions.queue?.signatureRefused() }
-        signingServer = server
-        return started.assumeIsolated().flatMap { server.start(host: signer.listen.host, port: signer.listen.port) }
-            .nonisolated()
+        return started.assumeIsolated().flatMap { self.startSigningServer(signer, signatures: signatures) }.nonisolated()
     }
 
     /// Call this when nothing is signed any more. Leaves nodeos paused, if it responds in time.
@@ -126,34 +122,6 @@ final class NodeosAttachment: NodeosDriverOwner {
         }
         return node.eventLoop.scheduleTask(in: .milliseconds(10)) {}.futureResult.assumeIsolated()
             .flatMap { self.waitUntilPaused(deadline: deadline) }.nonisolated()
-    }
-
-    private func makeSigningServer(_ signatures: SignatureGate, names: HostNames) -> HTTPServer {
-        let refusal: (HTTPRefusal) -> Response = { Response.plainError($0) }
-        var router = Router(eventLoop: node.eventLoop, errorDocument: refusal)
-        router.on([.POST], "/v1/wallet/sign_digest") { [unowned self] request in
-            // A request from a web page could use up the permit.
-            guard !request.isFromAPage, names.foreignName(in: request) == nil else {
-                return node.eventLoop.makeSucceededFuture(.text(.forbidden, "this gate signs for a nodeos only"))
-            }
-            if request.connection != lastSigningConnection {
-                lastSigningConnection = request.connection
-                if !signatures.permit.expectsNewConnection { driver.handle(.signing(.newConnection)) }
-            }
-            let started = Clock.now()
-            let answer = signatures.answer(request)
-            answer.assumeIsolated().whenComplete { [unowned self] _ in
-                node.counters.signingTime.note((Clock.now() - started).inSeconds)
-            }
-            return answer
-        }
-        var limits = HTTPLimits()
-        limits.maxBodyBytes = { _, _ in 4096 }
-        limits.maxConnections = 32
-        limits.idleTime = .hours(24)
-        return HTTPServer(
-            eventLoop: node.eventLoop, limits: limits, logger: node.logger, errorDocument: refusal
-        ) { router.handle($0) }
     }
 
     // MARK: - Decisions of the group
