@@ -63,6 +63,7 @@ public struct NodeosSettings: FileObject, Hashable, Sendable {
         public var keyFile = ""
         /// In seconds.
         public var delay = 60
+        public var systemAccount = "eosio"
     }
 
     public var http: ServiceURL?
@@ -146,6 +147,7 @@ extension NodeosSettings.Finalizer: FileObject {
         FileKey(
             "delay_s", \.delay, .integer(1...86_400, unit: "seconds"),
             "How long this peer must have led before its key is activated."),
+        FileKey("system_account", \.systemAccount, .account, "The account of the system contract."),
     ]
 }
 
