@@ -75,11 +75,18 @@ groups:
       - alert: ProdhaChainStandsStill
         expr: max by (region) (prodha_can_produce) == 1
               and max by (region) (increase(prodha_blocks_committed_total[3m])) == 0
+              unless max by (region) (min_over_time(prodha_nodeos_scheduled[3m])) == 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "region {{ $labels.region }} may produce and has committed no block for three minutes"
           action: "look at the nodeos of the peer that leads"
+      - alert: ProdhaKeyUsedElsewhere
+        expr: max by (region) (increase(prodha_blocks_signed_elsewhere_total[10m])) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "the chain has blocks of region {{ $labels.region }}'s producer that the group did not commit"
+          action: "find the nodeos that has the producer's key and runs without prodha, and stop it"
       - alert: ProdhaPeerDown
         expr: up{job=~".*prodha.*"} == 0
         for: 30s

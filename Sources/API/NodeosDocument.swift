@@ -27,6 +27,13 @@ extension StatusDocument {
         @Nullable public var finalizers: [Finalizer]?
         /// Null unless `nodeos.finalizer` is configured.
         @Nullable public var finalizerActivation: FinalizerActivation?
+        /// Whether one of `nodeos.producers` is in the active schedule. Null without that key, or if it is not known.
+        @Nullable public var scheduled: Bool?
+        /// How long ago it entered the schedule; null unless this peer saw that happen.
+        @Nullable public var scheduledForMS: Milliseconds?
+        /// A block of the last ten minutes that has the producer's signature and is part of the chain, although the
+        /// group did not commit it.
+        @Nullable public var signedElsewhere: BlockReference?
 
         public init(http: String, reachable: Bool, condition: NodeosCondition = .well, production: String = "unknown") {
             self.http = http

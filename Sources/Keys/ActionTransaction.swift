@@ -4,14 +4,15 @@ import Antelope
 import Vocabulary
 
 extension PrivateKey {
-    /// Builds and signs a transaction with one action of the system contract `eosio` (`transaction.hpp`). Returns the
-    /// body for nodeos's `send_transaction` or `push_transaction`.
+    /// Builds and signs a transaction with one action (`transaction.hpp`). Returns the body for
+    /// nodeos's `send_transaction` or `push_transaction`.
     /// - Parameters:
     ///   - data: the action's packed arguments.
     ///   - reference: the transaction is valid only on chains with this block.
     ///   - expiration: in seconds since 1970.
     public func signedTransaction(
-        action: Name, actor: Name, permission: Name, data: [UInt8], chainID: Checksum256, reference: BlockID,
+        contract: Name, action: Name, actor: Name, permission: Name, data: [UInt8], chainID: Checksum256,
+        reference: BlockID,
         expiration: UInt32
     ) throws -> String {
         var packed: [UInt8] = .littleEndian(expiration)
@@ -19,7 +20,7 @@ extension PrivateKey {
         packed += reference.checksum.bytes[8..<12]
         packed += [0, 0, 0]  // no limits, no delay
         packed += [0, 1]  // no context-free actions, one action
-        packed.append(littleEndian: try Name("eosio").rawValue)
+        packed.append(littleEndian: contract.rawValue)
         packed.append(littleEndian: action.rawValue)
         packed.append(1)  // one authorization
         packed.append(littleEndian: actor.rawValue)

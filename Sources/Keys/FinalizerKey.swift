@@ -23,6 +23,11 @@ public struct FinalizerKey: Hashable, Sendable, CustomStringConvertible {
         guard text == description || text == description + "==" else { return nil }
     }
 
+    /// Tells keys apart in eight bytes. Not a proof: anybody can name a key.
+    public typealias Fingerprint = UInt64
+
+    public var fingerprint: Fingerprint { bytes.prefix(8).reduce(0) { $0 << 8 | UInt64($1) } }
+
     private static let prefix = "PUB_BLS_"
 
     /// The prefix, then the key and its checksum in base64url without padding.

@@ -62,6 +62,7 @@ extension Node {
         let id = entry.blockID.flatMap { replica.blocks.index(ofHeight: $0.blockNumber) == entry.index ? $0 : nil }
         if let id { attachment?.committedIDs.insert(id) }
         let header = entry.kind == .block && id != nil ? try? BlockHeader(parsingPrefixOf: entry.payload) : nil
+        if let header { attachment?.soleCheck.ownNames.insert(header.producer) }
         missed.saw(entry, header.map { BlockRef($0) })
     }
 }

@@ -200,7 +200,7 @@ final class Node {
         // After each block, nodeos is behind for some milliseconds.
         switch status.condition {
         case .behind, .diverged: break
-        case .well where status.distance != 0: break
+        case .well where status.distance != 0 && replica.options.producers == .sole: break
         case .well, .unreachable, .wrongChain, .unsupported: announceNodeos(status)
         }
     }
@@ -291,7 +291,8 @@ final class Node {
         let report = PeerReport(
             edit: replica.flagReport, nodeos: attachment.flatMap(PeerReport.Nodeos.init),
             // Only first-hand reports: each peer hears the others itself.
-            regions: beacon?.watch.heard.values.map { PeerReport.SecondHandReport($0, at: beginning) } ?? []
+            regions: beacon?.watch.heard.values.map { PeerReport.SecondHandReport($0, at: beginning) } ?? [],
+            chain: PeerReport.Chain(self)
         ).encoded()
         for peer in others { links?.send(report: report, to: peer) }
         pollPeerStatuses()
@@ -307,8 +308,7 @@ final class Node {
         logStandstill(at: now)
         returnToPreferredSite(at: now)
         if let attachment {
-            attachment.agreedClock.update(wall: Clock.unixMilliseconds(), isOff: attachment.isClockOff, at: now)
-            attachment.bootstrapGroup(now)
+            attachment.runPeriodicTasks(now)
             if !attachment.isHealthy { announceNodeos(attachment.driver.status) }
         }
         transactions.follow()
@@ -335,6 +335,7 @@ extension Node: PeerLinksOwner {
         events.emit(
             .peer, "the link to peer \(peer) is down: \(reason)", ["peer": JSONValue(peer), "connected": false])
         nodeosReports[peer] = nil
+        attachment?.peerChains[peer] = nil
         handle(.linkDown(peer))
     }
 
@@ -353,6 +354,7 @@ extension Node: PeerLinksOwner {
             return []
         }
         nodeosReports[peer] = report.nodeos
+        attachment?.peerChains[peer] = report.chain
         for heard in report.regions {
             hear(heard.report, from: heard.sourcePeer, age: .milliseconds(heard.ageMS))
         }

@@ -75,7 +75,7 @@ extension Node {
         if let turn = entry.turn {
             attachment?.committedIDs.follow(turn)
             if let base = turn.base, let attachment, let header = try? BlockHeader(parsingPrefixOf: base) {
-                attachment.applied(base, BlockRef(header))
+                attachment.appliedBase(base, BlockRef(header))
             }
             transactions.applied(turn)
         }
@@ -88,6 +88,7 @@ extension Node {
                     "index": JSONValue(entry.index), "term": JSONValue(entry.term),
                     "block_num": .integer(Int64(block.number)), "block_id": .string(block.id.hex),
                 ]
+                attachment?.soleCheck.ownNames.insert(block.producer)
                 attachment?.applied(entry.payload, block)
                 events.emit(.commit, "block \(block.number) is committed", details)
             }
@@ -109,7 +110,7 @@ extension Node {
         case .operation: if let record = Record(encoded: entry.payload) { note(record) }
         case .settings:
             guard let group = GroupSettings(encoded: entry.payload) else { break }
-            logger.notice("the group is \(group.groupID)")
+            logger.notice("the group is \(group.groupID)", metadata: ["blocks": "\(group.producers.text)"])
             // A peer that does not know its group could be accepted by a different one. In an idle group, nothing else
             // would be written for a long time.
             commitToRemember = entry.index

@@ -52,7 +52,7 @@ public enum ChainProducers: UInt8, Sendable {
     }
 }
 
-/// The first thing a new group commits.
+/// The first thing a new group commits. A later entry may change `producers` from `sole` to `several`, and nothing else.
 public struct GroupSettings: BinaryCodable, Hashable, Sendable {
     public var groupID: GroupID
     public var producers: ChainProducers

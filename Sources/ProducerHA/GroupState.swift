@@ -115,7 +115,10 @@ public struct GroupState: Hashable, Sendable {
             return apply(change, entry)
         case .settings:
             guard let settings = GroupSettings(encoded: entry.payload) else { return .refused(.malformed) }
-            guard groupID == nil else { return .refused(.alreadySet) }
+            let admitsOtherProducers =
+                producers == .sole && settings.producers == .several && settings.groupID == groupID
+                && settings.chainID == chainID
+            guard groupID == nil || admitsOtherProducers else { return .refused(.alreadySet) }
             groupID = settings.groupID
             producers = settings.producers
             chainID = settings.chainID

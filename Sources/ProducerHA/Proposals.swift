@@ -153,6 +153,15 @@ extension Replica {
             payload: proposal.payload)
     }
 
+    /// Changes a group that held all blocks of its chain into one among other producers. Version 0.1.0 would refuse
+    /// the entry and derive another state, so the caller must know that no member runs it.
+    public mutating func admitOtherProducers(at now: Instant) -> [Action] {
+        guard let proposed, let groupID = proposed.groupID, proposed.producers == .sole else { return [] }
+        let settings = GroupSettings(groupID: groupID, producers: .several, chainID: proposed.chainID)
+        propose(Proposal(kind: .settings, payload: settings.encoded()), at: now)
+        return takeActions()
+    }
+
     // MARK: - A new group
 
     /// Where a new group begins on an existing chain.

@@ -89,6 +89,10 @@ public struct CanProduceReason: Word {
     public static let nodeosWithoutVotes = Self(
         "nodeos_without_votes", .trouble, clause: "but its nodeos gets no finalizers' votes",
         "The local nodeos gets no finalizer votes; check its p2p links, and that enough finalizers run.")
+    public static let nodeosOtherProducers = Self(
+        "nodeos_other_producers", .trouble, clause: "but the chain has other producers",
+        "The group expects to make all blocks, but the chain has other producers; write nodeos.producers into every file."
+    )
     public static let witness = Self(
         "witness", .passing, clause: "but has no nodeos", "This peer has no nodeos, and hands leadership on.")
     public static let draining = Self(
@@ -100,6 +104,6 @@ public struct CanProduceReason: Word {
         .notLeader, .noLeader, .noQuorum, .leaseExpired, .leaseWait, .termNotApplied, .regionStandby, .regionPaused,
         .regionUnconfirmed, .regionsInConflict, .nodeosUnreachable, .nodeosBehind, .nodeosDiverged,
         .nodeosWrongChain, .nodeosClockOff, .nodeosPaused, .nodeosSignerFailed, .nodeosUnsupported,
-        .nodeosWithoutVotes, .witness, .draining, .shuttingDown,
+        .nodeosWithoutVotes, .nodeosOtherProducers, .witness, .draining, .shuttingDown,
     ]
 }

@@ -259,6 +259,9 @@ private let id1034 = String(repeating: "0", count: 5) + "40a" + String(repeating
         var activation = StatusDocument.FinalizerActivation(finalizerKey: "PUB_BLS_1", state: .active)
         activation.transactionID = "ab01"
         nodeos.finalizerActivation = activation
+        nodeos.scheduled = true
+        nodeos.scheduledForMS = Milliseconds(40)
+        nodeos.signedElsewhere = BlockReference(blockNum: 1000, blockID: "0001")
         var status = status
         status.nodeos = nodeos
         try expectJSON(
@@ -267,6 +270,7 @@ private let id1034 = String(repeating: "0", count: 5) + "40a" + String(repeating
             {"http": "http://127.0.0.1:8888", "reachable": true, "condition": "behind", "production": "paused",
              "chain_id": "cf05", "head": {"block_num": 1030, "block_id": "0000"}, "last_irreversible_block_num": 1029,
              "distance": 4, "clock_offset_ms": 6000, "problem": "paused: late",
+             "scheduled": true, "scheduled_for_ms": 40, "signed_elsewhere": {"block_num": 1000, "block_id": "0001"},
              "signer": {"public_key": "EOS1", "public_keys": ["EOS1", "PUB_R1_2"], "signed": 3, "repeated": 1, "refused": {"not_leader": 7}, "malformed": 0,
                         "outstanding": true},
              "p2p": {"links": [{"number": 1, "outside": "10.0.0.9:1", "direction": "in", "up": true, "bytes_in": 5,
@@ -492,7 +496,7 @@ private let id1034 = String(repeating: "0", count: 5) + "40a" + String(repeating
                 "not_leader", "no_leader", "no_quorum", "lease_expired", "lease_wait", "term_not_applied",
                 "region_standby", "region_paused", "region_unconfirmed", "regions_in_conflict", "nodeos_unreachable",
                 "nodeos_behind", "nodeos_diverged", "nodeos_wrong_chain", "nodeos_clock_off", "nodeos_paused",
-                "nodeos_signer_failed", "nodeos_unsupported", "nodeos_without_votes",
+                "nodeos_signer_failed", "nodeos_unsupported", "nodeos_without_votes", "nodeos_other_producers",
                 "witness", "draining",
                 "shutting_down",
             ])

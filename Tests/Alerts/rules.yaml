@@ -82,3 +82,34 @@ tests:
             exp_annotations:
               summary: "region east changes its leader again and again"
               action: "slow disks, slow links or a starved machine: prodha history, prodha_store_write_seconds_max"
+
+  - name: a producer outside the schedule makes no blocks
+    interval: 15s
+    input_series:
+      - {series: 'prodha_can_produce{region="east",peer="1"}', values: '1x60'}
+      - {series: 'prodha_blocks_committed_total{region="east",peer="1"}', values: '7x60'}
+      - {series: 'prodha_nodeos_scheduled{region="east",peer="1"}', values: '0x30 1x30'}
+    alert_rule_test:
+      - {alertname: ProdhaChainStandsStill, eval_time: 7m}
+      - {alertname: ProdhaChainStandsStill, eval_time: 10m}
+      - alertname: ProdhaChainStandsStill
+        eval_time: 14m
+        exp_alerts:
+          - exp_labels: {severity: critical, region: east}
+            exp_annotations:
+              summary: "region east may produce and has committed no block for three minutes"
+              action: "look at the nodeos of the peer that leads"
+
+  - name: another nodeos has the key
+    interval: 15s
+    input_series:
+      - {series: 'prodha_blocks_signed_elsewhere_total{region="east",peer="1"}', values: '0x20 12x20'}
+    alert_rule_test:
+      - {alertname: ProdhaKeyUsedElsewhere, eval_time: 4m}
+      - alertname: ProdhaKeyUsedElsewhere
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {severity: critical, region: east}
+            exp_annotations:
+              summary: "the chain has blocks of region east's producer that the group did not commit"
+              action: "find the nodeos that has the producer's key and runs without prodha, and stop it"

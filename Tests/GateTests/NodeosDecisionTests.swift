@@ -15,6 +15,7 @@ private struct Hand {
     /// Not answered yet.
     var calls: [(id: NodeosControl.CallID, request: NodeosRequest)] = []
     var proposed: [FeedBlock] = []
+    var statuses: [NodeosStatus] = []
 
     static let chain = sum(7)
     static func sum(_ mark: UInt8) -> Checksum256 { Checksum256(Array(repeating: mark, count: 32)) ?? .zero }
@@ -35,7 +36,8 @@ private struct Hand {
             switch action {
             case .call(let id, let request): calls.append((id, request))
             case .propose(let block): proposed.append(block)
-            case .load, .confirmed, .statusChanged: break
+            case .statusChanged(let status): statuses.append(status)
+            case .load, .confirmed: break
             }
         }
     }
@@ -137,8 +139,8 @@ private struct Hand {
         #expect(hand.isAsked(.resume))
     }
 
-    /// Spring paused itself, since the machine may be cut off from the chain.
-    @Test func withoutVotesNodeosIsNotResumed() throws {
+    /// Only nodeos decides whether missing votes stop it. `aPauseForWantOfVotesIsNotOverruled` has the other half.
+    @Test func aNewLeadersNodeosIsResumedEvenWithoutVotes() throws {
         var hand = Hand(head: five, committed: five)
         try hand.pause()
         try hand.answerInfo()
@@ -146,9 +148,54 @@ private struct Hand {
             $0.mayProduce = true
             $0.lacksVotes = true
         }
-        #expect(!hand.isAsked(.resume))
-        hand.order { $0.lacksVotes = false }
         #expect(hand.isAsked(.resume))
+    }
+
+    /// Leap cannot answer while it waits for a signature, so the gate must know the head before.
+    @Test func anActivationReportsThePausedHeadBeforeItResumes() throws {
+        var hand = Hand(head: six, committed: five)
+        hand.order { $0.committed = nil }
+        try hand.pause()
+        try hand.answerInfo()
+        hand.order {
+            $0.committed = six
+            $0.mayProduce = true
+        }
+        #expect(hand.isAsked(.resume) && hand.statuses.contains { $0.pausedAt == six })
+    }
+
+    /// Spring shows a block as soon as it has checked the header, and serves `resume` before it applies the block.
+    @Test func nodeosIsResumedOnlyAfterItHasAppliedTheLastBlock() throws {
+        var hand = Hand(head: five, committed: five)
+        try hand.pause()
+        try hand.answerInfo()
+        let block = FeedBlock(id: six, previous: five)
+        hand.order {
+            $0.committed = six
+            $0.mayProduce = true
+        }
+        hand.step(.loaded(6, block))
+        try hand.answer(.push(block), .done)
+        try hand.answer(.blockID(6), .blockID(six))
+        #expect(!hand.isAsked(.resume) && hand.control.status.pausedAt != six)
+        hand.info.head = six
+        hand.wait(.milliseconds(5))
+        try hand.answerInfo()
+        #expect(hand.isAsked(.resume) && hand.statuses.contains { $0.pausedAt == six })
+    }
+
+    @Test(arguments: [true, false]) func aBlockIsReadAsJSONOnlyIfItDidNotComeOverP2P(cameOverP2P: Bool) throws {
+        var hand = Hand(head: five, committed: five)
+        try hand.pause()
+        try hand.answerInfo()
+        hand.order { $0.mayProduce = true }
+        try hand.answer(.resume, .done)
+        hand.step(.signing(.signed))
+        if cameOverP2P { hand.step(.proposed(six)) }
+        hand.info.head = six
+        hand.wait(.milliseconds(300))
+        while hand.isAsked(.info) { try hand.answerInfo() }
+        #expect(hand.isAsked(.rawBlock(six)) == !cameOverP2P)
     }
 
     /// The group's head changed while nodeos's block was read.

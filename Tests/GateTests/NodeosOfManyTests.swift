@@ -23,6 +23,11 @@ private struct NodeosOfMany {
     /// What the group has committed: its own blocks.
     var log: [UInt32: FeedBlock] = [:]
 
+    /// Blocks that another producer made.
+    var ofOthers: Set<BlockID> = []
+    /// Without it, nodeos cannot show its last irreversible block or any below.
+    var hasBlockLog = true
+
     private let name: Name
     private var due: [(at: Instant, event: NodeosControl.Event)] = []
 
@@ -38,7 +43,11 @@ private struct NodeosOfMany {
 
     mutating func commit(_ blocks: [FeedBlock]) {
         for block in blocks { log[block.number] = block }
-        if let last = blocks.last { orders.committed = last.id }
+        if let last = blocks.last {
+            var new = orders
+            (new.committed, new.committedSlot) = (last.id, BlockTimestamp(slot: last.number))
+            orders = new
+        }
     }
 
     /// A block comes, from the group or by p2p. The longest branch is nodeos's chain.
@@ -77,7 +86,7 @@ private struct NodeosOfMany {
                     due.append((now + request.timeout, .failed(id, .late("no answer in time"))))
                     continue
                 }
-                let time = BlockTimestamp(slot: 100)
+                let time = BlockTimestamp(slot: chain[chain.count - 1].number)
                 due.append((now + .milliseconds(1), .answered(id, answer(request), wallClock: time.unixMilliseconds)))
             case .load(let height): due.append((now + .milliseconds(1), .loaded(height, log[height])))
             case .confirmed, .propose, .statusChanged: break
@@ -91,10 +100,11 @@ private struct NodeosOfMany {
             let head = chain[chain.count - 1].id
             return .info(
                 NodeosInfo(
-                    chainID: .zero, head: head, headTime: BlockTimestamp(slot: 100), headProducer: name,
-                    irreversible: chain[0].id))
+                    chainID: .zero, head: head, headTime: BlockTimestamp(slot: head.blockNumber),
+                    headProducer: ofOthers.contains(head) ? Name(rawValue: 1) : name, irreversible: chain[0].id))
         case .isPaused: return .isPaused(isPaused)
-        case .blockID(let number): return .blockID(chain.first { $0.number == number }?.id)
+        case .blockID(let number):
+            return .blockID(chain.dropFirst(hasBlockLog ? 0 : 1).first { $0.number == number }?.id)
         case .previous(let id): return .previous(chain.contains { $0.id == id } ? known[id]?.previous : nil)
         case .rawBlock(let id): return .rawBlock(FeedBlock(id: id, previous: known[id]?.previous ?? .zero))
         case .pause: isPaused = true
@@ -146,6 +156,54 @@ private func block(_ number: UInt32, _ branch: UInt8, on previous: FeedBlock? = 
         nodeos.run(for: .seconds(10))
         #expect(nodeos.asked.last { $0 == .resume } != nil && !nodeos.isPaused)
         #expect(!nodeos.control.status.isWithoutVotes && nodeos.control.status.isReadyToProduce)
+    }
+
+    /// Spring would stop after 6 s, perhaps in the middle of a turn.
+    @Test func whileOnlyTheOwnFinalizerIsSilentNodeosIsKeptFromPausing() throws {
+        var nodeos = try producing()
+        let before = nodeos.asked.count
+        nodeos.run(for: .seconds(10))
+        #expect(!nodeos.asked[before...].contains(.resume))
+        nodeos.orders.lacksOnlyOwnVotes = true
+        for _ in 0..<3 {
+            let before = nodeos.asked.count
+            nodeos.run(for: .seconds(4))
+            #expect(nodeos.asked[before...].contains(.resume) && nodeos.control.status.isReadyToProduce)
+        }
+    }
+
+    /// It has no block log, was started from a snapshot, or is on the fork that dropped that block.
+    @Test(arguments: [UInt32(7), 8, 5000]) func aNodeosWithoutTheGroupsLastBlockProduces(height: UInt32) throws {
+        let head = block(height, 2)
+        var nodeos = try NodeosOfMany(chain: [head])
+        nodeos.ofOthers = [head.id]
+        nodeos.hasBlockLog = false
+        nodeos.commit([block(7, 1)])
+        nodeos.run(for: .seconds(5))
+        #expect(nodeos.isHealthy && nodeos.control.status.isReadyToProduce, "\(nodeos.control.status)")
+        #expect(nodeos.given.isEmpty)
+    }
+
+    @Test func anAbandonedBlockIsReplacedWithoutABlockLog() throws {
+        let base = block(48, 1)
+        var nodeos = try NodeosOfMany(chain: [base, block(49, 9, on: base)])
+        nodeos.hasBlockLog = false
+        let first = block(49, 1, on: base)
+        nodeos.commit([first, block(50, 1, on: first)])
+        nodeos.run(for: .seconds(5))
+        #expect(nodeos.chain.last == nodeos.log[50] && nodeos.control.status.isReadyToProduce)
+    }
+
+    /// The previous producer's last block reached this nodeos, but the leader's had begun its turn without it.
+    @Test func theGroupsBranchIsGivenFromItsFirstBlock() throws {
+        let base = block(48, 1)
+        let (late, first) = (block(49, 2, on: base), block(49, 1, on: base))
+        var nodeos = try NodeosOfMany(chain: [base, late])
+        nodeos.ofOthers = [base.id, late.id]
+        let second = block(50, 1, on: first)
+        nodeos.commit([first, second])
+        nodeos.run(for: .seconds(5))
+        #expect(nodeos.given == [first, second] && nodeos.chain.last == second)
     }
 
     /// Somebody paused it by hand, or it was restarted: votes do come.

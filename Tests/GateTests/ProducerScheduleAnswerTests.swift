@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
+import Keys
 import Testing
 
 @testable import Gate
@@ -15,13 +16,25 @@ import Testing
             {"active":{"version":1,"producers":[{"producer_name":"bpa",\(key)},{"producer_name":"eosio",\(key)}]},\
             "pending":{"version":2,"producers":[{"producer_name":"other",\(key)}]},"proposed":null}
             """
-        let schedule = try NodeosDocuments.schedule(Array(answer.utf8))
-        #expect(schedule.producers == [try Name("bpa"), try Name("eosio")])
+        let schedule = try NodeosDocuments.activeSchedule(Array(answer.utf8))
+        #expect(schedule.turns.producers == [try Name("bpa"), try Name("eosio")])
+        #expect(try schedule.keys.count == 3 && schedule.keys[Name("other")] == ["EOS6MR"])
+    }
+
+    @Test func theActiveFinalizerKeyIsReadFromTheProducersRowOnly() throws {
+        let answer = """
+            {"rows":[{"finalizer_name":"bpa","active_key_id":3,"active_key_binary":"\(String(repeating: "0a", count: 96))",\
+            "finalizer_key_count":2}],"more":false,"next_key":""}
+            """
+        let key = try NodeosDocuments.activeFinalizerKey(Array(answer.utf8), of: try Name("bpa"))
+        #expect(key?.bytes == [UInt8](repeating: 10, count: 96))
+        #expect(try NodeosDocuments.activeFinalizerKey(Array(answer.utf8), of: try Name("bpb")) == nil)
+        #expect(try NodeosDocuments.activeFinalizerKey(Array(#"{"rows":[]}"#.utf8), of: try Name("bpa")) == nil)
     }
 
     @Test func whatHasNoActiveScheduleIsNone() {
         for text in [#"{"active":{"version":0,"producers":[]}}"#, "{}", #"{"code":500}"#, "[]", ""] {
-            #expect(throws: InvalidJSON.self) { try NodeosDocuments.schedule(Array(text.utf8)) }
+            #expect(throws: InvalidJSON.self) { try NodeosDocuments.activeSchedule(Array(text.utf8)) }
         }
     }
 }

@@ -159,6 +159,19 @@ private struct Stage {
 }
 
 @Suite struct SignatureGateTests {
+    @Test func aHeadThatWasConfirmedBetweenTurnsLetsTheFirstRequestThrough() async throws {
+        try await Stage().turn { bench in
+            bench.gate.confirmWhileIdle()
+            bench.gate.confirmWhileIdle()
+            #expect(bench.owner.questions == [1])
+            bench.gate.answered(1, head: Bench.head, committed: Bench.head)
+            #expect(bench.ask("a").isSigned)
+            // nodeos may still be making that block, so its head would prove nothing.
+            bench.gate.confirmWhileIdle()
+            #expect(bench.owner.questions == [1])
+        }
+    }
+
     @Test func aSignatureIsGivenOnceUntilItsBlockIsCommitted() async throws {
         try await Stage().turn { bench in
             // After a start nodeos's word is needed.

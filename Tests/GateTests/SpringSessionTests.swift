@@ -105,7 +105,7 @@ import Testing
             try await one.local.send(passed)
             try await one.outside.receives(Frames.handshake(11) + own + passed)
             #expect(try await keys() == [1: false])
-            #expect(try await gate.on(\.lastVoteReceived) != nil)
+            #expect(try await gate.on(\.latestVotes).ofOthers != nil)
             // Somebody else's, and then the same to all: this nodeos has that key as well.
             let shared = Frames.vote(block, key: 3)
             try await three.outside.send(shared)

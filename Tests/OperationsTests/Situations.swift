@@ -329,6 +329,16 @@ let situations: [Situation] = [
         .degraded, "producing",
         "east may produce, but has committed no block for 6 min, peer 2 leads, 3 of 3 up"),
     .init(
+        "outside the schedule for days",
+        said(
+            .follower(1) { $0.headAge = nil },
+            .leader {
+                $0.headAge = 400_000_000
+                $0.nodeos = .init(http: "http://127.0.0.1:8888", reachable: true, production: "resumed")
+                $0.nodeos?.scheduled = false
+            }, .follower(3) { $0.headAge = nil }),
+        .well, "producing", "east may produce, but is not in the chain's schedule, peer 2 leads, 3 of 3 up"),
+    .init(
         "a new group that has no block yet",
         said(
             .follower(1) { $0.head = nil },

@@ -107,6 +107,21 @@ import Vocabulary
         #expect(group.apply(.block, try Chain.block(on: foreign, slot: 20)) == .refused(.conflictsWithHead))
     }
 
+    @Test func aSoleProducersGroupCanAdmitOthersButNeverGoBack() throws {
+        let group = Group()
+        try group.found(.sole)
+        let (id, foreign) = (try #require(group.state.groupID), try #require(GroupID(bytes: Array(2...17))))
+        for settings in [
+            GroupSettings(groupID: foreign, producers: .several),
+            GroupSettings(groupID: id, producers: .several, chainID: .zero),
+        ] {
+            #expect(group.apply(.settings, settings.encoded()) == .refused(.alreadySet))
+        }
+        #expect(group.apply(.settings, GroupSettings(groupID: id, producers: .several).encoded()) == .accepted)
+        #expect(group.apply(.settings, GroupSettings(groupID: id, producers: .sole).encoded()) == .refused(.alreadySet))
+        #expect(group.state.producers == .several && group.state.groupID == id)
+    }
+
     @Test func aRegionChangesByCompareAndSet() throws {
         let group = Group()
         #expect(group.change(expects: 0, epoch: 1) == .accepted)

@@ -117,9 +117,25 @@ public final class NodeosClient {
     }
 
     /// Reads the active producer schedule.
-    public func schedule() -> EventLoopFuture<ProducerSchedule> {
+    public func schedule() -> EventLoopFuture<ActiveSchedule> {
         post(url, "/v1/chain/get_producer_schedule").flatMapThrowing {
-            try NodeosDocuments.schedule(Array($0.body.readableBytesView))
+            try NodeosDocuments.activeSchedule(Array($0.body.readableBytesView))
+        }
+    }
+
+    /// Reads a producer's active finalizer key from the system contract. Nil if the producer has none. Fails if the
+    /// contract has no such table.
+    public func activeFinalizerKey(of producer: Name, contract: Name) -> EventLoopFuture<FinalizerKey?> {
+        let query = """
+            {"json":true,"code":"\(contract)","scope":"\(contract)","table":"finalizers","key_type":"name",\
+            "lower_bound":"\(producer)","upper_bound":"\(producer)","limit":1}
+            """
+        return post(url, "/v1/chain/get_table_rows", query).flatMapThrowing { answer in
+            let body = Array(answer.body.readableBytesView)
+            guard answer.status == .ok else {
+                throw NodeosFailure.refused(status: Int(answer.status.code), message: NodeosFailure.text(of: body))
+            }
+            return try NodeosDocuments.activeFinalizerKey(body, of: producer)
         }
     }
 

@@ -10,11 +10,12 @@ struct NodeosClockWatch: Sendable {
     private var since: Instant?
     private var lateHeads = 0
 
-    /// - Parameter isNewBlock: nodeos has just made this head itself. Only such a block tells whether its clock is
-    /// late.
-    mutating func observe(head: BlockTimestamp, isNewBlock: Bool, wallClock: Int64, at now: Instant) {
-        let ahead = head.unixMilliseconds - wallClock
-        if ahead > NodeosTiming.maxClockOffset {
+    /// - Parameters:
+    ///   - head: the slot of nodeos's head; nil if another producer made it.
+    ///   - isNewBlock: nodeos has just made this head itself. Only such a block tells whether its clock is late.
+    mutating func observe(head: BlockTimestamp?, isNewBlock: Bool, wallClock: Int64, at now: Instant) {
+        let ahead = head.map { $0.unixMilliseconds - wallClock } ?? 0
+        if ahead >= NodeosTiming.maxBlockLead {
             offset = ahead
         } else if isNewBlock {
             // The block that was in progress during a stall has an old time stamp, so one late block is ignored.

@@ -35,6 +35,8 @@ public struct NodeosControl: Sendable {
         case confirm(UInt64)
         /// nodeos has closed its p2p links: it may have ended.
         case linksLost
+        /// nodeos's own block arrived over p2p and was proposed.
+        case proposed(BlockID)
         /// The group refused this proposed block, but may accept it later.
         case notCommitted(BlockID)
         /// - wallClock: this machine's time when the response arrived, in milliseconds since 1970.
@@ -85,8 +87,6 @@ public struct NodeosControl: Sendable {
     var loaded: FeedBlock?
     /// nodeos's chain has left the group's.
     var isForked = false
-    /// Only with several producers: see `Membership`.
-    var membership: Membership?
     /// The producer of nodeos's head is one of the guarded producers.
     var headIsOurs = false
 
@@ -94,6 +94,8 @@ public struct NodeosControl: Sendable {
     var info: NodeosInfo?
     var head: BlockID?
     var headAskedAt: Instant
+    /// This machine's time when the report arrived, in milliseconds since 1970.
+    var wallClock: Int64 = 0
     var knownBy: CallID = 0
     /// Results of calls up to this one do not show nodeos's state after it was paused.
     var pausedBy: CallID = 0
@@ -125,6 +127,8 @@ public struct NodeosControl: Sendable {
     var hungSince: Instant?
     /// nodeos reports that it is paused although it was told to produce: it waits for finalizers' votes.
     var isWithoutVotes = false
+    /// When nodeos last confirmed a `resume`.
+    var resumedAt: Instant?
     /// nodeos's own block that was proposed, and when it may be proposed again; nil: never.
     var proposed: (id: BlockID, again: Instant?)?
 
@@ -171,9 +175,13 @@ public struct NodeosControl: Sendable {
         case .linksLost:
             linksLostAt = now
             infoDue = now
+        case .proposed(let id):
+            proposed = (id, now + NodeosTiming.stuckTime)
+            signedAt = nil
         case .notCommitted(let id):
             if let proposed, proposed.id == id, proposed.again != nil {
                 self.proposed?.again = now + NodeosTiming.proposePause
+                signedAt = signedAt ?? now
             }
         case .answered(let id, let answer, let wallClock): answered(id, answer, wallClock, now)
         case .failed(let id, let failure): failed(id, failure, now)
@@ -183,6 +191,8 @@ public struct NodeosControl: Sendable {
             loadEnded(height, block, now)
         }
         nextWake = now + NodeosTiming.maxBackoff
+        // A `resume` ends the pause. The signature gate has to learn before that where the paused nodeos stood.
+        if orders.mayProduce, production == .paused { updateStatus(now) }
         sendInfoCalls(now)
         sendNextCall(now)
         updateStatus(now)
@@ -202,12 +212,11 @@ public struct NodeosControl: Sendable {
         // Another region produces the chain.
         if orders.isStandby, head.blockNumber >= committed.blockNumber { return .well }
         if production == .resumed, let stuckSince, now - stuckSince < NodeosTiming.stuckTime { return .well }
-        if case .only = producers {
-            if isInStep { return .well }
-            // Keep the last status until the new one is known.
-            if !headIsOurs, head.blockNumber >= committed.blockNumber, membership?.committed != committed {
-                return status.condition
-            }
+        switch standing {
+        case .atGroupHead, .followsChain: return .well
+        case .behind where !isForked:
+            return .behind(by: max(1, committed.blockNumber - min(head.blockNumber, committed.blockNumber)))
+        case .behind, .uncommittedHead, .abandonedHead, nil: break
         }
         if isForked || head.blockNumber >= committed.blockNumber { return .diverged(head) }
         return .behind(by: committed.blockNumber - head.blockNumber)
@@ -223,19 +232,19 @@ public struct NodeosControl: Sendable {
         }
         new.head = head
         new.headTime = info?.headTime
+        new.headProducer = info?.headProducer
+        new.isHeadApplied = hasAppliedHead
         new.irreversible = info?.irreversible
+        new.isPortClosed = silentSince?.isDead == true
         new.chainID = info?.chainID
         if let head, let committed = orders.committed {
             new.distance = Int64(committed.blockNumber) - Int64(head.blockNumber)
         }
         new.clockOffset = clock.offset
-        new.isWithoutVotes = isWithoutVotes && production == .resumed || orders.lacksVotes && production == .paused
-        if case .only = producers, isInStep, membership?.answer == .dropped, let committed = orders.committed {
-            problem = "the chain has gone on without the group's block \(committed.blockNumber), \(committed.hex)"
-        }
+        new.isWithoutVotes = isWithoutVotes && production == .resumed
         new.problem = isInStep ? problem : feedProblem ?? problem
         let isSound = new.condition == .well && clock.offset == nil
-        if production == .paused, knownBy > pausedBy, isInStep { new.pausedAt = orders.committed }
+        if production == .paused, knownBy > pausedBy, isInStep, hasAppliedHead { new.pausedAt = orders.committed }
         new.isReadyToProduce = isSound && production == .resumed && orders.mayProduce && !isWithoutVotes
         let isHealthy = isSound && (!orders.mayProduce || production == .resumed || orders.committed == nil)
         unhealthySince = isHealthy ? nil : unhealthySince ?? silentSince?.at ?? now

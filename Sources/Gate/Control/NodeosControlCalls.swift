@@ -44,7 +44,7 @@ extension NodeosControl {
         switch next {
         case .call(let request):
             // From now on nodeos may produce.
-            if request == .resume { production = .unknown }
+            if request == .resume, production != .resumed { production = .unknown }
             pendingCall = (call(request), next, now)
         case .load(let height):
             pendingCall = (0, next, now)
@@ -58,7 +58,6 @@ extension NodeosControl {
     private mutating func nextPendingCall(_ now: Instant) -> PendingCall? {
         if let info, isWrongChain(info) || info.unsupported != nil { return nil }
         if info == nil, unreachable == nil { return nil }
-        if unreachable == nil, let request = membershipRequest() { return .call(request) }
         if production == .resumed {
             guard orders.mayProduce else { return .call(.pause) }
             if let own = fetchOwnBlock(now) { return own }
@@ -66,8 +65,8 @@ extension NodeosControl {
             becomeUnknown()
         }
         if orders.mayProduce, unreachable == nil, clock.offset == nil {
-            if isInStep, !orders.lacksVotes {
-                if now - headAskedAt <= NodeosTiming.freshHead { return .call(.resume) }
+            if isInStep {
+                if hasAppliedHead, now - headAskedAt <= NodeosTiming.freshHead { return .call(.resume) }
                 refreshInfo(now)
                 return nil
             }
@@ -107,7 +106,11 @@ extension NodeosControl {
     }
 
     private mutating func checkProduction(_ now: Instant) -> PendingCall? {
-        isDue(checkDue, now) ? .call(.isPaused) : nil
+        guard isDue(checkDue, now) else { return nil }
+        // Spring stops producing 6 s after its producer's last vote, or after the last `resume`.
+        let renews = production == .resumed && orders.lacksOnlyOwnVotes
+        if renews, let resumedAt, now - resumedAt >= NodeosTiming.renewResume { return .call(.resume) }
+        return .call(.isPaused)
     }
 
     /// Calls `get_info` now instead of later.

@@ -59,10 +59,11 @@ extension NodeosControl {
             hasUnansweredPause = false
             production = .settling(until: now + NodeosTiming.settleTime, requests: 0, isSlow: isSlow)
         case (.resume, .done):
+            if production != .resumed { (progressAt, stuckSince) = (now, nil) }
             production = .resumed
-            progressAt = now
+            resumedAt = now
+            isWithoutVotes = false
             checkDue = now + NodeosTiming.checkInterval
-            stuckSince = nil
             noteProgress(headChanged: false, now)
         case (.isPaused, .isPaused(let isPaused)): productionChecked(isPaused, id, pendingCall.since, now)
         case (.rawBlock, .rawBlock(let block)):
@@ -75,7 +76,6 @@ extension NodeosControl {
             actions.append(.propose(block))
         case (.push(let block), .done): pushed(block, now)
         case (.blockID(let number), .blockID(let found)):
-            membershipReceived(number, found, now)
             blockIDReceived(number, found, id, pendingCall.since, now)
             // The feed decides whether this call counts as a success.
             return
@@ -186,10 +186,13 @@ extension NodeosControl {
             (failures, nextCallDue) = (0, now)
         }
         guard id > knownBy else { return }
-        let isNewBlock =
-            production == .resumed && info.map { $0.head.blockNumber < new.head.blockNumber } ?? false
-            && (producers == .all || isOurs(new))
-        clock.observe(head: new.headTime, isNewBlock: isNewBlock, wallClock: wallClock, at: now)
+        let isGuarded = producers == .all || isOurs(new)
+        let hasGrown = info.map { $0.head.blockNumber < new.head.blockNumber } ?? false
+        // Another producer's time stamp says nothing about this nodeos's clock.
+        clock.observe(
+            head: isGuarded ? new.headTime : nil, isNewBlock: production == .resumed && hasGrown && isGuarded,
+            wallClock: wallClock, at: now)
+        self.wallClock = wallClock
         knownBy = id
         headAskedAt = sentAt
         info = new
@@ -210,11 +213,11 @@ extension NodeosControl {
         noteProgress(headChanged: true, now)
     }
 
-    /// While nodeos produces, its head is the group's or soon will be. With several producers it continues anyway.
+    /// While nodeos produces, its head is the group's or soon will be. Blocks of other producers are no progress.
     mutating func noteProgress(headChanged: Bool, _ now: Instant) {
         if isInStep {
             stuckSince = nil
-        } else if headChanged && producers == .all || stuckSince == nil {
+        } else if headChanged && (producers == .all || headIsOurs) || stuckSince == nil {
             stuckSince = now
         }
     }

@@ -2,6 +2,8 @@
 
 import API
 import Antelope
+import Keys
+import Vocabulary
 
 /// nodeos's report about itself (`/v1/chain/get_info`), as far as it is needed.
 public struct NodeosInfo: Hashable, Sendable {
@@ -14,6 +16,19 @@ public struct NodeosInfo: Hashable, Sendable {
     public var irreversible: BlockID
     /// Why this version of nodeos cannot be guarded, and which to use instead; nil if it can.
     public var unsupported: String?
+}
+
+/// The chain's active producer schedule.
+public struct ActiveSchedule: Hashable, Sendable {
+    public var turns: ProducerSchedule
+    /// The block signing keys of each producer, as nodeos writes them. This includes the pending and the proposed
+    /// schedule: with Savanna, the next block may already follow one of those.
+    public var keys: [Name: Set<String>]
+
+    public init(turns: ProducerSchedule, keys: [Name: Set<String>]) {
+        self.turns = turns
+        self.keys = keys
+    }
 }
 
 /// Why a call to nodeos has no result.
@@ -109,14 +124,63 @@ package enum NodeosDocuments {
         return (own, previous)
     }
 
-    /// The producers of the active schedule in `get_producer_schedule`.
-    static func schedule(_ json: [UInt8]) throws(InvalidJSON) -> ProducerSchedule {
+    /// The active schedule in `get_producer_schedule`.
+    static func activeSchedule(_ json: [UInt8]) throws(InvalidJSON) -> ActiveSchedule {
         var scanner = JSONScanner(json)
-        let names = try scanner.strings(at: ["active", "producers", "*", "producer_name"])
+        var producers: [Name] = []
+        var keys: [Name: Set<String>] = [:]
+        try scanner.object { scanner, stage throws(InvalidJSON) in
+            guard ["active", "pending", "proposed"].contains(stage) else { return try scanner.skip() }
+            guard !scanner.null() else { return }
+            try scanner.visit(["producers", "*"]) { scanner throws(InvalidJSON) in
+                let producer = try scheduledProducer(&scanner)
+                if stage == "active" { producers.append(producer.name) }
+                keys[producer.name, default: []].formUnion(producer.keys)
+            }
+        }
         try scanner.end()
-        guard let producers = try? names.map({ try Name($0) }) else { throw scanner.invalid("an account") }
         guard !producers.isEmpty else { throw scanner.invalid("an active schedule") }
-        return ProducerSchedule(producers)
+        return ActiveSchedule(turns: ProducerSchedule(producers), keys: keys)
+    }
+
+    private static func scheduledProducer(
+        _ scanner: inout JSONScanner
+    ) throws(InvalidJSON) -> (name: Name, keys: [String]) {
+        var (name, keys) = ("", [String]())
+        try scanner.object { scanner, member throws(InvalidJSON) in
+            switch member {
+            case "producer_name": name = try scanner.string()
+            case "block_signing_key": keys.append(try scanner.string())
+            case "authority":
+                // A variant: its kind, then its value.
+                try scanner.array { scanner, index throws(InvalidJSON) in
+                    guard index == 1 else { return try scanner.skip() }
+                    keys += try scanner.strings(at: ["keys", "*", "key"])
+                }
+            default: try scanner.skip()
+            }
+        }
+        guard !name.isEmpty, let account = try? Name(name) else { throw scanner.invalid("an account") }
+        return (account, keys)
+    }
+
+    /// The key in the producer's row of the system contract's table `finalizers` (`finalizer_info`).
+    static func activeFinalizerKey(_ json: [UInt8], of producer: Name) throws(InvalidJSON) -> FinalizerKey? {
+        var scanner = JSONScanner(json)
+        var found: FinalizerKey?
+        try scanner.visit(["rows", "*"]) { scanner throws(InvalidJSON) in
+            var (name, hex) = ("", "")
+            try scanner.object { scanner, member throws(InvalidJSON) in
+                switch member {
+                case "finalizer_name": name = try scanner.string()
+                case "active_key_binary": hex = try scanner.string()
+                default: try scanner.skip()
+                }
+            }
+            if name == "\(producer)" { found = (try? Hex.decode(hex)).flatMap(FinalizerKey.init(bytes:)) }
+        }
+        try scanner.end()
+        return found
     }
 
     static func bool(_ json: [UInt8]) throws(InvalidJSON) -> Bool {
@@ -159,17 +223,25 @@ package enum NodeosDocuments {
 }
 
 extension JSONScanner {
-    /// Reads the next value and returns the strings at a path of member names. `*` stands for all elements of an array.
-    fileprivate mutating func strings(at path: ArraySlice<String>) throws(InvalidJSON) -> [String] {
-        guard let step = path.first else { return [try string()] }
-        var found: [String] = []
+    /// Reads the next value, and lets `read` consume each value at a path of member names. `*` stands for all elements
+    /// of an array.
+    fileprivate mutating func visit(
+        _ path: ArraySlice<String>, read: (inout JSONScanner) throws(InvalidJSON) -> Void
+    ) throws(InvalidJSON) {
+        guard let step = path.first else { return try read(&self) }
         if step == "*" {
-            try array { scanner, _ throws(InvalidJSON) in found += try scanner.strings(at: path.dropFirst()) }
+            try array { scanner, _ throws(InvalidJSON) in try scanner.visit(path.dropFirst(), read: read) }
         } else {
             try object { scanner, name throws(InvalidJSON) in
-                if name == step { found += try scanner.strings(at: path.dropFirst()) } else { try scanner.skip() }
+                if name == step { try scanner.visit(path.dropFirst(), read: read) } else { try scanner.skip() }
             }
         }
+    }
+
+    /// Reads the next value and returns the strings at a path.
+    fileprivate mutating func strings(at path: ArraySlice<String>) throws(InvalidJSON) -> [String] {
+        var found: [String] = []
+        try visit(path) { scanner throws(InvalidJSON) in found.append(try scanner.string()) }
         return found
     }
 }

@@ -15,6 +15,8 @@ struct Feed: Sendable {
         /// Only with several producers: does nodeos have the block before the group's block of this height? Spring
         /// closes a session over which it receives a block that does not link to its chain.
         case link(UInt32)
+        /// nodeos lacks the parent of the group's block above this height. Did the group make that parent, too?
+        case descend(UInt32, parent: BlockID)
         /// Did nodeos accept this block? Asked again until `NodeosTiming.verifyTime` after `since`.
         case verify(FeedBlock, since: Instant, next: Instant, wait: Duration)
         /// The block competes with nodeos's own, and its child does not exist yet. nodeos may have accepted it
@@ -81,8 +83,10 @@ extension NodeosControl {
             case .compare: return .call(.blockID(committed.blockNumber))
             case .locate(let height):
                 guard let block = loaded, block.number == height else { return .load(height) }
-                guard height - 1 == head.blockNumber else { return .call(.blockID(height - 1)) }
-                located(height, head == block.previous, now)
+                // A nodeos without a block log cannot show its irreversible block.
+                let hasParent = [head, info?.irreversible].contains(block.previous)
+                guard hasParent || height - 1 == head.blockNumber else { return .call(.blockID(height - 1)) }
+                located(height, hasParent, now)
             case .push(let height):
                 guard height <= committed.blockNumber else {
                     feed = nil
@@ -95,13 +99,14 @@ extension NodeosControl {
                         continue
                     }
                     isForked = isForked || height <= head.blockNumber
-                    if ![head, feed?.lastSent].contains(block.previous), feed?.linked != height {
+                    if ![head, feed?.lastSent, info?.irreversible].contains(block.previous), feed?.linked != height {
                         feed?.step = .link(height)
                         continue
                     }
                 }
                 return .call(.push(block))
             case .link(let height): return .call(.blockID(height - 1))
+            case .descend(let height, _): return .load(height)
             case .verify(let block, _, let next, _):
                 return isDue(next, now) ? .call(.blockID(block.number)) : nil
             case .verifyFork(let block): return .call(.blockID(block.number))
@@ -119,7 +124,7 @@ extension NodeosControl {
         switch feed?.step {
         case .compare, .idle: feed = nil
         case .waitForChild(let height) where orders.committed.map({ $0.blockNumber <= height }) ?? true: feed = nil
-        case .locate, .push, .link, .verify, .verifyFork, .waitForChild, nil: break
+        case .locate, .push, .link, .descend, .verify, .verifyFork, .waitForChild, nil: break
         }
     }
 
@@ -128,7 +133,7 @@ extension NodeosControl {
         guard let head, let feed else { return }
         switch feed.step {
         case .push(let height) where head.blockNumber >= height && !isForked: self.feed = nil
-        case .compare, .locate, .link, .idle, .waitForChild: self.feed = nil
+        case .compare, .locate, .link, .descend, .idle, .waitForChild: self.feed = nil
         case .push, .verify, .verifyFork: break
         }
     }
@@ -136,6 +141,10 @@ extension NodeosControl {
     mutating func loadEnded(_ height: UInt32, _ block: FeedBlock?, _ now: Instant) {
         switch feed?.step {
         case .push(height) where block == nil && producers != .all: feed?.step = .push(height + 1)
+        case .descend(height, let parent):
+            guard block?.id == parent else { return waitForOtherProducers(before: height + 1, now) }
+            loaded = block
+            feed?.step = .push(height)
         case .locate(height), .push(height):
             guard let block, block.number == height else {
                 loaded = nil
@@ -145,7 +154,7 @@ extension NodeosControl {
                 return
             }
             loaded = block
-        case .compare, .locate, .push, .link, .verify, .verifyFork, .waitForChild, .idle, nil: break
+        case .compare, .locate, .push, .link, .descend, .verify, .verifyFork, .waitForChild, .idle, nil: break
         }
     }
 
@@ -178,7 +187,14 @@ extension NodeosControl {
             located(height, found == block.previous, now)
         case .link(let height) where height == number + 1:
             guard let block = loaded, block.number == height else { break }
-            guard found == block.previous else { return waitForOtherProducers(before: height, now) }
+            guard found == block.previous else {
+                // Blocks below the irreversible one can neither be replaced nor, without a block log, be compared.
+                guard number > info?.irreversible.blockNumber ?? 0 else {
+                    return waitForOtherProducers(before: height, now)
+                }
+                feed?.step = .descend(number, parent: block.previous)
+                return
+            }
             feed?.linked = height
             feed?.step = .push(height)
         case .verify(let block, _, _, _) where block.number == number && found == block.id,
@@ -198,7 +214,7 @@ extension NodeosControl {
                 retryLater(now)
             }
         case .verifyFork(let block) where block.number == number: feed?.step = .waitForChild(of: number)
-        case .locate, .push, .link, .verify, .verifyFork, .waitForChild, .idle, nil: break
+        case .locate, .push, .link, .descend, .verify, .verifyFork, .waitForChild, .idle, nil: break
         }
     }
 

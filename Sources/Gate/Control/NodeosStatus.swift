@@ -9,13 +9,18 @@ public struct NodeosOrders: Hashable, Sendable {
     public var mayProduce: Bool
     /// The group's head; nil until it has one.
     public var committed: BlockID?
+    /// The slot of the group's head.
+    public var committedSlot = BlockTimestamp(slot: 0)
     /// Another region produces the chain, so nodeos may be ahead of the group.
     public var isStandby = false
     /// The chain that nodeos must follow; nil if unknown.
     public var chainID: Checksum256?
-    /// Blocks were produced, but no finalizer has voted for so long that Spring stops producing by itself: this machine
-    /// may be cut off from the chain. Resuming nodeos would override that protection.
+    /// No finalizer of the chain has voted for so long that Spring may stop producing by itself: this machine may be
+    /// cut off. Resuming a nodeos that has stopped would override that protection.
     public var lacksVotes = false
+    /// The chain's finalizers vote, but none of the group's. Spring would stop producing for that alone, although it
+    /// only means that the active key is on another machine, which is down.
+    public var lacksOnlyOwnVotes = false
 
     public init(mayProduce: Bool = false) { self.mayProduce = mayProduce }
 }
@@ -59,16 +64,21 @@ public struct NodeosStatus: Hashable, Sendable {
     public var condition: Condition
     public var production: Production = .unknown
     public var head: BlockID?
-    /// The slot of the head, as of the last `get_info`.
+    /// The slot and the producer of the head, as of the last `get_info`.
     public var headTime: BlockTimestamp?
+    public var headProducer: Name?
+    /// `get_info` has reported `head`. Until then nodeos may only have checked that block's header.
+    public var isHeadApplied = true
+    /// Nothing listens on nodeos's HTTP port, so the process has ended.
+    public var isPortClosed = false
     public var irreversible: BlockID?
     public var chainID: Checksum256?
     /// The group's head minus nodeos's, in blocks; negative when nodeos is ahead.
     public var distance: Int64?
-    /// The group's head, if nodeos is known to be paused and its head, read after the pause, is that block or a block
-    /// of other producers above it.
+    /// The group's head, if nodeos is known to be paused and its head, read after the pause, is that block or
+    /// another producer's block on which nodeos may produce.
     public var pausedAt: BlockID?
-    /// nodeos produces on top of the group's head.
+    /// nodeos was resumed, and the group could commit its next block.
     public var isReadyToProduce = false
     /// nodeos has stopped producing because it receives no finalizers' votes.
     public var isWithoutVotes = false

@@ -39,6 +39,12 @@ public enum NodeosTiming {
     static let dyingTime = Duration.milliseconds(500)
     /// How long a signed block may take to arrive over p2p. After that it is read over HTTP.
     static let ownBlockTime = Duration.milliseconds(15)
+    /// How often `resume` is repeated while only the producer's own finalizer is silent: well within Spring's
+    /// `production-pause-vote-timeout-ms` of 6 s.
+    static let renewResume = Duration.seconds(2)
+    /// A block must be stamped less than this many milliseconds ahead of the clock. Producers refuse others (Spring's
+    /// `net_plugin.cpp`, `block_from_the_future`). With a backlog, nodeos makes the last block of a turn up to 6 s early.
+    public static let maxBlockLead: Int64 = 7000
     /// The largest accepted difference between two clocks, in milliseconds.
     public static let maxClockOffset: Int64 = 5000
 

@@ -3,6 +3,7 @@
 import API
 import Antelope
 import Configuration
+import Keys
 import Logging
 import NIOCore
 import NIOPosix
@@ -246,8 +247,8 @@ public final class P2PGate {
     /// Considers the last `P2PLimits.maxRememberedBlocks` blocks.
     func wasHeld(_ id: BlockID) -> Bool { heldIDs.contains(id) }
 
-    func sentVote(_ vote: FinalizerVote, link: UInt64) {
-        guard let key = votes.sent(vote, link: link) else { return }
+    func sentVote(_ vote: FinalizerVote, signatureEnd: UInt64, link: UInt64) {
+        guard let key = votes.sent(vote, signatureEnd: signatureEnd, link: link) else { return }
         logger.error(
             """
             another nodeos votes with a finalizer key of this one: two nodes with one key can vote against each other. Give \
@@ -285,7 +286,11 @@ public final class P2PGate {
 
     /// The finalizer keys with which the local nodeos has voted since the gate started.
     public var finalizers: [StatusDocument.Finalizer] { votes.own.map(\.status) }
-    public var lastVoteReceived: NIODeadline? { votes.receivedAt }
+    public var ownFinalizerKeys: [FinalizerKey] { votes.own.map(\.key) }
+    public var latestVotes: LatestVotes { votes.latest }
+
+    /// Votes with these keys are the group's, although they come from other nodes.
+    public func setPeerFinalizerKeys(_ keys: Set<FinalizerKey.Fingerprint>) { votes.peerKeys = keys }
 
     /// Logs a warning, but each kind only once in `P2PLimits.warningInterval`.
     func warn(kind: String, _ message: String) {

@@ -25,7 +25,7 @@ public protocol P2PGateOwner: AnyObject {
     /// A vote from the local nodeos. `wasHeld`: nodeos sent the block that it names, and the gate held it back. A vote
     /// may come before its block.
     func outgoing(voteFor id: BlockID, wasHeld: Bool) -> P2PVoteVerdict
-    /// A block from outside.
+    /// A block from outside. Nobody has checked its signature yet.
     func incoming(block: SignedBlockView) -> P2PIncomingVerdict
     /// Some transactions of the local nodeos may have to be held back: see `withholds`.
     var mayWithholdTransactions: Bool { get }
@@ -35,7 +35,8 @@ public protocol P2PGateOwner: AnyObject {
     /// A block was held back. Called once for each id, as far as the last `P2PLimits.maxRememberedBlocks` ids are
     /// concerned. Only `P2PGate.release` sends the block.
     func held(block: SignedBlockView)
-    /// The local nodeos has closed an established link, and there is none left.
+    /// The local nodeos has closed an established link, and there is none left. A stranger can cause that, so it is
+    /// only a reason to look whether nodeos still runs.
     func nodeosLeft()
 }
 

@@ -54,6 +54,8 @@ public enum P2PProduction: Hashable, Sendable {
     case paused
     /// nodeos was resumed, or a pause is not confirmed yet.
     case possible
+    /// nodeos was resumed, and its peer may produce. So no other peer's block is on its way.
+    case leading
     /// nodeos has not answered yet.
     case unknown
 }
@@ -64,7 +66,7 @@ public enum P2PGateRule {
     ///   - isSignedHere: the gate made its signature, and the block is not committed yet.
     ///   - isIrreversible: the block is at or below nodeos's last irreversible block. This is never true for an own
     ///     uncommitted block: at most the block before it is irreversible, because the permit stops nodeos there.
-    ///   - isPublic: the block lies below a block of the chain, or arrived through this gate during standby.
+    ///   - isPublic: the block lies below a block of the chain, or has arrived through this gate with the same signature.
     public static func outgoing(
         _ id: BlockID, isGuarded: Bool, height: P2PHeight, isSignedHere: Bool, isIrreversible: Bool, isPublic: Bool
     ) -> P2POutgoingVerdict {
@@ -90,7 +92,7 @@ public enum P2PGateRule {
             if height == .orphaned { return .drop(.orphaned) }
             // nodeos asks again for a block that was dropped here, once it sees a descendant. It never asks again for
             // one that it dropped itself.
-            return production == .possible && !nodeosHasIt ? .drop(.nodeosNotPaused) : .pass
+            return [.possible, .leading].contains(production) && !nodeosHasIt ? .drop(.nodeosNotPaused) : .pass
         }
         switch height {
         case .committed(let committed):
@@ -100,5 +102,29 @@ public enum P2PGateRule {
         case .belowTheLog, .maybeOrphaned: break
         }
         return production == .paused || nodeosHasIt ? .pass : .drop(.nodeosNotPaused)
+    }
+
+    // MARK: - Among other producers
+
+    // Where other producers build the chain, too, the log does not say which blocks the chain has. A block that somebody
+    // made with the producer's key outside the group is part of it as soon as another producer builds on it. A nodeos
+    // that never gets that block can follow the chain no further.
+
+    /// Like `outgoing`, for a guarded block. A public block passes even if the group committed another at its height.
+    public static func outgoingAmongOthers(
+        _ id: BlockID, height: P2PHeight, isSignedHere: Bool, isIrreversible: Bool, isPublic: Bool
+    ) -> P2POutgoingVerdict {
+        if height == .committed(id) { return .pass }
+        guard !isSignedHere else { return .hold }
+        return isPublic || isIrreversible ? .pass : .hold
+    }
+
+    /// Like `incoming`, for a guarded block while this group is active. nodeos checks the signature and chooses the
+    /// branch, as it does for the blocks of other producers.
+    public static func incomingAmongOthers(production: P2PProduction, nodeosHasIt: Bool) -> P2PIncomingVerdict {
+        switch production {
+        case .paused, .leading: .pass
+        case .possible, .unknown: nodeosHasIt ? .pass : .drop(.nodeosNotPaused)
+        }
     }
 }

@@ -181,7 +181,8 @@ final class P2PLink {
                 return .swallow
             }
         case .goAway: isDuplicate = isDuplicate || frame.reportsDuplicate
-        case .vote: if let vote = frame.vote { gate.votes.received(vote, link: number) }
+        case .vote:
+            if let vote = frame.vote { gate.votes.received(vote, signatureEnd: frame.signatureEnd, link: number) }
         case .chainSize, .time, .notice, .packedTransaction, .unknown: break
         }
         guard sawOutsideHandshake || direction != .dialedIn || framesIn < limits.maxEarlyFrames else {
@@ -230,7 +231,7 @@ final class P2PLink {
     /// Whether a vote of the local nodeos may pass now. One that cannot be read may not.
     private func mayLeave(_ frame: P2PFrame) -> Bool {
         guard let vote = frame.vote else { return false }
-        gate.sentVote(vote, link: number)
+        gate.sentVote(vote, signatureEnd: frame.signatureEnd, link: number)
         switch gate.owner?.outgoing(voteFor: vote.blockID, wasHeld: gate.wasHeld(vote.blockID)) ?? .hold {
         case .pass: return true
         case .hold: heldVotes.hold(vote, frame.bytes)

@@ -34,17 +34,20 @@ struct P2PVotes {
     private struct Vote: Hashable {
         var block: BlockID
         var key: [UInt8]
+        /// Only the key's owner can make the signature, so a stranger cannot announce a vote before nodeos casts it.
+        var signatureEnd: UInt64
     }
 
     /// The links over which a vote arrived before nodeos sent it, without those over which nodeos has sent it since.
     private var arrivals: [Vote: Set<UInt64>] = [:]
     private var order: Deque<Vote> = []
     private(set) var own: [Own] = []
-    private(set) var receivedAt: NIODeadline?
+    /// The keys of the other peers' nodeos.
+    var peerKeys: Set<FinalizerKey.Fingerprint> = []
+    private(set) var latest = LatestVotes()
 
-    mutating func received(_ vote: FinalizerVote, link: UInt64) {
-        if !own.contains(where: { $0.key.bytes == vote.key }) { receivedAt = .now() }
-        let vote = Vote(block: vote.blockID, key: vote.key)
+    mutating func received(_ vote: FinalizerVote, signatureEnd: UInt64, link: UInt64) {
+        let vote = Vote(block: vote.blockID, key: vote.key, signatureEnd: signatureEnd)
         if let links = arrivals[vote] {
             // Our own vote comes back.
             if !links.isEmpty { arrivals[vote]?.insert(link) }
@@ -55,9 +58,13 @@ struct P2PVotes {
 
     /// The local nodeos sent a vote over a link.
     /// - Returns: the key, if this is the first sign for some time that another node uses it, too.
-    mutating func sent(_ vote: FinalizerVote, link: UInt64) -> FinalizerKey? {
-        let id = Vote(block: vote.blockID, key: vote.key)
+    mutating func sent(_ vote: FinalizerVote, signatureEnd: UInt64, link: UInt64) -> FinalizerKey? {
+        let id = Vote(block: vote.blockID, key: vote.key, signatureEnd: signatureEnd)
         guard let key = FinalizerKey(bytes: vote.key) else { return nil }
+        defer {
+            let isOfGroup = peerKeys.contains(key.fingerprint) || own.contains { $0.key == key }
+            if isOfGroup { latest.ofGroup = .now() } else { latest.ofOthers = .now() }
+        }
         guard let links = arrivals[id] else {
             remember(id, [])
             recordOwn(key, vote.blockID)
@@ -90,6 +97,24 @@ struct P2PVotes {
         order.append(vote)
         if order.count > Self.maxVotes { arrivals[order.removeFirst()] = nil }
     }
+}
+
+/// When the local nodeos last cast a vote or passed one on. It passes on only votes whose signature it has verified.
+/// What merely arrives at the gate proves nothing.
+public struct LatestVotes: Hashable, Sendable {
+    /// With a key of one of the group's nodeos.
+    public var ofGroup: NIODeadline?
+    public var ofOthers: NIODeadline?
+
+    public init(ofGroup: NIODeadline? = nil, ofOthers: NIODeadline? = nil) {
+        self.ofGroup = ofGroup
+        self.ofOthers = ofOthers
+    }
+}
+
+extension P2PFrame {
+    /// The last bytes of a vote, which belong to its signature.
+    var signatureEnd: UInt64 { content.getInteger(at: max(0, content.writerIndex - 8)) ?? 0 }
 }
 
 /// A link's votes that wait for their block. One for each key is enough, because nodeos has only one uncommitted block

@@ -222,6 +222,11 @@ public final class SignatureGate {
         scheduleRecheck()
     }
 
+    /// Confirms nodeos's head before the next signing request needs it: Leap cannot answer during one, and loses the
+    /// slot. Call this only after nodeos's main thread has answered this process, which shows that no request to an
+    /// earlier process is in progress.
+    public func confirmWhileIdle() { if permit.awaitsConfirmation { owner.askForHead(permit.ask()) } }
+
     public func confirmedPaused() { permit.confirmedPaused() }
 
     public func nodeosMayHaveRestarted() { permit.mayHaveRestarted() }

@@ -230,6 +230,9 @@ public struct SignaturePermit: Sendable {
         discardQuestion()
     }
 
+    /// Nothing is outstanding or asked, and only nodeos's head is missing for the next call to be signed.
+    var awaitsConfirmation: Bool { state == .unconfirmed && !answerCounts }
+
     /// Numbers a question for nodeos's head that is sent now. Only the answer to the latest one counts.
     mutating func ask() -> Question {
         asked += 1

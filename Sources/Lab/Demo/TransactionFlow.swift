@@ -74,7 +74,8 @@ struct TransactionFlow: Sendable {
         let eosio = try Name("eosio")
         let names: [UInt8] = .littleEndian(eosio.rawValue) + .littleEndian(account.rawValue)
         return try key.signedTransaction(
-            action: Name("newaccount"), actor: eosio, permission: Name("active"), data: names + authority + authority,
+            contract: try Name("eosio"), action: Name("newaccount"), actor: eosio, permission: Name("active"),
+            data: names + authority + authority,
             chainID: info.chainID, reference: info.irreversible,
             expiration: UInt32(truncatingIfNeeded: info.headTime.unixMilliseconds / 1000 + lifetime))
     }

@@ -63,9 +63,15 @@ extension NodeosAttachment {
         guard let best = replica.bestSuccessor(among: replica.peersWithHealthyNodeos, at: now) else { return }
         handOvers.start(now)
         node.logger.warning(
-            "hands leadership to peer \(best), whose nodeos is well: \(obstacle?.rawValue ?? (isOverdue ? "this one's makes no block" : "this one's is not"))"
-        )
+            "hands leadership to peer \(best), whose nodeos is well: \(reasonToLeave(isOverdue: isOverdue))")
         node.handOver(to: best, after: drain(hangs: isOverdue))
+    }
+
+    private func reasonToLeave(isOverdue: Bool) -> String {
+        if let obstacle { return obstacle.rawValue }
+        if let lag { return "the local nodeos lacks \(lag) blocks of the chain" }
+        if isOverdue { return "the local nodeos makes no block" }
+        return lacksVotes ? "the local nodeos gets no finalizers' votes" : "the local nodeos is not well"
     }
 }
 

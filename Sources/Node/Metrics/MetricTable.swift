@@ -79,6 +79,10 @@ extension Node {
             Metric("prodha_nodeos_distance_blocks", "The group's head minus nodeos's.") {
                 $0.driver.status.distance ?? 0
             },
+            Metric("prodha_nodeos_scheduled", "1 if one of nodeos.producers is in the schedule.") { $0.isScheduled },
+            Metric("prodha_blocks_signed_elsewhere_total", "The producer's blocks that the group did not commit.") {
+                $0.signedElsewhere.count
+            },
             Metric("prodha_signatures_given_total", "Signatures given to nodeos.") { $0.signatures?.counters.signed },
             Metric("prodha_signatures_refused_total", "Signing requests refused for any reason.") {
                 $0.signatures?.counters.refused.values.reduce(0, +)

@@ -51,8 +51,12 @@ extension SigningKey {
 
 extension FinalizerSettings {
     fileprivate init(_ finalizer: NodeosSettings.Finalizer) throws {
-        finalizerKey = finalizer.finalizerKey
+        guard let parsed = FinalizerKey(text: finalizer.finalizerKey) else {
+            throw PlainError("nodeos.finalizer.finalizer_key is not a finalizer's public key")
+        }
+        finalizerKey = parsed
         do {
+            systemAccount = try Name(finalizer.systemAccount)
             account = try Name(finalizer.account)
             permission = try Name(finalizer.permission)
         } catch {

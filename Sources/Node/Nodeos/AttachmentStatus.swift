@@ -77,7 +77,7 @@ extension NodeosAttachment {
         }
         if stampedAhead != nil {
             document.problem =
-                "its last block is stamped ahead of this machine's clock by more than 5 s: set nodeos's clock"
+                "its last block is stamped ahead of this machine's clock by 7 s or more: set nodeos's clock"
         } else if isClockOff {
             document.problem = "this machine's clock differs from those of the other peers by more than 5 s: set it"
         } else if let clockOffset, abs(clockOffset) > NodeosTiming.maxClockOffset, status.condition != .well {
@@ -96,6 +96,7 @@ extension NodeosAttachment {
         if isBootstrapping {
             document.problem = "waits until a quorum's nodeos hold one block and all heads stand still, to begin there"
         }
+        describeChain(in: &document)
         document.signer = signatures?.counters
         document.signer?.outstanding = signatures?.permit.outstanding != nil
         document.p2p = p2p?.status

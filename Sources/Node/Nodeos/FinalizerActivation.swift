@@ -10,8 +10,10 @@ import Transactions
 
 /// The configuration of `nodeos.finalizer`: the finalizer key that must be active while this peer leads.
 struct FinalizerSettings {
-    /// The finalizer key of this peer's nodeos, `PUB_BLS_...`, which was registered with `regfinkey`.
-    var finalizerKey: String
+    /// The finalizer key of this peer's nodeos, which was registered with `regfinkey`.
+    var finalizerKey: FinalizerKey
+    /// The account of the system contract.
+    var systemAccount: Name
     /// The producer's account, and the permission of `key`.
     var account: Name
     var permission: Name
@@ -21,94 +23,136 @@ struct FinalizerSettings {
 }
 
 /// Activates the finalizer key of the leader's nodeos on the chain (`actfinkey` of the system contract). The chain
-/// counts one key of each producer, but each nodeos has a key of its own. So another key must become active after the
-/// leader has changed, but not for a short hand-over.
+/// counts one key of each producer, but each nodeos has a key of its own. `FinalizerChoice` decides when.
+///
+/// The contract's table says whether the key is active. It is read before and after the action, and from time to time,
+/// because a fork or an operator can undo the action.
 final class FinalizerActivation {
     /// Time before the next attempt, and limit for its result. A transaction is valid for a minute.
-    static let retry = TimeAmount.minutes(1)
-    static let timeout = Duration.seconds(60)
+    static let retry = Duration.seconds(60)
+    /// How often the table is read while the key is active. Otherwise it is read every second.
+    static let recheck = Duration.seconds(10)
+    /// Part of the contract's refusal to activate the active key (`finalizer_key.cpp`).
+    private static let alreadyActive = "already active"
+
+    private struct Leadership {
+        var term: Term
+        var choice: FinalizerChoice
+        var readAt: Instant
+        var sendAt: Instant
+    }
 
     private let settings: FinalizerSettings
     private unowned let node: Node
-    /// The term in which this peer leads; nil if it does not lead.
-    private var term: Term?
-    private var timer: Scheduled<Void>?
+    /// Nil if this peer does not lead.
+    private var leadership: Leadership?
+    private var isReading = false
     private(set) var document: StatusDocument.FinalizerActivation
 
     init(_ settings: FinalizerSettings, node: Node) {
         self.settings = settings
         self.node = node
-        document = .init(finalizerKey: settings.finalizerKey, state: .waiting)
+        document = .init(finalizerKey: "\(settings.finalizerKey)", state: .waiting)
     }
 
     /// Must be called after anything that may have changed the leader.
     func follow() {
         let raft = node.replica.raft
         let term = raft.role == .leader ? raft.hardState.term : nil
-        if term == nil { document.state = .waiting }
-        guard term != self.term else { return }
-        self.term = term
-        timer?.cancel()
-        if term != nil { wait(TimeAmount(settings.delay)) }
+        guard term != leadership?.term else { return }
+        let now = Clock.now()
+        leadership = term.map {
+            Leadership(term: $0, choice: FinalizerChoice(delay: settings.delay, since: now), readAt: now, sendAt: now)
+        }
+        document.state = .waiting
     }
 
-    func stop() { timer?.cancel() }
-
-    private func wait(_ delay: TimeAmount) {
-        timer = node.eventLoop.assumeIsolated().scheduleTask(in: delay) { [weak self] in self?.send() }
+    /// Call this once a second.
+    func check(_ now: Instant) {
+        guard let leadership, now >= leadership.readAt, !isReading, node.obstacle(at: now) == nil,
+            let client = node.attachment?.client
+        else { return }
+        isReading = true
+        client.activeFinalizerKey(of: settings.account, contract: settings.systemAccount).assumeIsolated()
+            .whenComplete { [weak self] result in
+                guard let self else { return }
+                isReading = false
+                if self.leadership?.term == leadership.term { decide(active: try? result.get(), at: Clock.now()) }
+            }
     }
 
-    private func send() {
-        guard let term else { return }
-        guard node.obstacle(at: Clock.now()) == nil, let head = node.replica.state.head?.block,
-            let chain = node.replica.state.chainID
-        else { return wait(.seconds(1)) }
+    private func decide(active: FinalizerKey?, at now: Instant) {
+        let key = FinalizerChoice.ActiveKey(active, own: settings.finalizerKey, peers: keysOfLivingPeers)
+        let shouldActivate = leadership?.choice.shouldActivate(key, at: now) ?? false
+        // Without the table, the result of the action is all that is known.
+        if key == .here || active == nil && document.state == .active { return succeeded() }
+        if document.state == .active { document.state = .waiting }
+        if shouldActivate, let leadership, now >= leadership.sendAt { send(in: leadership.term, at: now) }
+    }
+
+    private var keysOfLivingPeers: [[FinalizerKey.Fingerprint]?] {
+        node.others.filter(node.isLinked).map { node.attachment?.peerChains[$0]?.finalizerKeys }
+    }
+
+    private func send(in term: Term, at now: Instant) {
+        // The group's head is no reference: it may be weeks old, or dropped by a fork.
+        guard let nodeos = node.attachment?.driver.status, let reference = nodeos.irreversible,
+            let chain = nodeos.chainID
+        else { return }
+        leadership?.sendAt = now + Self.retry
         do {
             var data: [UInt8] = []
             data.append(littleEndian: settings.account.rawValue)
-            data.append(varuint32: UInt32(clamping: settings.finalizerKey.utf8.count))
-            data += settings.finalizerKey.utf8
+            data.append(varuint32: UInt32(clamping: document.finalizerKey.utf8.count))
+            data += document.finalizerKey.utf8
             // The head is old before a chain's first blocks and after a long halt.
-            let now = max(head.slot.unixMilliseconds, Clock.unixMilliseconds())
+            let time = max(nodeos.headTime?.unixMilliseconds ?? 0, Clock.unixMilliseconds())
             let transaction = try settings.key.signedTransaction(
-                action: try Name("actfinkey"), actor: settings.account,
-                permission: settings.permission, data: data, chainID: chain, reference: head.id,
-                expiration: UInt32(clamping: now / 1000 + 60))
+                contract: settings.systemAccount, action: try Name("actfinkey"), actor: settings.account,
+                permission: settings.permission, data: data, chainID: chain, reference: reference,
+                expiration: UInt32(clamping: time / 1000 + 60))
             document.state = .sent
             node.transactions.handIn(
                 .sendTransaction, Array(transaction.utf8),
-                wait: .committed, timeout: Self.timeout, over: nil
-            ).assumeIsolated().whenComplete { [weak self] result in
-                if case .success(let answer) = result { self?.ended(answer, term) }
+                wait: .committed, timeout: Self.retry, over: nil
+            ).assumeIsolated().whenSuccess { [weak self] answer in
+                if self?.leadership?.term == term { self?.ended(answer) }
             }
         } catch {
-            failed("\(error)", term)
+            failed("\(error)")
         }
     }
 
-    private func ended(_ answer: TransactionTracker.Answer, _ term: Term) {
+    private func ended(_ answer: TransactionTracker.Answer) {
         switch answer {
         case .committed(let transaction, _):
             document.transactionID = "\(transaction.receipt.id)"
-            document.problem = nil
-            document.state = .active
-            node.logger.notice(
-                "activated the finalizer key of this peer's nodeos",
-                metadata: ["finalizer_key": "\(settings.finalizerKey)", "transaction_id": "\(transaction.receipt.id)"])
-        case .nodeos(let reply): failed(NodeosFailure.text(of: reply.body), term)
-        // No block can contain it any more, and a minute has passed.
-        case .expired: failed("the transaction expired before a block had it", term, retry: .seconds(1))
-        case .unknown, .overloaded: failed("whether the transaction is in a block is not known", term)
+            succeeded()
+        case .nodeos(let reply):
+            let text = NodeosFailure.text(of: reply.body)
+            text.contains(Self.alreadyActive) ? succeeded() : failed(text)
+        case .expired: failed("the transaction expired before a block had it")
+        case .unknown, .overloaded: failed("whether the transaction is in a block is not known")
         }
     }
 
-    private func failed(_ why: String, _ term: Term, retry: TimeAmount = FinalizerActivation.retry) {
+    private func succeeded() {
+        leadership?.readAt = Clock.now() + Self.recheck
+        guard document.state != .active else { return }
+        (document.state, document.problem) = (.active, nil)
+        node.logger.notice(
+            "the finalizer key of this peer's nodeos is active", metadata: ["finalizer_key": "\(settings.finalizerKey)"]
+        )
+    }
+
+    /// Does nothing if the table has shown the key as active in the meantime.
+    private func failed(_ why: String) {
+        guard document.state != .active else { return }
         if document.problem != why {
             node.logger.error(
                 "the finalizer key of this peer's nodeos was not activated: \(why)",
                 metadata: ["finalizer_key": "\(settings.finalizerKey)"])
         }
         (document.state, document.problem) = (.failed, why)
-        if term == self.term { wait(retry) }
     }
 }

@@ -44,11 +44,19 @@ extension NodeosAttachment: P2PGateOwner {
     var isOrphaned: Bool { driver.status.irreversible.map { height(of: $0) == .orphaned } ?? false }
 
     func outgoing(block: SignedBlockView) -> P2POutgoingVerdict {
-        P2PGateRule.outgoing(
-            block.id, isGuarded: settings.producers.contains(block.header.producer), height: height(of: block.id),
-            isSignedHere: block.signature.map { signatures?.gave($0) ?? false } ?? false,
-            isIrreversible: driver.status.hasMadeIrreversible(block.number),
-            isPublic: publicBlocks.contains(block.id))
+        let isGuarded = settings.producers.contains(block.header.producer)
+        // Most blocks of a public chain are other producers', and each passes here once for every link.
+        guard isGuarded else { return .pass }
+        let isSignedHere = block.signature.map { signatures?.gave($0) ?? false } ?? false
+        let isIrreversible = driver.status.hasMadeIrreversible(block.number)
+        guard isAmongOthers else {
+            return P2PGateRule.outgoing(
+                block.id, isGuarded: isGuarded, height: height(of: block.id), isSignedHere: isSignedHere,
+                isIrreversible: isIrreversible, isPublic: publicBlocks.contains(block))
+        }
+        return P2PGateRule.outgoingAmongOthers(
+            block.id, height: height(of: block.id), isSignedHere: isSignedHere, isIrreversible: isIrreversible,
+            isPublic: publicBlocks.contains(block))
     }
 
     func outgoing(voteFor id: BlockID, wasHeld: Bool) -> P2PVoteVerdict {
@@ -65,32 +73,39 @@ extension NodeosAttachment: P2PGateOwner {
     func incoming(block: SignedBlockView) -> P2PIncomingVerdict {
         let state = node.replica.state
         let isActive = state.head != nil && state.region.activity != .standby
-        let production: P2PProduction =
-            if driver.isKnownPaused {
-                .paused
-            } else if driver.status.head == nil {
-                .unknown
-            } else {
-                .possible
-            }
+        let isGuarded = settings.producers.contains(block.header.producer)
+        let height = height(of: block.id)
         let nodeosHasIt =
             driver.status.condition == .well && committedIDs[block.number] == block.id
             && driver.status.head.map { block.number <= $0.blockNumber } ?? false
-        let verdict = P2PGateRule.incoming(
-            block.id, isGuarded: settings.producers.contains(block.header.producer), height: height(of: block.id),
-            isActive: isActive, production: production, nodeosHasIt: nodeosHasIt)
-        if verdict == .pass, state.region.epoch > 0, state.region.activity == .standby { publicBlocks.received(block) }
-        return verdict
+        let isForNodeosToJudge =
+            isGuarded && isActive && (isAmongOthers || admitsAsOtherProducer(block.header.producer))
+        let verdict =
+            isForNodeosToJudge
+            ? P2PGateRule.incomingAmongOthers(production: production, nodeosHasIt: nodeosHasIt)
+            : P2PGateRule.incoming(
+                block.id, isGuarded: isGuarded, height: height, isActive: isActive, production: production,
+                nodeosHasIt: nodeosHasIt)
+        guard verdict == .pass else { return verdict }
+        let wasUncommitted =
+            isForNodeosToJudge && isAmongOthers && ![.committed(block.id), .belowTheLog].contains(height)
+        publicBlocks.received(
+            .init(id: block.id, previous: block.header.previous, wasUncommitted: wasUncommitted),
+            signature: isGuarded ? block.signature : nil)
+        return .pass
+    }
+
+    private var production: P2PProduction {
+        if driver.isKnownPaused { return .paused }
+        if driver.status.head == nil { return .unknown }
+        return driver.status.isReadyToProduce ? .leading : .possible
     }
 
     var mayWithholdTransactions: Bool { node.transactions.queue != nil }
 
     func withholds(packed: Checksum256) -> Bool { node.transactions.queue?.given.contains(packed) ?? false }
 
-    func nodeosLeft() {
-        signatures?.nodeosMayHaveRestarted()
-        driver.handle(.linksLost)
-    }
+    func nodeosLeft() { driver.handle(.linksLost) }
 
     func held(block: SignedBlockView) {
         halt?.at(.held)
@@ -101,6 +116,8 @@ extension NodeosAttachment: P2PGateOwner {
         guard (try? SignedBlock(parsing: bytes)) != nil else {
             return node.logger.error("nodeos made an unreadable block, \(block.number) \(block.id.hex)")
         }
+        // Only a block that was signed here shows the driver that it need not read that block over HTTP.
+        if signatures != nil { driver.handle(.proposed(block.id)) }
         propose(BlockRef(block.header), bytes)
     }
 }

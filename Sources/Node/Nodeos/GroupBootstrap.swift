@@ -75,7 +75,10 @@ extension NodeosAttachment {
         guard settings.producers != .all || activation?.isForced == true || bootstrap.areHeadsStable(now) else {
             if bootstrap.shouldWarn(now) {
                 node.logger.warning(
-                    "the group cannot start while another nodeos makes blocks: pause that nodeos")
+                    """
+                    the group cannot start while another nodeos makes blocks: pause that nodeos. If the chain has other \
+                    producers, write "producers: [YOUR_PRODUCER]" under nodeos in every peer's file instead
+                    """)
             }
             return
         }

@@ -53,6 +53,14 @@ final class NodeosAttachment: NodeosDriverOwner {
     var agreedClock = AgreedClock()
     var votes = VoteWatch()
     var turns = OwnTurns()
+    var soleCheck: SoleProducerCheck
+    private var unexpectedProducerErrors = OnceAMinute()
+    var signedElsewhere = SignedElsewhereWatch()
+    var droppedBlocks = DroppedBlockWatch()
+    /// What the linked peers last reported of the chain.
+    var peerChains: [PeerID: PeerReport.Chain] = [:] {
+        didSet { p2p?.setPeerFinalizerKeys(Set(peerChains.values.flatMap(\.finalizerKeys))) }
+    }
     var pendingChainReads = 0
     /// Nil unless `nodeos.finalizer` is configured.
     private(set) var finalizerActivation: FinalizerActivation?
@@ -79,8 +87,9 @@ final class NodeosAttachment: NodeosDriverOwner {
             eventLoop: node.eventLoop, node: settings.p2pAddress, wallClock: Clock.unixMilliseconds)
         client = NodeosClient(
             url: settings.http, producerURL: settings.producerHTTP, client: http, feed: feed)
-        if let signer = settings.signer {
-            let signers = signer.keys.map { KeySigner($0, client: http) }
+        let signers = settings.signer?.keys.map { [http] in KeySigner($0, client: http) } ?? []
+        soleCheck = SoleProducerCheck(ownKeys: Set(signers.flatMap { [$0.publicKey.text, "\($0.publicKey)"] }))
+        if settings.signer != nil {
             signatures = SignatureGate(
                 eventLoop: node.eventLoop, signers: signers, longestWait: Self.signatureWait, owner: self)
         }
@@ -100,13 +109,14 @@ final class NodeosAttachment: NodeosDriverOwner {
         follow(Clock.now())
         let started = p2p?.start() ?? node.eventLoop.makeSucceededVoidFuture()
         guard let signer = settings.signer, let signatures else { return started }
-        return started.assumeIsolated().flatMap { self.startSigningServer(signer, signatures: signatures) }.nonisolated()
+        return started.assumeIsolated().flatMap { self.startSigningServer(signer, signatures: signatures) }
+            .nonisolated()
     }
 
     /// Call this when nothing is signed any more. Leaves nodeos paused, if it responds in time.
     func stop() -> EventLoopFuture<Void> {
         leaseCheck?.cancel()
-        finalizerActivation?.stop()
+        finalizerActivation = nil
         let loop = node.eventLoop
         return waitUntilPaused(deadline: .now() + .seconds(1)).assumeIsolated().flatMap { [self] in
             driver.stop()
@@ -132,17 +142,20 @@ final class NodeosAttachment: NodeosDriverOwner {
         let state = node.replica.state
         var new = NodeosOrders()
         switch obstacle {
-        case nil: new.mayProduce = !isClockOff
+        case nil: new.mayProduce = !isClockOff && unexpectedProducers.isEmpty
         // The lease is some milliseconds late: refusing signatures is enough. If it does not return, another reason
         // takes its place.
         case .leaseExpired: new.mayProduce = orders.mayProduce
         default: break
         }
         // The last blocks of a superseded region are not part of the chain.
-        if state.region.superseded == nil { new.committed = state.head?.block.id }
+        if state.region.superseded == nil, let head = state.head?.block {
+            (new.committed, new.committedSlot) = (head.id, head.slot)
+        }
         new.chainID = state.chainID
         new.isStandby = state.region.epoch > 0 && state.region.activity == .standby
         new.lacksVotes = lacksVotes
+        new.lacksOnlyOwnVotes = lacksOnlyOwnVotes
         if !new.mayProduce || new.lacksVotes { overdue.stop() }
         if new != orders {
             orders = new
@@ -152,6 +165,19 @@ final class NodeosAttachment: NodeosDriverOwner {
         checkWhenLeaseEnds(now)
         leaveLeadershipIfUnhealthy(now)
         finalizerActivation?.follow()
+    }
+
+    /// Checks the conditions that no event announces. Call this once a second.
+    func runPeriodicTasks(_ now: Instant) {
+        agreedClock.update(wall: Clock.unixMilliseconds(), isOff: isClockOff, at: now)
+        bootstrapGroup(now)
+        readSchedule()
+        widenLogIfAllAgree()
+        lookForBlocksSignedElsewhere(now)
+        finalizerActivation?.check(now)
+        if let unexpectedProducersText, unexpectedProducerErrors.isDue(now) {
+            node.announce(.nodeos, unexpectedProducersText, level: .error)
+        }
     }
 
     /// No event announces the end of a lease.
@@ -168,7 +194,7 @@ final class NodeosAttachment: NodeosDriverOwner {
     func applied(_ bytes: [UInt8], _ block: BlockRef) {
         halt?.at(.committed)
         committedIDs.insert(block.id)
-        votes.sawBlock(lastVote: p2p?.lastVoteReceived, now: .now())
+        votes.sawBlock(votes: latestVotes, now: .now())
         handOvers.reset()
         do {
             try p2p?.release(bytes)
@@ -184,9 +210,16 @@ final class NodeosAttachment: NodeosDriverOwner {
         resumeDrains()
     }
 
+    /// The region continues at this block, which somebody else may have made.
+    func appliedBase(_ bytes: [UInt8], _ block: BlockRef) {
+        signedElsewhere.logJumped(to: block.number)
+        applied(bytes, block)
+    }
+
     /// The state, whose head is `head`, was restored from a snapshot.
     func restored(_ head: Head?) {
         committedIDs.removeAll()
+        signedElsewhere.logJumped(to: head?.block.number ?? 0)
         prepareCommittedIDs()
         if let head, let signature = (try? FeedBlock(head.bytes))?.signature { signatures?.committed(signature) }
     }
@@ -253,19 +286,26 @@ final class NodeosAttachment: NodeosDriverOwner {
         // This machine's clock may just have jumped.
         let wall = min(Clock.unixMilliseconds(), agreedClock.time(at: Clock.now()) ?? .max)
         let ahead = slot.unixMilliseconds - wall
-        return ahead > NodeosTiming.maxClockOffset ? ahead / 1000 : nil
+        return ahead >= NodeosTiming.maxBlockLead ? ahead / 1000 : nil
     }
 
     func statusChanged(_ status: NodeosStatus) {
         // The block was replaced, or the clock was set.
         if let head = status.head, head != stampedAhead { stampedAhead = nil }
         if let head = status.head { recentBlocks.insert(head) }
-        if let irreversible = status.irreversible { recentBlocks.insert(irreversible) }
+        if let irreversible = status.irreversible {
+            recentBlocks.insert(irreversible)
+            votes.sawIrreversible(irreversible.blockNumber, now: .now())
+        }
+        if status.isPortClosed { signatures?.nodeosMayHaveRestarted() }
         if let head = status.pausedAt, head == node.replica.state.head?.block.id {
             signatures?.confirmedPaused()
         }
+        let isBetweenTurns = status.headProducer.map(settings.producers.contains) == false
+        if status.isReadyToProduce, isBetweenTurns { signatures?.confirmWhileIdle() }
         publicBlocks.nodeosChanged()
         readSchedule()
+        lookForDroppedBlock()
         if status.isReadyToProduce { overdue.start(at: Clock.now()) }
         node.nodeosChanged(to: status)
         leaveLeadershipIfUnhealthy(Clock.now())
@@ -292,12 +332,14 @@ final class NodeosAttachment: NodeosDriverOwner {
 
     /// nodeos could produce or follow at once.
     var isHealthy: Bool {
-        !hasClockTrouble && !hasSignerTrouble(Clock.now()) && !isOrphaned && !lacksVotes && driver.isHealthy
+        !hasClockTrouble && !hasSignerTrouble(Clock.now()) && !isOrphaned && !lacksVotes && lag == nil
+            && driver.isHealthy
     }
 
     /// Why this peer may not produce although the group would let it.
     var obstacle: CanProduceReason? {
         let status = driver.status
+        if status.isReachable, !unexpectedProducers.isEmpty { return .nodeosOtherProducers }
         switch status.condition {
         case .unreachable: return .nodeosUnreachable
         case .wrongChain: return .nodeosWrongChain

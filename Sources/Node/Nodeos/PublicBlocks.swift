@@ -3,8 +3,8 @@
 import Antelope
 import Gate
 
-/// Blocks that are known to be part of the chain, whichever region made them: they arrived while another region
-/// produced, or are ancestors of such a block or of the group's head. The log lacks other regions' blocks. As long as
+/// Blocks that are known to be part of the chain, whichever region made them: they are ancestors of the group's
+/// head, or of a block that nodeos accepted from outside. The log lacks other regions' blocks. As long as
 /// nodeos can undo them, nothing else distinguishes them from abandoned ones.
 struct PublicBlocks {
     /// nodeos stops 3600 blocks above its last irreversible one.
@@ -54,6 +54,7 @@ final class PublicBlockSearch {
     private unowned let attachment: NodeosAttachment
     private var basis: Basis?
     private var blocks = PublicBlocks()
+    private var arrived = ArrivedBlocks()
     private var isAsking = false
     /// nodeos is on another branch or did not answer. It is asked again when its head changes.
     private var isStuck = false
@@ -63,15 +64,17 @@ final class PublicBlockSearch {
     /// A pending call may release blocks that would be held back now.
     var isSearching: Bool { isAsking && !isStuck }
 
-    func contains(_ id: BlockID) -> Bool { blocks.contains(id) }
+    func contains(_ block: SignedBlockView) -> Bool {
+        blocks.contains(block.id) || block.signature.map { arrived.contains(block.id, signedWith: $0) } ?? false
+    }
+
+    func hasArrived(_ id: BlockID) -> Bool { arrived.previous(of: id) != nil }
 
     private var floor: UInt32? { attachment.driver.status.irreversible?.blockNumber }
 
-    /// A block that arrived on standby. Another region made it and had published it before.
-    func received(_ block: SignedBlockView) {
-        guard let floor else { return }
-        blocks.insert(block.id, above: floor) { $0 == block.id ? block.header.previous : nil }
-        requestNextParent()
+    /// A block from outside is on its way to nodeos. Nothing follows from that until nodeos has accepted it.
+    func received(_ arrival: ArrivedBlocks.Arrival, signature: Signature?) {
+        arrived.insert(arrival, signature: signature)
     }
 
     /// Must be called after anything that may have changed the region, the group's head or nodeos's head.
@@ -81,14 +84,15 @@ final class PublicBlockSearch {
         let new = Basis(
             activatedEpoch: region.activatedEpoch, isStandby: region.activity == .standby,
             isSuperseded: region.superseded != nil)
-        if new != basis { (basis, blocks) = (new, PublicBlocks()) }
+        if new != basis { (basis, blocks, arrived) = (new, PublicBlocks(), ArrivedBlocks()) }
         if let head = state.head?.block, !new.isSuperseded, let floor {
-            blocks.insert(head.id, above: floor) { $0 == head.id ? head.previous : logged(before: $0) }
+            blocks.insert(head.id, above: floor) { $0 == head.id ? head.previous : parent(of: $0) }
         }
         requestNextParent()
     }
 
-    private func logged(before id: BlockID) -> BlockID? {
+    private func parent(of id: BlockID) -> BlockID? {
+        if let previous = arrived.previous(of: id) { return previous }
         let ids = attachment.committedIDs
         return ids[id.blockNumber] == id && id.blockNumber > 0 ? ids[id.blockNumber - 1] : nil
     }
@@ -96,6 +100,12 @@ final class PublicBlockSearch {
     func nodeosChanged() {
         isStuck = false
         follow()
+        guard let head = attachment.driver.status.head, let previous = arrived.previous(of: head), let floor else {
+            return
+        }
+        blocks.insert(previous, above: floor, previous: parent)
+        attachment.signedElsewhere.suspect(arrived.verify(below: head).filter(\.wasUncommitted).reversed().map(\.id))
+        requestNextParent()
     }
 
     private func requestNextParent() {
@@ -107,7 +117,7 @@ final class PublicBlockSearch {
             guard let self else { return }
             isAsking = false
             if case .success(.previous(let previous?)) = result {
-                blocks.adopt(id, previous: previous, above: floor, before: logged)
+                blocks.adopt(id, previous: previous, above: floor, before: parent)
             } else {
                 isStuck = true
             }

@@ -3,6 +3,7 @@
 import Gate
 import HTTP
 import NIOCore
+import Raft
 import Vocabulary
 
 // The HTTP server through which nodeos reaches the signature gate.

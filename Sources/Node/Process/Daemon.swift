@@ -56,11 +56,14 @@ public struct Daemon {
                 from: store, settings: settings.raft, options: settings.replica,
                 randomSeed: .random(in: .min ... .max), at: Clock.now())
             let state = recovery.replica.state
-            if state.groupID != nil, state.producers != settings.replica.producers {
+            // The other way round, the leader changes the group once all files have nodeos.producers.
+            if state.producers == .several, settings.replica.producers == .sole,
+                !recovery.replica.groupMembers.isWitness(settings.raft.id)
+            {
                 logger.error(
                     """
-                    the group was begun with \(state.producers.text), the configuration says \
-                    \(settings.replica.producers.text). This is fixed once a group has run: put nodeos.producers back as \
+                    the group holds \(state.producers.text), the configuration says \
+                    \(settings.replica.producers.text). A group cannot go back to that: put nodeos.producers back as \
                     it was, or start a new group with empty data
                     """)
                 return Exit.badConfiguration

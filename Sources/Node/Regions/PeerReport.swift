@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
+import Keys
 import NIOCore
 import ProducerHA
 import Raft
@@ -12,6 +13,20 @@ struct PeerReport {
     /// nil until an attached nodeos has answered.
     var nodeos: Nodeos?
     var regions: [SecondHandReport] = []
+    /// nil from the released version 0.1.0, which ends its report before it.
+    var chain: Chain?
+
+    /// What the other peers need among other producers.
+    struct Chain: Hashable, Sendable {
+        static let mostKeys = 16
+
+        /// The peer would follow a log that takes the blocks of some producers only.
+        var acceptsOtherProducers: Bool
+        /// nil unless nodeos could produce on its head.
+        var head: ChainHead?
+        /// The finalizer keys of nodeos, as long as it answers.
+        var finalizerKeys: [FinalizerKey.Fingerprint] = []
+    }
 
     struct Nodeos: Hashable, Sendable {
         /// The nodeos could take over at once.
@@ -52,6 +67,7 @@ struct PeerReport {
             out.writeInteger(UInt16(report.count), endianness: .big)
             out.writeBytes(report)
         }
+        chain?.write(to: &out)
         return Array(buffer: out)
     }
 }
@@ -80,10 +96,44 @@ extension PeerReport {
         for _ in 0..<min(Int(input.readInteger(as: UInt8.self) ?? 0), Self.mostRegions) {
             guard let (peer, age) = input.readMultipleIntegers(endianness: .little, as: (Int64, UInt32).self),
                 let bytes = input.readLengthPrefixedSlice(endianness: .big, as: UInt16.self)
-            else { break }
+            else { return }
             guard peer >= 0, let report = RegionReport(encoded: Array(buffer: bytes)) else { continue }
             regions.append(SecondHandReport(report: report.asSecondHand, sourcePeer: PeerID(Int(peer)), ageMS: age))
         }
+        chain = Chain(from: &input)
+    }
+}
+
+extension PeerReport.Chain {
+    init(_ node: Node) {
+        self.init(
+            acceptsOtherProducers: node.replica.options.producers == .several
+                || node.replica.groupMembers.isWitness(node.id))
+        guard let attachment = node.attachment, attachment.driver.status.isReachable else { return }
+        head = attachment.chainHead
+        let configured = attachment.settings.finalizer.map { [$0.finalizerKey] } ?? []
+        finalizerKeys = (configured + (attachment.p2p?.ownFinalizerKeys ?? [])).map(\.fingerprint)
+    }
+
+    /// No block has the number 0, so that stands for no head.
+    fileprivate func write(to out: inout ByteBuffer) {
+        let keys = finalizerKeys.prefix(Self.mostKeys)
+        out.writeMultipleIntegers(
+            UInt8(acceptsOtherProducers ? 1 : 0), head?.number ?? 0, head?.slot.slot ?? 0, UInt8(keys.count),
+            endianness: .little)
+        for key in keys { out.writeInteger(key, endianness: .little) }
+    }
+
+    fileprivate init?(from input: inout ByteBuffer) {
+        guard
+            let (accepts, number, slot, count) = input.readMultipleIntegers(
+                endianness: .little, as: (UInt8, UInt32, UInt32, UInt8).self), count <= Self.mostKeys
+        else { return nil }
+        self.init(
+            acceptsOtherProducers: accepts == 1,
+            head: number == 0 ? nil : ChainHead(number: number, slot: BlockTimestamp(slot: slot)),
+            finalizerKeys: (0..<count).compactMap { _ in input.readInteger(endianness: .little) })
+        guard finalizerKeys.count == count else { return nil }
     }
 }
 

@@ -64,6 +64,9 @@ extension RegionView {
     /// Distinguishes permission to produce from actual production.
     private var producingClause: String {
         if isSeenProducing { return "\(label) is producing" }
+        if leaderStatus?.nodeos?.scheduled == false {
+            return "\(label) may produce, but is not in the chain's schedule"
+        }
         return answers.allSatisfy { $0.status.production.head == nil }
             ? "\(label) may produce and has no block yet"
             : "\(label) may produce, but has committed no block for \(span(quiet?.value ?? 0))"

@@ -47,6 +47,11 @@ extension RegionView {
             let ids = holders.map { "peer \($0.0) has \(printable(String($0.1.blockID.prefix(16))))" }
             alarms.append("block \(number) is committed with different ids: \(enumeration(ids))")
         }
+        if let block = answers.compactMap(\.status.nodeos?.signedElsewhere).max(by: { $0.blockNum < $1.blockNum }) {
+            alarms.append(
+                "a nodeos outside the group has the producer's key and made block \(block.blockNum): find it and stop it"
+            )
+        }
         return alarms
     }
 
@@ -91,11 +96,17 @@ extension RegionView {
             }
         }
         if [.noLeader, .noQuorum].contains(state.reason), let latencyConcern { concerns.append(latencyConcern) }
-        if let quiet, quiet > ClusterView.maxQuiet { concerns.append("no block for \(span(quiet.value))") }
+        if let quiet, quiet > ClusterView.maxQuiet, isBlockDue { concerns.append("no block for \(span(quiet.value))") }
         if !hasQuorum, !answers.isEmpty, let quorum, state.reason != .noQuorum {
             concerns.append("fewer than the quorum of \(quorum) answer")
         }
         return concerns
+    }
+
+    /// False while the producer is outside the chain's schedule, and until it can have had its first turn.
+    private var isBlockDue: Bool {
+        guard let nodeos = leaderStatus?.nodeos else { return true }
+        return nodeos.scheduled != false && nodeos.scheduledForMS.map { $0 > ClusterView.maxQuiet } ?? true
     }
 
     /// The peers that answered, but to which this peer has no link.

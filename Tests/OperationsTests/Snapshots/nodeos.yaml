@@ -69,6 +69,9 @@ regions:
             problem: "connection refused\u001b[2J"
             production: unknown
             reachable: false
+            scheduled: null
+            scheduled_for_ms: null
+            signed_elsewhere: null
             signer: null
           peer:
             address: "10.0.0.1:8988"
@@ -173,6 +176,9 @@ regions:
             problem: "no signature can be made: keosd at 127.0.0.1:8900 has no unlocked wallet"
             production: unknown
             reachable: true
+            scheduled: null
+            scheduled_for_ms: null
+            signed_elsewhere: null
             signer: null
           peer:
             address: "10.0.0.2:8988"
@@ -287,6 +293,9 @@ regions:
             problem: null
             production: unknown
             reachable: true
+            scheduled: null
+            scheduled_for_ms: null
+            signed_elsewhere: null
             signer: null
           peer:
             address: "10.0.0.3:8988"

@@ -1,0 +1,61 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import DequeModule
+import Gate
+
+/// The latest blocks that came through the p2p gate from outside.
+///
+/// Anybody can send a block, so an arrival proves nothing. But an id is the hash of a header, which names the parent.
+/// Once the local nodeos reports a block as its head, the arrived headers below it are therefore genuine.
+struct ArrivedBlocks {
+    /// More than a nodeos that catches up applies between two reports of its head.
+    static let capacity = 4096
+    static let signatureCapacity = 1024
+
+    struct Arrival: Hashable {
+        var id: BlockID
+        var previous: BlockID
+        /// The block is of a guarded producer, and the group's log contradicted it or had not reached its height.
+        var wasUncommitted = false
+    }
+
+    private struct Signed: Hashable {
+        var id: BlockID
+        var signature: Signature
+    }
+
+    private var arrivals: [BlockID: (arrival: Arrival, isVerified: Bool)] = [:]
+    private var order: Deque<BlockID> = []
+    private var signed = RecentIDs<Signed>(limit: signatureCapacity)
+
+    /// - Parameter signature: of a guarded producer's block.
+    mutating func insert(_ arrival: Arrival, signature: Signature?) {
+        if let signature { signed.insert(Signed(id: arrival.id, signature: signature)) }
+        guard arrivals[arrival.id] == nil else { return }
+        arrivals[arrival.id] = (arrival, false)
+        order.append(arrival.id)
+        if order.count > Self.capacity { arrivals[order.removeFirst()] = nil }
+    }
+
+    func previous(of id: BlockID) -> BlockID? { arrivals[id]?.arrival.previous }
+
+    /// Whether an outside node had the block with this very signature. A stranger can predict the header of an empty
+    /// block, but not its signature.
+    func contains(_ id: BlockID, signedWith signature: Signature) -> Bool {
+        signed.contains(Signed(id: id, signature: signature))
+    }
+
+    /// Returns the arrived ancestors of nodeos's head, each once, the latest first. The head itself is left out: it may
+    /// be an uncommitted block whose header a stranger has predicted.
+    mutating func verify(below head: BlockID) -> [Arrival] {
+        var verified: [Arrival] = []
+        var next = previous(of: head)
+        while let id = next, let (arrival, isVerified) = arrivals[id], !isVerified {
+            arrivals[id]?.isVerified = true
+            verified.append(arrival)
+            next = arrival.previous
+        }
+        return verified
+    }
+}

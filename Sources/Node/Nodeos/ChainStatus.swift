@@ -1,0 +1,24 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import API
+import Raft
+
+// What the status says about nodeos's place on the chain.
+
+extension NodeosAttachment {
+    /// If there are several problems, the last one below is reported.
+    func describeChain(in document: inout StatusDocument.Nodeos) {
+        let now = Clock.now()
+        document.scheduled = isScheduled
+        document.scheduledForMS = turns.enteredAt.map { Milliseconds(now - $0) }
+        document.problem = document.problem ?? droppedBlockText
+        if let id = signedElsewhere.finding(at: now) {
+            document.signedElsewhere = BlockReference(blockNum: id.blockNumber, blockID: id.hex)
+        }
+        if let lag {
+            document.condition = .behind
+            document.problem = "it lacks \(lag) blocks that another peer's nodeos has: see its p2p links and its load"
+        }
+        if let unexpectedProducersText { document.problem = unexpectedProducersText }
+    }
+}

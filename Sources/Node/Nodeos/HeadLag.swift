@@ -1,0 +1,60 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import Raft
+
+/// The height and the slot of a nodeos's head.
+struct ChainHead: Hashable, Sendable {
+    var number: UInt32
+    var slot: BlockTimestamp
+}
+
+/// Decides whether a nodeos lags behind the chain, among other producers. nodeos produces on a head of any age, and the
+/// chain then drops the whole turn.
+///
+/// An old head alone proves nothing, because the previous producer may be absent. So a nodeos lags only if another
+/// peer's nodeos is further. When all lag, none does by this measure, and the leader stays and produces.
+enum HeadLag {
+    /// Two seconds: more than a block usually takes to reach and be applied by all nodeos of a group.
+    static let toleratedSlots: UInt32 = 3
+    /// A nodeos that produces on a dead branch has a recent head, but a low one. Forks at a hand-over are shorter.
+    static let toleratedBlocks = ProducerSchedule.turn
+
+    /// - Parameters:
+    ///   - peers: the heads of the peers that could lead instead.
+    ///   - clock: the current slot. Blocks can be early, and those do not count before their time.
+    /// - Returns: how many blocks `own` lacks; nil if it does not lag.
+    static func blocks(own: ChainHead, peers: some Sequence<ChainHead>, clock: BlockTimestamp) -> UInt32? {
+        peers.compactMap { peer in
+            guard peer.number > own.number else { return nil }
+            let isOlder = Int64(min(peer.slot, clock).slot) - Int64(own.slot.slot) > toleratedSlots
+            let missing = peer.number - own.number
+            return isOlder || missing > toleratedBlocks ? missing : nil
+        }.max()
+    }
+}
+
+extension NodeosAttachment {
+    /// The local nodeos's head, unless the group could not build on it.
+    var chainHead: ChainHead? {
+        let status = driver.status
+        guard status.condition == .well, let head = status.head, let slot = status.headTime else { return nil }
+        // A nodeos that is busy producing may report its head late.
+        if status.production == .resumed, let own = node.replica.state.head?.block, own.number > head.blockNumber {
+            return ChainHead(number: own.number, slot: own.slot)
+        }
+        return ChainHead(number: head.blockNumber, slot: slot)
+    }
+
+    /// See `HeadLag`. Where the group makes all blocks, the log shows whether a nodeos is behind.
+    var lag: UInt32? {
+        guard settings.producers != .all, node.replica.state.region.activity == .active, let own = chainHead,
+            let clock = BlockTimestamp(containingUnixMilliseconds: Clock.unixMilliseconds())
+        else { return nil }
+        let replica = node.replica
+        let able = peerChains.filter {
+            replica.peersWithHealthyNodeos.contains($0.key) && !replica.isInMaintenance($0.key)
+        }
+        return HeadLag.blocks(own: own, peers: able.values.compactMap(\.head), clock: clock)
+    }
+}

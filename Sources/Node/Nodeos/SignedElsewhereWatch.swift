@@ -1,0 +1,58 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import Raft
+
+/// Finds blocks of a guarded producer that the chain has built on although the group did not commit them. They show
+/// that a nodeos outside the group has the key.
+struct SignedElsewhereWatch {
+    /// How long a finding is reported: several rounds of 21 producers, so a nodeos that keeps producing renews it.
+    static let memory = Duration.seconds(600)
+    private static let mostSuspects = 64
+
+    /// Blocks that may still turn out to be the group's, because this peer's log can lag behind its nodeos.
+    private var suspects: [BlockID] = []
+    /// The log does not show who signed the blocks up to this height.
+    private var unknownUpTo: UInt32 = 0
+    private var latest: (id: BlockID, at: Instant)?
+    private(set) var count: UInt64 = 0
+
+    func finding(at now: Instant) -> BlockID? { latest.flatMap { now - $0.at < Self.memory ? $0.id : nil } }
+
+    /// The local nodeos has verified these blocks and their children. The log did not have them when they arrived.
+    mutating func suspect(_ ids: [BlockID]) { suspects = Array((suspects + ids).suffix(Self.mostSuspects)) }
+
+    /// The log has jumped to this height, by a snapshot or because the region starts there.
+    mutating func logJumped(to height: UInt32) { unknownUpTo = height }
+
+    /// - Parameters:
+    ///   - completeUpTo: the log has every block that the group has committed up to this height.
+    ///   - committed: the log's block at a height.
+    /// - Returns: a block to raise an alarm for, unless one is raised already.
+    mutating func judge(completeUpTo: UInt32, committed: (UInt32) -> BlockID?, at now: Instant) -> BlockID? {
+        suspects.removeAll { $0.blockNumber <= unknownUpTo || committed($0.blockNumber) == $0 }
+        let proven = suspects.filter { $0.blockNumber <= completeUpTo }
+        guard let last = proven.max(by: { $0.blockNumber < $1.blockNumber }) else { return nil }
+        suspects.removeAll { $0.blockNumber <= completeUpTo }
+        count += UInt64(proven.count)
+        defer { latest = (last, now) }
+        return finding(at: now) == nil ? last : nil
+    }
+}
+
+extension NodeosAttachment {
+    func lookForBlocksSignedElsewhere(_ now: Instant) {
+        let state = node.replica.state
+        guard let head = state.head?.block, state.region.activity == .active else { return }
+        // A leader with a lease has applied everything that was ever committed.
+        let completeUpTo = node.replica.obstacle(at: now) == nil ? .max : head.number
+        guard let id = signedElsewhere.judge(completeUpTo: completeUpTo, committed: { committedIDs[$0] }, at: now)
+        else { return }
+        node.announce(
+            .nodeos,
+            """
+            the chain has built on block \(id.blockNumber) of this producer, which the group did not commit: another \
+            nodeos has the key. The group follows the chain; find that nodeos and stop it
+            """, ["block_num": .integer(Int64(id.blockNumber)), "block_id": .string(id.hex)], level: .critical)
+    }
+}

@@ -1,0 +1,107 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import Gate
+import ProducerHA
+import Raft
+
+/// Finds other producers on a chain of which the group expects to make all blocks. The gates would keep their blocks
+/// out, and the group's next block would fork the chain.
+///
+/// nodeos does not report its `producer-name`s, and a group may have several. A producer of the schedule is another
+/// one if the group has none of its keys, or if the local nodeos has accepted a block of it that the group did not make.
+struct SoleProducerCheck {
+    /// After this many milliseconds without a block of the group, the slots may be somebody else's.
+    static let silence: Int64 = 1500
+
+    /// The signature gate's keys, in all spellings; empty without that gate.
+    var ownKeys: Set<String>
+    /// The producers of the blocks in the group's log.
+    var ownNames: Set<Name> = []
+
+    /// Whether the gate lets a block of this producer in, for nodeos to verify.
+    /// - Parameter silentFor: milliseconds since the slot of the group's last block.
+    func admits(_ producer: Name, schedule: ActiveSchedule, silentFor: Int64) -> Bool {
+        guard isDoubtful(producer, in: schedule) else { return false }
+        return hasOtherKeys(producer, in: schedule) || silentFor > Self.silence
+    }
+
+    /// - Parameter foreignHead: the producer of nodeos's head, if that block is not from the group.
+    func others(in schedule: ActiveSchedule, foreignHead: Name?) -> [Name] {
+        schedule.turns.producers.filter {
+            isDoubtful($0, in: schedule) && (hasOtherKeys($0, in: schedule) || $0 == foreignHead)
+        }
+    }
+
+    /// The names to advise for `nodeos.producers`; empty if they are unknown.
+    func own(in schedule: ActiveSchedule, foreignHead: Name?) -> [Name] {
+        let others = others(in: schedule, foreignHead: foreignHead)
+        let seen = schedule.turns.producers.filter(ownNames.contains)
+        // With a shared key, the keys do not tell the producers apart.
+        let areKeysTelling = !ownKeys.isEmpty && others.allSatisfy { hasOtherKeys($0, in: schedule) }
+        return areKeysTelling ? schedule.turns.producers.filter { !others.contains($0) } : seen
+    }
+
+    private func isDoubtful(_ producer: Name, in schedule: ActiveSchedule) -> Bool {
+        schedule.keys.count > 1 && schedule.keys[producer] != nil && !ownNames.contains(producer)
+    }
+
+    private func hasOtherKeys(_ producer: Name, in schedule: ActiveSchedule) -> Bool {
+        !ownKeys.isEmpty && schedule.keys[producer]?.isDisjoint(with: ownKeys) ?? false
+    }
+}
+
+extension NodeosAttachment {
+    /// The log takes only blocks that follow each other. That can still be so after this peer's file has changed.
+    private var expectsAllBlocks: Bool {
+        let state = node.replica.state
+        return state.groupID == nil ? settings.producers == .all : state.producers == .sole
+    }
+
+    private var foreignHead: Name? {
+        let (status, state) = (driver.status, node.replica.state)
+        guard state.region.activity == .active, let head = status.head, let committed = state.head?.block,
+            head.blockNumber > committed.number
+        else { return nil }
+        // The signature gate keeps nodeos within one block of the group's head.
+        let isForeign = head.blockNumber > committed.number + 1 || publicBlocks.hasArrived(head)
+        return isForeign ? status.headProducer : nil
+    }
+
+    /// The chain's other producers, if the group expects to make all blocks. It must not produce then.
+    var unexpectedProducers: [Name] {
+        guard expectsAllBlocks, let schedule = turns.active else { return [] }
+        guard settings.producers == .all else {
+            return schedule.turns.producers.filter { !settings.producers.contains($0) }
+        }
+        return soleCheck.others(in: schedule, foreignHead: foreignHead)
+    }
+
+    /// Cause and remedy for the operator; nil if there are no unexpected producers.
+    var unexpectedProducersText: String? {
+        guard let other = unexpectedProducers.first, let schedule = turns.active else { return nil }
+        let cause = "the group expects to make all blocks, but the chain has other producers, such as \(other)"
+        guard settings.producers == .all else {
+            return "\(cause): it goes on when every peer runs with nodeos.producers in its file"
+        }
+        let own = soleCheck.own(in: schedule, foreignHead: foreignHead).map { "\($0)" }
+        let names = own.isEmpty ? "YOUR_PRODUCER" : own.joined(separator: ", ")
+        return "\(cause): write \"producers: [\(names)]\" under nodeos in every peer's file, and restart the peers"
+    }
+
+    func admitsAsOtherProducer(_ producer: Name) -> Bool {
+        guard settings.producers == .all, let schedule = turns.active, let head = node.replica.state.head?.block
+        else { return false }
+        return soleCheck.admits(
+            producer, schedule: schedule, silentFor: Clock.unixMilliseconds() - head.slot.unixMilliseconds)
+    }
+
+    /// Lets the log take blocks with gaps once every member's file has `nodeos.producers`. No version that would
+    /// ignore the entry reports that.
+    func widenLogIfAllAgree() {
+        guard node.isLeader, settings.producers != .all, node.replica.state.producers == .sole,
+            node.others.allSatisfy({ peerChains[$0]?.acceptsOtherProducers == true })
+        else { return }
+        node.perform { $0.admitOtherProducers(at: $1) }
+    }
+}
