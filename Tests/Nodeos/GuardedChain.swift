@@ -251,9 +251,12 @@ final class GuardedChain: Sendable {
 
 /// Runs `test` on a guarded chain that goes on, transactions flowing. Afterwards all must be well: see `settles`.
 ///
-/// - Parameter prepare: what is to be changed before anything is started.
+/// - Parameters:
+///   - mayFork: other producers fork the chain on purpose, so the test has to make its own checks.
+///   - prepare: what is to be changed before anything is started.
 func withGuardedChain(
-    _ settings: GroupSettings = GroupSettings(), environment: (Peer) -> [String: String] = { _ in [:] },
+    _ settings: GroupSettings = GroupSettings(), mayFork: Bool = false,
+    environment: (Peer) -> [String: String] = { _ in [:] },
     prepare: (GuardedChain) async throws -> Void = { _ in }, _ test: (GuardedChain) async throws -> Void
 ) async throws {
     try await withCluster(settings) { cluster in
@@ -268,7 +271,7 @@ func withGuardedChain(
                         try await chain.savanna?.begin()
                     }
                     try await test(chain)
-                    try await chain.settlesAtLast()
+                    if !mayFork { try await chain.settlesAtLast() }
                 }
             }
         } catch {

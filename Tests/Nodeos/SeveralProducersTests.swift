@@ -10,9 +10,7 @@ import Testing
 extension Guarded {
     /// The group is one of two producers of its chain.
     @Suite struct SeveralProducersTests {
-        private static let rival = "bpother"
-        private static let rivalKey = "EOS63hZRKM9e9oFFnEJytVfAqxPMRU4s8dtNgLaq2BTEhsYHUxexe"
-        private static let rivalWIF = "5HsP65LXNjiLs2Eedd2Qt9VA8h1gLmU5yiG3Bc5XLZ7SGwXrMKD"
+        private static let rival = RivalChain.name
 
         private func producers(_ node: Nodeos, last count: Int) async throws -> [String] {
             let top = try await node.head().number
@@ -38,20 +36,15 @@ extension Guarded {
         /// A guarded chain on which another producer has every other turn.
         private func withRival(_ test: (GuardedChain, Nodeos) async throws -> Void) async throws {
             func guardOne(_ chain: GuardedChain) throws {
-                for machine in chain.machines {
-                    try machine.peer.edit { document in
-                        var nodeos = try #require(document["nodeos"])
-                        nodeos["producers"] = ["eosio"]
-                        document["nodeos"] = nodeos
-                    }
-                }
+                try chain.machines.forEach(RivalChain.guardOwnBlocksOnly)
             }
             try await withGuardedChain(GroupSettings(hasGaps: true), prepare: guardOne) { chain in
                 let rival = try Nodeos(.nobody, in: chain.cluster.directory.appending(path: "rival"))
                 try await rival.startAndServe(
                     .usual,
                     chain.dialling(chain.machines) + [
-                        "--producer-name", Self.rival, "--signature-provider", "\(Self.rivalKey)=KEY:\(Self.rivalWIF)",
+                        "--producer-name", Self.rival, "--signature-provider",
+                        "\(RivalChain.key)=KEY:\(RivalChain.privateKey)",
                     ])
                 defer { rival.killNow() }
                 try await rival.resume()
@@ -60,7 +53,7 @@ extension Guarded {
                     try HostCallContract.schedule.install(), try .newAccount(Name(Self.rival)),
                 ])
                 try await chain.advances(by: 2)
-                let schedule = [(Self.rival, Self.rivalKey), ("eosio", Nodeos.developmentKey)]
+                let schedule = [(Self.rival, RivalChain.key), ("eosio", Nodeos.developmentKey)]
                 try await leader.nodeos.push([try HostCallContract.propose(schedule)])
                 try await bothHaveTurns(chain.outside, after: chain.outside.head().number)
                 try await test(chain, rival)
