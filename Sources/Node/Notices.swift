@@ -168,7 +168,7 @@ extension LossReason {
         case .quorumLost: "no quorum answered"
         case .stalled: "one slow peer stalled commits; a new term can go on without it"
         case .handOverFailed: "it had given up its lease, and its successor did not take over"
-        case .storageBlocked: "its disk is full"
+        case .storageBlocked: "its disk is full or hangs"
         case .resigned: "it is a witness, and the other peers need a new term"
         case .retired: "it is shutting down"
         case .writesLost: "its disk has lost writes"

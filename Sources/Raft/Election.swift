@@ -82,7 +82,9 @@ extension RaftCore {
         if votes.count >= members.quorum { startElection(at: now) }
     }
 
-    private var mayLead: Bool { !storageIsBlocked && !isRetiring && members.voters.contains(settings.id) }
+    private var mayLead: Bool {
+        !storageIsBlocked && !isBacklogged && !isRetiring && members.voters.contains(settings.id)
+    }
 
     /// This peer does not lead any more, but still votes. A leader continues until its transfer has ended.
     mutating func retire(at now: Instant) {

@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import DequeModule
+
 /// One peer's part in the consensus. It is told what happened, and answers what to do.
 ///
 /// Each call of `step` gets a reading of this peer's clock that was made after the event. The properties stay valid
@@ -84,7 +86,8 @@ public struct RaftCore: Sendable {
     var persistedWrite: UInt64 = 0
     /// The last write that changed the hard state.
     var hardStateWrite: UInt64 = 0
-    var writesUnderWay: [(sequence: UInt64, lastIndex: LogIndex)] = []
+    var writesUnderWay: Deque<(sequence: UInt64, lastIndex: LogIndex, bytes: Int)> = []
+    var bytesUnderWay = 0
     var isRetiring = false
     var hardStateIsDirty = false
     var firstUnwritten: LogIndex?
@@ -140,6 +143,11 @@ public struct RaftCore: Sendable {
     public var hasEmptyDisk: Bool { term == 0 && hardState.vote == nil && lastIndex == 0 }
     /// This peer has a vote in the current term.
     public var isVoter: Bool { mayVote(in: term) }
+    /// The disk is full or hangs, and as many writes wait for it as may be kept in memory. The peer then does not lead,
+    /// and ignores all messages as if they were lost.
+    public var isBacklogged: Bool {
+        writesUnderWay.count >= settings.limits.unfinishedWrites || bytesUnderWay >= settings.limits.unfinishedBytes
+    }
 
     /// - Parameters:
     ///   - count: proposals that come first.
@@ -193,7 +201,7 @@ public struct RaftCore: Sendable {
         switch event {
         case .tick: tick(at: now)
         case .received(let message, let peer):
-            if peer != settings.id { receive(message, from: peer, at: now) }
+            if peer != settings.id, role == .leader || !isBacklogged { receive(message, from: peer, at: now) }
         case .linkUp(let peer, let emptyDisk, let hasGroup, let remembers):
             noticeLostWrites(remembered: remembers, by: peer, at: now)
             linkUp(peer, Link(emptyDisk: emptyDisk, hasGroup: hasGroup || remembers != .none), at: now)
@@ -221,6 +229,8 @@ public struct RaftCore: Sendable {
         if role == .leader {
             if now >= quorumDeadline {
                 loseLeadership(.quorumLost, at: now)
+            } else if isBacklogged {
+                loseLeadership(.storageBlocked, at: now)
             } else if isStalled(at: now) {
                 loseLeadership(.stalled, at: now)
             } else if now >= heartbeatDue {
@@ -342,7 +352,12 @@ public struct RaftCore: Sendable {
             Watermark(voterSince: $0, writes: hardState.writes + write - lastWrite)
         }
         let message = message.with(durable ?? .none)
-        if write <= persistedWrite { send(message, to: peer) } else { held.append((write, message, peer)) }
+        guard write > persistedWrite else { return send(message, to: peer) }
+        // While a write does not finish, every heartbeat adds an answer. The first messages are the vote or the
+        // acknowledgement that the write is for, and of the later ones only the newest is of use.
+        let alike = held.indices.filter { held[$0].needs == write && held[$0].to == peer }
+        if alike.count >= settings.limits.heldPerWrite, let newest = alike.last { held.remove(at: newest) }
+        held.append((write, message, peer))
     }
 
     private mutating func persisted(through sequence: UInt64, at now: Instant) {
@@ -351,6 +366,7 @@ public struct RaftCore: Sendable {
         persistedWrite = sequence
         while let first = writesUnderWay.first, first.sequence <= sequence {
             persistedIndex = first.lastIndex
+            bytesUnderWay -= first.bytes
             writesUnderWay.removeFirst()
         }
         for item in held where item.needs <= sequence { send(item.message, to: item.to) }
@@ -371,7 +387,9 @@ public struct RaftCore: Sendable {
             let entries = firstUnwritten.map { log.entries(from: $0) } ?? []
             let write = Persist(
                 sequence: lastWrite, hardState: hardState, snapshot: unwrittenSnapshot, entries: entries)
-            writesUnderWay.append((lastWrite, lastIndex))
+            let bytes = entries.reduce(unwrittenSnapshot?.state.count ?? 0) { $0 + $1.payload.count }
+            writesUnderWay.append((lastWrite, lastIndex, bytes))
+            bytesUnderWay += bytes
             effects.append(.persist(write))
             (hardStateIsDirty, firstUnwritten, unwrittenSnapshot) = (false, nil, nil)
         }

@@ -188,6 +188,12 @@ public struct Limits: Sendable {
     public var longestGrant = Duration.seconds(120)
     /// Payload bytes of committed entries kept in memory, for followers that are a little behind.
     public var cachedBytes = 4 << 20
+    /// Writes that the disk has not finished, and their payload bytes. At either bound the peer stops taking part until
+    /// the disk catches up. A healthy disk stays far below them, because the bounds above slow the leader down.
+    public var unfinishedWrites = 16384
+    public var unfinishedBytes = 256 << 20
+    /// Messages to one peer that wait for the same write.
+    public var heldPerWrite = 8
 
     public init() {}
 }
