@@ -52,7 +52,7 @@ struct NodeSettings: Sendable {
         links = LinkSettings(
             id: raft.id, region: configuration.regionName, peers: addresses, quorum: raft.quorum,
             tls: configuration.tls)
-        links.wire = versions.wire
+        links.wire = versions.wire.convertingSnapshots
         var names = configuration.apiHostNames + [configuration.apiListen.host]
         if let own = configuration.selfPeer { names += [own.api.host, own.address.host] }
         apiNames = HostNames(names)

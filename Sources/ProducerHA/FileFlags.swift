@@ -65,22 +65,8 @@ extension OperatorAct {
 }
 
 extension GroupState {
-    /// False after an activation by a command, which leaves the files saying `false`.
-    fileprivate var isActiveByEditedFiles: Bool {
-        region.activity == .active && history.items.last { $0.index == region.activatedAt }?.act?.isOfFiles == true
-    }
-
     /// Since that epoch, neither an operator nor another region has changed the region's state.
-    func isChangedByFilesAlone(since epoch: UInt64) -> Bool {
-        let items = history.items.filter { !$0.isLeaderChange }
-        // Older changes may have been dropped.
-        guard items.count < History.kept || items.first.map({ $0.epoch <= epoch }) ?? true else { return false }
-        return items.allSatisfy { item in
-            guard case .region = item.event, item.epoch > epoch else { return true }
-            // A group begins by itself.
-            return item.act?.isOfFiles ?? true
-        }
-    }
+    func isChangedByFilesAlone(since epoch: UInt64) -> Bool { region.authorship.commandEpoch <= epoch }
 }
 
 extension Replica {
@@ -119,7 +105,7 @@ extension Replica {
     private func editors(to isActive: Bool) -> [PeerID] {
         var edits = flags.reported.compactMapValues { $0 }
         edits[raft.id] = raft.isVoter ? flagReport : flags.record.edit
-        lazy var everyEditCounts = !isActive && state.isActiveByEditedFiles
+        let everyEditCounts = !isActive && state.region.authorship.isActiveByFiles
         return edits.filter { _, edit in
             edit.isActive == isActive && (edit.epoch >= state.region.epoch || everyEditCounts)
         }.keys.sorted()

@@ -177,6 +177,7 @@ public struct GroupState: Hashable, Sendable {
             // An edited file or a plain activation does not confirm that the other regions have stopped.
             if change.switchID != nil || change.isForced { region.confirmedAt = entry.index }
         }
+        region.authorship.note(change, activates: region.activatedAt == entry.index)
         if let superseder = change.superseder {
             region.superseded = .init(
                 by: superseder, lostFrom: change.lostFrom, head: ownHead, at: change.act?.at.unixMilliseconds ?? 0)

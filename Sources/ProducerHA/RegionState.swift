@@ -27,6 +27,7 @@ public struct RegionState: Hashable, Sendable {
     /// Set when another region continues without this one. An activation or a rebase clears it.
     public var superseded: Superseded?
     public var lastDrill: Drill?
+    var authorship = Authorship()
 
     /// The upper bound of epochs, which keeps increments from overflowing.
     public static let largestEpoch: UInt64 = 1 << 62

@@ -5,10 +5,11 @@ import Raft
 import Vocabulary
 
 // The binary form of the replicated state in snapshots. Version 2 added the chain id, version 3 operators and the
-// history, version 4 other regions, and version 5 the members.
+// history, version 4 other regions, version 5 the members, and version 6 the region's `Authorship`. A state is written in
+// the lowest version from 4 on that holds it, so that older programs can read it whenever possible.
 
 extension GroupState: BinaryCodable {
-    private static let snapshotVersion: UInt8 = 5
+    private static let snapshotVersion: UInt8 = 6
 
     public func snapshot() -> Snapshot { Snapshot(index: index, term: term, state: encoded()) }
 
@@ -19,9 +20,21 @@ extension GroupState: BinaryCodable {
         term = snapshot.term
     }
 
+    /// A snapshot for a peer that reads versions up to 5. It lacks only what that peer would not have kept either.
+    public func snapshotWithoutAuthorship() -> Snapshot {
+        var state = self
+        state.region.authorship = authorshipInHistory
+        return state.snapshot()
+    }
+
+    private var lowestVersion: UInt8 {
+        if region.authorship != authorshipInHistory { return 6 }
+        return members == nil ? 4 : 5
+    }
+
     public func encode(to out: inout BinaryEncoder) {
-        // Until the members change, the snapshot stays readable for peers that know only version 4.
-        out.byte(members == nil ? Self.snapshotVersion - 1 : Self.snapshotVersion)
+        let version = lowestVersion
+        out.byte(version)
         out.bytes(groupID?.bytes ?? [])
         out.byte(producers.rawValue)
         out.bytes(chainID?.bytes ?? [])
@@ -42,6 +55,10 @@ extension GroupState: BinaryCodable {
         }
         out.value(history)
         region.encodeVersion4Fields(to: &out)
+        if version >= 6 {
+            out.flags(members != nil, region.authorship.isActiveByFiles)
+            out.number(region.authorship.commandEpoch)
+        }
         if let members {
             out.number(membersAt)
             out.value(members)
@@ -75,7 +92,15 @@ extension GroupState: BinaryCodable {
             // Older versions did not record it. Assume that the last change of the epoch was the activation.
             region.activatedEpoch = region.epoch
         }
-        if version >= 5 {
+        var hasMembers = version == 5
+        region.authorship = authorshipInHistory
+        if version >= 6 {
+            let has = try input.flags(count: 2)
+            hasMembers = has[0]
+            region.authorship = try Authorship(isActiveByFiles: has[1], commandEpoch: input.number())
+            try require(lowestVersion == version)
+        }
+        if hasMembers {
             membersAt = try input.number()
             members = try input.value()
         }

@@ -143,6 +143,82 @@ import Vocabulary
         #expect(try follow(trio) == (byFiles ? .standby : nil))
     }
 
+    /// Edits files 0 and 1 to false and back to true. The region is then active at epoch 3, by its files or a command.
+    private func reactivated(byFiles: Bool) throws -> Trio {
+        let trio = try Trio.serving()
+        for id in 0..<2 { _ = trio.replicas[id].readFlag(true) }
+        for id in 0..<2 { edit(trio, id, to: false) }
+        try #require(try follow(trio) == .standby)
+        for id in 0..<2 { edit(trio, id, to: true) }
+        var activation = try #require(trio.replicas[0].changeByFiles(at: trio.now))
+        if !byFiles { activation.act = OperatorAct(operation: "a", who: "somebody", from: "here", reason: "", at: 1) }
+        _ = trio.answer(to: .region(activation), at: 0)
+        return trio
+    }
+
+    /// Fills the history with maintenance, or with pauses, which also raise the epoch.
+    private func operate(_ trio: Trio, times: Int, pausing: Bool = false) {
+        for count in 0..<times {
+            let act = OperatorAct(operation: "o\(count)", who: "somebody", from: "here", reason: "", at: 1)
+            let epoch = trio.replicas[0].state.region.epoch
+            let isOn = count.isMultiple(of: 2)
+            let pause = RegionChange(expects: epoch, epoch: epoch + 1, activity: .active, isPaused: isOn, act: act)
+            _ = trio.answer(to: pausing ? .region(pause) : .record(.maintenance(PeerID(1), isOn: isOn, act)), at: 0)
+        }
+        trio.lead(for: .milliseconds(100))
+    }
+
+    /// Peer 2 after a start from this snapshot.
+    private func restarted(_ trio: Trio, from snapshot: Snapshot, flag: FlagRecord) throws -> Replica {
+        let (old, end) = (trio.replicas[2], snapshot.index)
+        let log = RecoveredLog(hardState: old.raft.hardState, baseIndex: end, baseTerm: 1, lastIndex: end, applied: end)
+        return Replica(
+            raft: RaftCore(settings: old.raft.settings, recovered: log, randomSeed: 1, at: trio.now),
+            state: try #require(GroupState(snapshot)), blocks: BlockIndex(), lastSnapshot: end, options: old.options,
+            flag: flag)
+    }
+
+    @Test(arguments: [true, false], [true, false])
+    func whoActivatedTheRegionOutlivesTheHistoryAndASnapshot(byFiles: Bool, pausing: Bool) throws {
+        let trio = try reactivated(byFiles: byFiles)
+        operate(trio, times: History.kept + 2, pausing: pausing)
+        let state = trio.replicas[2].state
+        try #require(!state.history.items.contains { $0.index == state.region.activatedAt })
+        _ = trio.replicas[2].readFlag(false)
+        #expect(trio.replicas[2].isForbidden() == byFiles)
+        #expect(GroupState(state.snapshot()) == state)
+        #expect(try restarted(trio, from: state.snapshot(), flag: .init(lastRead: false)).isForbidden() == byFiles)
+        // Older programs can read the snapshot unless they would lose something.
+        #expect(state.snapshot().state[0] == (byFiles ? 6 : 4))
+    }
+
+    /// The peer was down from before the files changed the region until the history had dropped those changes.
+    @Test(arguments: [true, false]) func anEditStandsThroughChangesByFilesThatTheHistoryHasDropped(byFiles: Bool) throws
+    {
+        let trio = try reactivated(byFiles: byFiles)
+        operate(trio, times: History.kept + 2)
+        let flag = FlagRecord(lastRead: true, edit: .init(isActive: true, epoch: 1))
+        let replica = try restarted(trio, from: trio.replicas[2].state.snapshot(), flag: flag)
+        #expect(replica.flagReport?.epoch == (byFiles ? 3 : 1))
+    }
+
+    @Test func aReleasedSnapshotGivesTheActivationThatItsHistoryStillHas() throws {
+        let trio = try reactivated(byFiles: true)
+        operate(trio, times: History.kept - 2)
+        let released = trio.replicas[2].state.snapshot()
+        try #require(released.state[0] == 4)
+        #expect(try restarted(trio, from: released, flag: .init(lastRead: false)).isForbidden())
+    }
+
+    @Test func version6AddsOnlyItsOwnFieldsToTheSnapshotForOlderPeers() throws {
+        let trio = try reactivated(byFiles: true)
+        operate(trio, times: History.kept + 2)
+        let state = trio.replicas[2].state
+        let older = state.snapshotWithoutAuthorship().state
+        #expect(older[0] == 4)
+        #expect(state.snapshot().state == [6] + older.dropFirst() + [0b10] + Array(repeating: 0, count: 8))
+    }
+
     @Test func theFoundersOfAGroupFollowItsFirstLeadersFile() throws {
         let trio = try Trio.serving()
         for id in 0..<3 {

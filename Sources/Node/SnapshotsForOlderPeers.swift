@@ -1,0 +1,23 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import ProducerHA
+import Raft
+import Transport
+
+extension WireFormat {
+    /// The first wire version whose peers read snapshots of version 6.
+    private static let firstWithAuthorship: UInt16 = 6
+
+    /// The same format, except that an older peer gets a snapshot that it can read. It would stop at any other.
+    var convertingSnapshots: WireFormat {
+        var format = self
+        format.write = { [write] message, version, body in
+            guard version < Self.firstWithAuthorship, case .installSnapshot(var install) = message,
+                let state = GroupState(install.snapshot)
+            else { return write(message, version, &body) }
+            install.snapshot = state.snapshotWithoutAuthorship()
+            write(.installSnapshot(install), version, &body)
+        }
+        return format
+    }
+}
