@@ -65,7 +65,10 @@ final class ChangeHook: Sendable {
         close(input.write)
         let output = try Self.makePipe()
         defer { close(output.read) }
-        let child = try start(input: input.read, output: output.write, type: event.type.rawValue)
+        let child = try ChildProcesses.start {
+            try start(input: input.read, output: output.write, type: event.type.rawValue)
+        }
+        defer { ChildProcesses.release(child) }
         let (printed, status) = wait(for: child, output: output.read)
         let text = String(decoding: printed, as: UTF8.self).split(whereSeparator: \.isNewline).joined(separator: " | ")
         let suffix = text.isEmpty ? "" : "; it says: \(text)"

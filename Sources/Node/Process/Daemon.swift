@@ -112,8 +112,11 @@ public struct Daemon {
         var signals = signals
         let log = LogFile()
         var signal: Int32 = 0
+        // A script that has started this program with `exec` may have left children behind.
+        ChildProcesses.reapOrphans()
         while signal != SIGTERM, signal != SIGINT {
             guard sigwait(&signals, &signal) == 0 else { continue }
+            if signal == SIGCHLD { ChildProcesses.reapOrphans() }
             if signal == SIGHUP { apply(reload()) }
             if signal == SIGUSR1 {
                 let outcome = log.reopen()
@@ -121,7 +124,10 @@ public struct Daemon {
             }
         }
         waitForEndOfTurn()
-        // One more signal ends the process immediately.
+        // One more signal ends the process immediately. PID 1 receives only the signals that it has a handler for.
+        if getpid() == 1 {
+            for number in [SIGTERM, SIGINT] { Glibc.signal(number) { _exit(128 + $0) } }
+        }
         pthread_sigmask(SIG_UNBLOCK, &signals, nil)
     }
 
@@ -181,9 +187,11 @@ public struct Daemon {
     private static func blockSignals() -> sigset_t {
         var signals = sigset_t()
         sigemptyset(&signals)
-        for signal in [SIGTERM, SIGINT, SIGHUP, SIGUSR1] { sigaddset(&signals, signal) }
+        for signal in [SIGTERM, SIGINT, SIGHUP, SIGUSR1, SIGCHLD] { sigaddset(&signals, signal) }
         pthread_sigmask(SIG_BLOCK, &signals, nil)
         signal(SIGPIPE, SIG_IGN)
+        // If the parent has ignored it, the system would discard the exit status of every hook.
+        signal(SIGCHLD, SIG_DFL)
         // It is received by `sigwait` nevertheless, and harmless while the process ends.
         signal(SIGUSR1, SIG_IGN)
         // A violated invariant traps after it has printed the facts.
