@@ -47,7 +47,8 @@ let layers: [Target] = [
         dependencies: [
             "POSIX", "Vocabulary", product("Logging", "swift-log"), product("NIOCore", "swift-nio"),
             product("NIOPosix", "swift-nio"),
-            product("NIOHTTP1", "swift-nio"), product("NIOTLS", "swift-nio"),
+            product("NIOHTTP1", "swift-nio"), product("NIOTLS", "swift-nio"), product("NIOSSL", "swift-nio-ssl"),
+            product("NIOConcurrencyHelpers", "swift-nio"),
         ]),
     .target(
         name: "Gate",
@@ -85,13 +86,13 @@ let layers: [Target] = [
             "Storage", "Transactions", "Transport", "Vocabulary", product("DequeModule", "swift-collections"),
             product("Logging", "swift-log"),
             product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"), product("NIOSSL", "swift-nio-ssl"),
-            product("NIOConcurrencyHelpers", "swift-nio"),
+            product("NIOConcurrencyHelpers", "swift-nio"), product("NIOEmbedded", "swift-nio"),
         ]),
     .target(name: "Failover", dependencies: ["API", "Vocabulary"]),
     .target(
         name: "Operations",
         dependencies: [
-            "API", "CZlib", "Configuration", "Failover", "HTTP", "POSIX", "Vocabulary",
+            "API", "CZlib", "Configuration", "Failover", "HTTP", "Keys", "POSIX", "Vocabulary",
             product("Crypto", "swift-crypto"),
             product("NIOConcurrencyHelpers", "swift-nio"), product("NIOCore", "swift-nio"),
             product("NIOPosix", "swift-nio"), product("NIOHTTP1", "swift-nio"), product("NIOSSL", "swift-nio-ssl"),

@@ -9,26 +9,6 @@
 // - A file without any of prodha's own keys is an EOSIO-Taurus file. It runs unchanged: where Taurus would accept a
 //   value, there is only a warning, which says what is used instead.
 
-/// Checks that a certificate, its key and the authority's certificate fit together, and that the certificate is valid
-/// for this use. Returns what is wrong, or nil. An API without `client_ca_file` has no authority.
-public typealias TLSCheck = (_ certificate: String, _ key: String, _ root: String?, _ use: TLSUse) -> String?
-
-/// Whether a certificate is used as a server, as a client, or both.
-public struct TLSUse: OptionSet, Hashable, Sendable {
-    public let rawValue: Int
-
-    public static let accepting = TLSUse(rawValue: 1)
-    public static let dialling = TLSUse(rawValue: 2)
-
-    public init(rawValue: Int) { self.rawValue = rawValue }
-
-    /// The peer with the higher id connects to the other one.
-    init(ofPeer id: Int, among ids: [Int]) {
-        self = ids.contains { $0 > id } ? .accepting : []
-        if ids.contains(where: { $0 < id }) { insert(.dialling) }
-    }
-}
-
 /// The result of reading a file.
 public struct LoadResult: Sendable {
     /// Nil when any finding is an error, and when a file read for a tool does not say which peer it is for.

@@ -31,7 +31,7 @@ public struct CertificateNames: CustomStringConvertible {
         }
     }
 
-    func isAllowed(by list: [String]) -> Bool {
+    public func isAllowed(by list: [String]) -> Bool {
         list.contains { allowed in
             if allowed == subject || commonNames.contains(allowed) || alternativeNames.contains(allowed) { return true }
             // An address may be written in several ways.

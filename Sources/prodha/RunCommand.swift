@@ -55,7 +55,7 @@ struct RunCommand: ParsableCommand {
     private func load(_ file: String) -> Configuration? {
         let result = ConfigurationLoader.load(
             file: file, overrides: .init(selfID: selfID, dataDirectory: dataDir),
-            environment: Invocation.current.environment, tlsCheck: TLSFilesCheck.check)
+            environment: Invocation.current.environment, tlsCheck: TLSFilesCheck.checkForRunning)
         for finding in result.diagnostics { Invocation.current.sink.writeError("\(finding)\n") }
         return result.configuration
     }

@@ -63,7 +63,7 @@ import Testing
         #expect(configuration.apiTLS?.certificateFile == certificate && configuration.apiTLS?.clientCAFile == nil)
         let mismatch = load(
             Samples.extended(#""api": {\#(listen), \#(tls), "token_file": "\#(token)"}"#),
-            tlsCheck: { _, _, _, _ in "mixed up" })
+            tlsCheck: { _ in [TLSProblem(.error, "mixed up", "")] })
         #expect(mismatch.has(.error, "api.tls.cert_file", "mixed up"))
         #expect(configuration.peers.allSatisfy { $0.api.scheme == .https })
         #expect(load(Samples.extended(#""api": {\#(listen), \#(tls)}"#)).has(.error, "api.listen", "no token"))
@@ -84,16 +84,16 @@ import Testing
                     + #""root_cert_file": "\#(root)", "allowed_ssl_subject_names": \#(names),"#)
         }
         // Peer 1 has the lowest id, so the others dial it.
-        let whole = load(
-            text(key),
-            tlsCheck: { $0 == certificate && $1 == key && $2 == root && $3 == .accepting ? nil : "mixed up" })
         let expected = PeerTLS(
             certificateFile: certificate, keyFile: key, rootFile: root, allowedSubjectNames: ["/CN=bp01"])
+        let whole = load(
+            text(key),
+            tlsCheck: { $0 == .peers(expected, use: .accepting, peerCount: 3) ? [] : [.init(.error, "mixed up", "")] })
         #expect(whole.configuration?.tls == expected, "\(whole.diagnostics)")
         #expect(!whole.warnings.contains { $0.message.contains("plaintext") })
-        let mismatch = load(text(key), tlsCheck: { _, _, _, _ in "the key is not the certificate's" })
+        let mismatch = load(text(key), tlsCheck: { _ in [TLSProblem(.error, "the key is not the certificate's", "")] })
         #expect(mismatch.has(.error, "server_cert_file", "the key is not the certificate's"))
-        let missing = load(text(key + "x"), tlsCheck: { _, _, _, _ in "never asked" })
+        let missing = load(text(key + "x"), tlsCheck: { _ in [TLSProblem(.error, "never asked", "")] })
         #expect(missing.errors.map(\.key) == ["server_key_file"])
         #expect(load(text("")).has(.error, "server_key_file", "is not given"))
         #expect(load(text(key, names: "[]")).has(.warning, "allowed_ssl_subject_names", "no peer can connect"))

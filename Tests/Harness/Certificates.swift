@@ -22,14 +22,17 @@ public final class TestCertificates: Sendable {
     /// Makes `name.pem` and `name.key`, with the subject `/CN=name`.
     /// - Parameters:
     ///   - names: alternative names as openssl writes them, like `DNS:localhost,IP:127.0.0.1`.
-    ///   - daysAgo: how many days ago it was made.
+    ///   - daysAgo: how many days ago it was made; negative for the future.
+    ///   - extensions: further lines for openssl, like `extendedKeyUsage=serverAuth`.
     public func make(
-        _ name: String, by authority: String = "root", names: String, days: Int = 400, daysAgo: Int = 0
+        _ name: String, by authority: String = "root", names: String, days: Int = 400, daysAgo: Int = 0,
+        extensions: String = ""
     ) async throws {
         try await openssl(
             "req", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=\(name)",
             "-keyout", file("\(name).key"), "-out", file("\(name).csr"))
-        try "subjectAltName=\(names)\n".write(toFile: file("\(name).ext"), atomically: false, encoding: .utf8)
+        try "subjectAltName=\(names)\n\(extensions)\n".write(
+            toFile: file("\(name).ext"), atomically: false, encoding: .utf8)
         try await openssl(
             "x509", "-req", "-in", file("\(name).csr"), "-CA", file("\(authority).pem"), "-CAkey",
             file("\(authority).key"), "-CAcreateserial", "-days", "\(days)", "-extfile", file("\(name).ext"), "-out",
@@ -45,7 +48,7 @@ public final class TestCertificates: Sendable {
     }
 
     private func openssl(_ arguments: String..., daysAgo: Int = 0) async throws {
-        let clock = daysAgo == 0 ? [] : ["/usr/bin/faketime", "-\(daysAgo)days"]
+        let clock = daysAgo == 0 ? [] : ["/usr/bin/faketime", "\(daysAgo < 0 ? "+" : "")\(-daysAgo)days"]
         let finished = try await Finished.running(clock + ["/usr/bin/openssl"] + arguments, in: directory)
         guard finished.ending == .exit(0) else {
             throw CannotStart(description: "openssl \(arguments): \(finished.everything)")

@@ -31,10 +31,9 @@ extension ConfigurationRules {
                 "api.read_token_file", "the same file as token_file: who may read could also operate",
                 "give readers a token of their own")
         }
-        if let tls = configuration.apiTLS, findings.checksFiles, findings.isValid("api.tls"),
-            let problem = tlsCheck?(tls.certificateFile, tls.keyFile, tls.clientCAFile, .accepting)
-        {
-            findings.error("api.tls.cert_file", problem, "check cert_file, key_file and client_ca_file")
+        if let tls = configuration.apiTLS, findings.checksFiles, findings.isValid("api.tls") {
+            let setting = TLSSetting.api(tls, url: selfPeer?.api, authorityFile: configuration.apiAuthorityFile)
+            reportTLSProblems(of: setting, at: "api.tls.cert_file")
         }
         let modeKey = "api.unix_socket_mode"
         if findings.has(modeKey), !findings.has("api.unix_socket") {

@@ -251,10 +251,8 @@ struct ConfigurationRules {
                 "list the peers' subjects, like \"/CN=bp01\"")
         }
         let use = isSelfGiven ? TLSUse(ofPeer: configuration.selfID, among: configuration.peers.map(\.id)) : []
-        if findings.checksFiles, files.allSatisfy({ findings.isValid($0.0) }),
-            let problem = tlsCheck?(tls.certificateFile, tls.keyFile, tls.rootFile, use)
-        {
-            findings.error("server_cert_file", problem, "check \(names)")
+        if findings.checksFiles, files.allSatisfy({ findings.isValid($0.0) }) {
+            reportTLSProblems(of: .peers(tls, use: use, peerCount: configuration.peers.count), at: "server_cert_file")
         }
     }
 

@@ -159,12 +159,12 @@ extension ClientSecurity {
         }
         var tls = TLSConfiguration.makeClientConfiguration()
         tls.minimumTLSVersion = .tlsv12
-        let context: NIOSSLContext
+        let dialer: TLSDialer
         do {
             if let file = configuration.apiAuthorityFile {
                 tls.trustRoots = .certificates(try NIOSSLCertificate.fromPEMFile(file))
             }
-            context = try NIOSSLContext(configuration: tls)
+            dialer = try TLSDialer(tls)
         } catch {
             throw TransportError.tlsFiles(
                 reason:
@@ -173,8 +173,7 @@ extension ClientSecurity {
         }
         return ClientSecurity(
             prepare: { channel, url in
-                let handler = try NIOSSLClientHandler(context: context, serverHostname: url.serverName)
-                try channel.pipeline.syncOperations.addHandler(handler)
+                try channel.pipeline.syncOperations.addHandler(try dialer.handler(for: url))
             },
             failure: { error in
                 switch error {

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import API
 import FoundationEssentials
 import HTTP
 import NIOConcurrencyHelpers
@@ -66,7 +67,7 @@ public struct CredentialChoice: Hashable, Sendable {
         do {
             text = try String(contentsOfFile: file, encoding: .utf8)
         } catch {
-            throw .credentials("\(file), of PRODHA_TOKEN_FILE, cannot be read")
+            throw .credentials("\(Scrubber.quotable(pathOfSecret: file)), of PRODHA_TOKEN_FILE, cannot be read")
         }
         let line = text.split(whereSeparator: \.isNewline).first {
             !$0.hasPrefix("#") && !$0.allSatisfy(\.isWhitespace)
@@ -83,7 +84,7 @@ public struct CredentialChoice: Hashable, Sendable {
     private final class ClientTLS: Sendable {
         private let authority: String?
         private let pair: (certificate: String, key: String)?
-        private let context = NIOLockedValueBox<NIOSSLContext?>(nil)
+        private let context = NIOLockedValueBox<TLSDialer?>(nil)
 
         init(authority: String?, pair: (certificate: String, key: String)?) {
             self.authority = authority
@@ -93,15 +94,12 @@ public struct CredentialChoice: Hashable, Sendable {
         var security: ClientSecurity {
             ClientSecurity(
                 prepare: { channel, url in
-                    // Without a server name, the certificate must contain the IP address.
-                    let handler = try NIOSSLClientHandler(
-                        context: try self.readFiles(), serverHostname: url.serverName)
-                    try channel.pipeline.syncOperations.addHandler(handler)
+                    try channel.pipeline.syncOperations.addHandler(try self.readFiles().handler(for: url))
                 }, failure: { Self.failure($0) })
         }
 
         @discardableResult
-        func readFiles() throws(CommandError) -> NIOSSLContext {
+        func readFiles() throws(CommandError) -> TLSDialer {
             if let cached = context.withLockedValue({ $0 }) { return cached }
             var tls = TLSConfiguration.makeClientConfiguration()
             tls.minimumTLSVersion = .tlsv12
@@ -120,14 +118,14 @@ public struct CredentialChoice: Hashable, Sendable {
                     tls.certificateChain = try NIOSSLCertificate.fromPEMFile(pair.certificate).map { .certificate($0) }
                     tls.privateKey = .privateKey(try NIOSSLPrivateKey(file: pair.key, format: .pem))
                 }
-                let loaded = try NIOSSLContext(configuration: tls)
+                let loaded = try TLSDialer(tls)
                 context.withLockedValue { $0 = loaded }
                 return loaded
             } catch let error as CommandError {
                 throw error
             } catch {
                 throw .credentials(
-                    "\(files.joined(separator: " or ")) cannot be used for TLS: check that the files exist, are PEM, and match"
+                    "\(files.map(Scrubber.quotable(_:)).joined(separator: " or ")) cannot be used for TLS: check that the files exist, are PEM, and match"
                 )
             }
         }
