@@ -9,3 +9,18 @@ import Vocabulary
     let error = try #require(throws: Malformed.self) { try HostPort(parsing: "bp4") }
     #expect("\(error)" == #""bp4" has no port; write host:port, like bp1.example.com:8988"#)
 }
+
+@Test(arguments: [
+    ("2001:db8::5:9876", #": "[2001:db8::5]:9876", or "[2001:db8::5:9876]:PORT" if 9876 is a part of the host"#),
+    ("::1:8988", #": "[::1]:8988", or "[::1:8988]:PORT" if 8988 is a part of the host"#),
+    ("2001:db8::5:19876", #": "[2001:db8::5]:19876""#),
+    ("2001:db8:0:0:0:0:0:5:9876", #": "[2001:db8:0:0:0:0:0:5]:9876""#),
+    ("fe80::1%eth0:8988", #": "[fe80::1%eth0]:8988""#),
+    ("::ffff:10.0.0.1:8988", #": "[::ffff:10.0.0.1]:8988""#),
+    ("2001:db8::5", #", and add its port: "[2001:db8::5]:PORT""#),
+    ("fd00::a:1f", #", and add its port: "[fd00::a:1f]:PORT""#),
+])
+func theSuggestionForAnIPv6AddressWithoutBracketsKeepsHostAndPort(text: String, advice: String) throws {
+    let error = try #require(throws: Malformed.self) { try HostPort(parsing: text) }
+    #expect(error.suggestion == "put an IPv6 address in brackets" + advice)
+}

@@ -11,6 +11,8 @@ extension HostPort {
         let example = "write host:port, like bp1.example.com:8988"
         let bracketed = "write [2001:db8::1]:8988"
         if text.contains("://") { throw Malformed("\(text.quoted) is a URL, an address is host:port", example) }
+        // The messages below quote parts of the text, in which a password could not be recognized.
+        if text.contains("@") { throw Malformed("\(text.quoted) has a user name or password", example) }
         var hostEnd = text.startIndex
         if text.hasPrefix("[") {
             guard let end = text.firstIndex(of: "]") else { throw Malformed("\(text.quoted) has no ']'", bracketed) }
@@ -28,10 +30,7 @@ extension HostPort {
                 throw Malformed("\(text[..<colon].description.quoted) is not an IPv6 address", bracketed)
             }
         } else if portText.contains(":") {
-            let suggestion =
-                Host.isIPv6(text)
-                ? "put an IPv6 address in brackets: \("[\(text)]:8988".quoted)" : "an IPv6 address stands in brackets"
-            throw Malformed("\(text.quoted) has more than one ':'", suggestion)
+            throw Malformed("\(text.quoted) has more than one ':'", Self.suggestion(forUnbracketed: text))
         } else if let problem = Host.problem(with: host) {
             throw Malformed("\(text.quoted): \(problem)", example)
         }
@@ -39,6 +38,20 @@ extension HostPort {
             throw Malformed("\(text.quoted): the port \(portText.quoted) is not a number from 1 to 65535", example)
         }
         self.init(host: host, port: number)
+    }
+
+    /// In `2001:db8::5:9876` the last group may be a port or a part of the host. An address needs a port, so that
+    /// reading comes first.
+    private static func suggestion(forUnbracketed text: String) -> String {
+        let advice = "put an IPv6 address in brackets"
+        let whole = Host.isIPv6(text) ? "[\(text)]:PORT".quoted : nil
+        if let colon = text.lastIndex(of: ":"),
+            let address = try? HostPort(parsing: "[\(text[..<colon])]\(text[colon...])")
+        {
+            let otherwise = whole.map { ", or \($0) if \(text[colon...].dropFirst()) is a part of the host" } ?? ""
+            return "\(advice): \(address.description.quoted)\(otherwise)"
+        }
+        return whole.map { "\(advice), and add its port: \($0)" } ?? "an IPv6 address stands in brackets"
     }
 
     /// A placeholder until the value is read from the file.
