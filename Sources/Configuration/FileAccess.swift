@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import API
 import Keys
 import POSIX
 
@@ -64,6 +65,12 @@ extension Findings {
                     "run: chmod 600 \(file.shortened)")
             }
         } catch {
+            let shown = privacy == .notNeeded ? file : Scrubber.quotable(pathOfSecret: file)
+            if shown == Scrubber.mark || Scrubber.isPrivateKey(file) {
+                return self.error(
+                    key, "cannot read this file: \(error.reason); the value is not shown, because it may be a secret",
+                    "write the path of a file that holds the secret, not the secret itself")
+            }
             self.error(
                 key, "cannot read \(file.quoted): \(error.reason)",
                 file.hasPrefix("/") ? "check the path" : "a relative path counts from the working directory")

@@ -2,6 +2,7 @@
 
 // The executable: one small file per command, no logic.
 
+import API
 import ArgumentParser
 import Configuration
 import Node
@@ -31,14 +32,32 @@ struct Prodha: ParsableCommand {
             Invocation.current.sink.writeError("prodha: \(mistake)\n")
             exit(withError: ExitCode.usage)
         }
-        main(arguments)
+        do {
+            var command = try parseAsRoot(arguments)
+            try command.run()
+        } catch {
+            exit(withError: withoutSecrets(error, among: arguments))
+        }
+    }
+
+    /// ArgumentParser repeats an argument that it cannot use. If that may be a secret, this function writes the message
+    /// without it, and returns only the exit code.
+    private static func withoutSecrets(_ error: any Error, among arguments: [String]) -> any Error {
+        let message = fullMessage(for: error)
+        let values = arguments.map {
+            $0.hasPrefix("--") && $0.contains("=") ? String($0.drop { $0 != "=" }.dropFirst()) : $0
+        }
+        let clean = values.filter { !$0.isEmpty }.reduce(message) { $0.replacing($1, with: Scrubber.quotable($1)) }
+        guard clean != message else { return error }
+        Invocation.current.sink.writeError(clean + "\n")
+        return exitCode(for: error)
     }
 
     private static func unknownCommand(_ word: String) -> String? {
         let names = configuration.subcommands.compactMap { $0.configuration.commandName }
         guard !word.hasPrefix("-"), word != "help", !names.contains(word) else { return nil }
         let remedy = likelyWord(for: word, among: names).map { "did you mean \($0)?" } ?? "see prodha --help"
-        return "there is no command \(word); \(remedy)"
+        return "there is no command \(Scrubber.quotable(word)); \(remedy)"
     }
 }
 

@@ -142,7 +142,8 @@ struct ValidateCommand: Command, SessionCommand {
         let errors = findings.count { $0.severity == .error }
         let warnings = findings.count - errors
         if errors > 0 {
-            return try print("\(file): \(counted(errors, "error")), \(counted(warnings, "warning"))")
+            return try print(
+                "\(Scrubber.withoutKeys(file)): \(counted(errors, "error")), \(counted(warnings, "warning"))")
         }
         try print("\(file): valid" + (warnings > 0 ? ", \(counted(warnings, "warning"))" : ""))
     }

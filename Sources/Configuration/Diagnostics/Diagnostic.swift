@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import API
+
 /// An error or a warning about a configuration file.
 ///
 /// Encodes to JSON with the property names below; `key` and `suggestion` are left out when there is none.
@@ -24,6 +26,18 @@ public struct Diagnostic: Error, Hashable, Sendable, Codable, CustomStringConver
     public var message: String
     /// What to write or do instead.
     public var suggestion: String?
+
+    /// Removes private keys, whichever rule has put them into the text.
+    init(
+        severity: Severity, file: String, line: Int, column: Int, key: String? = nil, message: String,
+        suggestion: String? = nil
+    ) {
+        (self.severity, self.line, self.column) = (severity, line, column)
+        self.file = Scrubber.withoutKeys(file)
+        self.key = key.map(Scrubber.withoutKeys)
+        self.message = Scrubber.withoutKeys(message)
+        self.suggestion = suggestion.map(Scrubber.withoutKeys)
+    }
 
     /// `file:line:column: error: message; suggestion`, one line. A message that does not name its key gets it in front.
     public var description: String {

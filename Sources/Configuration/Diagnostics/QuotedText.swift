@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import API
 import Vocabulary
 
 // How messages quote the text of a file: short, without control characters and without secrets.
@@ -8,10 +9,11 @@ extension String {
     /// The text, truncated to fit into a message.
     var shortened: String { shortened(to: 60) }
 
-    /// Truncates the text, and replaces characters that a terminal might interpret with their code points.
+    /// Removes secrets, truncates the text, and replaces characters that a terminal might interpret with their code
+    /// points.
     func shortened(to length: Int) -> String {
         var result = ""
-        for (count, scalar) in unicodeScalars.enumerated() {
+        for (count, scalar) in Scrubber.quotable(self).unicodeScalars.enumerated() {
             if count == length { return result + "..." }
             switch scalar.properties.generalCategory {
             case .control, .format, .lineSeparator, .paragraphSeparator, .surrogate, .privateUse, .unassigned:

@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import API
+
 /// A value of the configuration file with its path, such as `peers[1].address`.
 struct Field {
     let node: DocumentNode
@@ -20,6 +22,17 @@ struct Field {
         guard findings.isTaurusFile else { throw Malformed(message, suggestion) }
         warn(message, suggestion)
         return value
+    }
+
+    /// A private key would pass for a name or a path, and then appear in the status and the metrics. Only the
+    /// arguments of `on_change` may be secrets.
+    func refusePrivateKey() {
+        guard case .string(let text) = node.value, findings.isValid(path), !path.hasPrefix("on_change["),
+            Scrubber.isPrivateKey(text)
+        else { return }
+        findings.report(
+            findings.isTaurusFile ? .warning : .error, node.position, path, "the value is a private key",
+            "keys belong in files of their own: write a path or a name here")
     }
 
     func integer(orText mayBeText: Bool = false) throws(Malformed) -> Int {

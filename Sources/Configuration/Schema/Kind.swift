@@ -21,7 +21,9 @@ struct Kind<Value: Sendable>: Sendable {
     /// Returns nil for an invalid value, after reporting it.
     func read(_ field: Field, default fallback: Value? = nil) -> Value? {
         do {
-            return try parse(field, fallback)
+            let value = try parse(field, fallback)
+            field.refusePrivateKey()
+            return value
         } catch {
             field.error(error.message, error.suggestion)
             return nil

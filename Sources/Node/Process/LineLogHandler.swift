@@ -31,7 +31,8 @@ struct LineLogHandler: LogHandler {
             + event.message.description
         let values = metadata.merging(event.metadata ?? [:]) { $1 }
         for (key, value) in values.sorted(by: { $0.key < $1.key }) { line += " \(key)=\(value)" }
-        Self.lostLines.withLockedValue { Self.write(Self.onOneLine(line), lost: &$0) }
+        let written = Self.onOneLine(Scrubber.withoutKeys(line))
+        Self.lostLines.withLockedValue { Self.write(written, lost: &$0) }
         // Secrets are removed before the line is cut, because half a secret would not be found.
         let kept = Self.onOneLine(scrubber.scrubbed(line)).utf8.prefix(Self.longestLine)
         Self.recent.withLockedValue { $0.add(String(decoding: kept, as: UTF8.self)) }

@@ -1,4 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+import API
 import POSIX
 
 /// Colours text with ANSI escape sequences, or leaves it plain.
@@ -78,7 +79,9 @@ public enum StandardOutput {
     public static func write(
         _ text: String, to descriptor: Int32 = STDOUT_FILENO, while shouldContinue: (() -> Bool)? = nil
     ) throws(SystemError) {
-        try write(Array(text.utf8), to: descriptor, while: shouldContinue)
+        // Error messages repeat what the operator has typed.
+        let shown = descriptor == STDERR_FILENO ? Scrubber.withoutKeys(text) : text
+        try write(Array(shown.utf8), to: descriptor, while: shouldContinue)
     }
 
     static func write(_ bytes: [UInt8], to descriptor: Int32, while shouldContinue: (() -> Bool)? = nil)
