@@ -100,12 +100,15 @@ public struct StatusDocument: Document {
         @Nullable public var preferredSite: String?
         /// The entry that changed the members last; 0: they are still those of the files.
         @Nullable public var membersIndex: UInt64?
+        /// How the members in this peer's configuration file differ from the group's; null if they do not.
+        @Nullable public var outdatedFile: String?
 
         public init(
             role: RaftRole, term: UInt64, leaderID: Int, commitIndex: UInt64, appliedIndex: UInt64,
             lastIndex: UInt64, snapshotIndex: UInt64, quorumSize: Int, lease: Lease, preferredSite: String? = nil,
-            membersIndex: UInt64? = nil
+            membersIndex: UInt64? = nil, outdatedFile: String? = nil
         ) {
+            self.outdatedFile = outdatedFile
             self.membersIndex = membersIndex
             self.preferredSite = preferredSite
             self.role = role

@@ -40,6 +40,7 @@ final class Node {
     var configuration: Configuration
     var distanceWarnings = OnceAMinute()
     var standstill = StandstillWatch()
+    lazy var lastingProblems = LastingProblems(membersInFile: replica.options.members)
     var wrongTokens = WrongTokens()
     private(set) lazy var transactions = TransactionService(self)
     /// The alarm about another active region was raised.
@@ -306,6 +307,7 @@ final class Node {
         let now = Clock.now()
         warnOfDistantPeers(at: now)
         logStandstill(at: now)
+        logLastingProblems(at: now)
         returnToPreferredSite(at: now)
         if let attachment {
             attachment.runPeriodicTasks(now)

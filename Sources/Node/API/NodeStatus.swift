@@ -89,7 +89,8 @@ extension Node {
                 role: role, term: raft.term, leaderID: Int(leaderID), commitIndex: raft.commitIndex,
                 appliedIndex: replica.state.index, lastIndex: raft.lastIndex, snapshotIndex: replica.snapshotIndex,
                 quorumSize: quorum, lease: lease, preferredSite: configuration.preferredSite,
-                membersIndex: replica.state.membersAt),
+                membersIndex: replica.state.membersAt,
+                outdatedFile: lastingProblems.outdatedFile(beside: replica.state.members)),
             peers: peers.filter { $0.id != id.value }.map { other($0, now) },
             production: .init(
                 regionActive: region.activity == .active, state: region.activity,

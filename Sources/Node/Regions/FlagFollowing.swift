@@ -33,6 +33,7 @@ extension Node {
             logger.notice("is_active_raft_cluster is \(configuration.isActive), as before")
         }
         readFlag(configuration.isActive)
+        lastingProblems.membersInFile = GroupMembers(configuration)
         // The others need not wait for the next second.
         runPeriodicTasks()
         if settings.atStart.reloaded(from: configuration) != configuration {

@@ -49,7 +49,8 @@ public struct MemberLines: Sendable {
     }
 }
 
-/// A configuration file that predates a membership change. This is harmless, because the group's log takes precedence.
+/// A configuration file that predates a membership change. The group's log takes precedence, but peers that lose
+/// their data have only their files.
 public struct OutdatedFile: TreeValue, Hashable, Sendable {
     public var file: String
     /// What differs: "peers 1, 2 and 3, now 2, 3 and 4; quorum 2, now 3".

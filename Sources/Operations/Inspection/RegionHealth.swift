@@ -65,7 +65,7 @@ extension RegionView {
 
     /// Problems that make the region degraded, other than missing answers and disagreements.
     public var concerns: [String] {
-        var concerns: [String] = []
+        var concerns = [stopOnAbandonedBlock].compactMap { $0 }
         for peer in peers {
             guard let answer = peer.report.answer, let id = peer.id else { continue }
             let status = answer.status
@@ -146,7 +146,7 @@ extension RegionView {
 
     /// Hints for the operator. They do not affect the verdict.
     public var notices: [String] {
-        var notices: [String] = []
+        var notices = outdatedFileNotices
         if !uncontrolled.isEmpty {
             notices.append(
                 "no nodeos is attached to \(peerNames(uncontrolled)), so any with the producer's key makes blocks of its "
