@@ -17,6 +17,9 @@ struct FileProblem: Error, Hashable {
 enum FileAccess {
     static func isExecutable(_ path: String) -> Bool { access(path, X_OK) == 0 }
 
+    /// False also if this user may not look.
+    static func isMissing(_ path: String) -> Bool { access(path, F_OK) != 0 && errno == ENOENT }
+
     /// Reads at most one byte more than the size limit, so that the caller can detect a file that is too large.
     static func read(_ path: String) throws(FileProblem) -> [UInt8] {
         guard let file = fopen(path, "re") else { throw FileProblem() }

@@ -45,7 +45,9 @@ public enum PrivateFile {
         return try withWipedMemory(byteCount: longest + 1) { memory throws(Problem) in
             let count = try fill(memory, from: descriptor)
             guard count <= longest else { throw .tooLong(limit: longest) }
-            return body(UnsafeRawBufferPointer(rebasing: memory[..<count]))
+            // Editors on Windows begin a file with a byte order mark.
+            let start = memory[..<count].starts(with: [0xEF, 0xBB, 0xBF]) ? 3 : 0
+            return body(UnsafeRawBufferPointer(rebasing: memory[start..<count]))
         }
     }
 

@@ -27,7 +27,7 @@ struct Prodha: ParsableCommand {
     )
 
     static func main() {
-        let arguments = ProgramArguments.read() ?? Array(CommandLine.arguments.dropFirst())
+        let arguments = ProgramArguments.own
         if let word = arguments.first, let mistake = unknownCommand(word) {
             Invocation.current.sink.writeError("prodha: \(mistake)\n")
             exit(withError: ExitCode.usage)

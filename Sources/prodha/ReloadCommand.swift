@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import ArgumentParser
+import Node
 import Operations
 import POSIX
 
@@ -33,7 +34,10 @@ struct ReloadCommand: Command {
         guard let command = try? Prodha.parseAsRoot(words) as? RunCommand else { throw refuse("is no `prodha run`") }
         // Resolve relative paths from the peer's working directory, if it is accessible.
         _ = chdir("/proc/\(process)/cwd")
-        guard try command.load() != nil else { throw ExitCode.badConfiguration }
+        guard let configuration = try command.load() else { throw ExitCode.badConfiguration }
+        if let refusal = Daemon.refusalOfReload(of: configuration) {
+            throw CommandError(refusal, name: "bad_configuration", exitCode: ExitCode.badConfiguration.rawValue)
+        }
         guard kill(process, SIGHUP) == 0 else { throw refuse("takes no signal: \(errorText())") }
     }
 }

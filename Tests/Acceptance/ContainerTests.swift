@@ -46,7 +46,8 @@ extension Acceptance {
                 try await peer.serves()
                 try await cluster.leader()
                 try await peer.says("on_change for .*: exit 3")
-                let daemon = try #require(children(of: Int(try #require(peer.pid))).first)
+                let launcher = try #require(peer.pid)
+                let daemon = try #require(children(of: Int(launcher)).first)
                 try await eventually("no child is left") { children(of: daemon).isEmpty }
                 #expect(!peer.log.contains("was killed after"))
             }

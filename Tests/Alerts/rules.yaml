@@ -113,3 +113,36 @@ tests:
             exp_annotations:
               summary: "the chain has blocks of region east's producer that the group did not commit"
               action: "find the nodeos that has the producer's key and runs without prodha, and stop it"
+
+  - name: two of four are too few, and three of five are enough
+    interval: 15s
+    input_series:
+      - {series: 'prodha_region_active{region="east",peer="1"}', values: '1x40'}
+      - {series: 'prodha_region_active{region="east",peer="2"}', values: '1x40'}
+      - {series: 'prodha_links_configured{region="east",peer="1"}', values: '3x40'}
+      - {series: 'prodha_region_active{region="west",peer="1"}', values: '1x40'}
+      - {series: 'prodha_region_active{region="west",peer="2"}', values: '1x40'}
+      - {series: 'prodha_region_active{region="west",peer="3"}', values: '1x40'}
+      - {series: 'prodha_links_configured{region="west",peer="1"}', values: '4x40'}
+    alert_rule_test:
+      - alertname: ProdhaQuorumLost
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {severity: critical, region: east}
+            exp_annotations:
+              summary: "only 2 peers of region east answer: too few to produce"
+              action: "start the others, or repair the network to them"
+
+  - name: both regions are gone after a switch
+    interval: 15s
+    input_series:
+      - {series: 'prodha_region_active{region="east",peer="1",job="a"}', values: '1x8 0x8 _x80'}
+      - {series: 'prodha_region_active{region="west",peer="1",job="b"}', values: '0x8 1x8 _x80'}
+    alert_rule_test:
+      - alertname: ProdhaActiveRegionSilent
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {severity: critical, region: west}
+            exp_annotations:
+              summary: "no peer of region west, which was active, answers, and no other region is active"
+              action: "prodha status from a machine of another region; if the region is lost, see 'The active region is lost' in Documentation/regions.md"

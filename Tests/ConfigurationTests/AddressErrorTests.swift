@@ -24,3 +24,20 @@ func theSuggestionForAnIPv6AddressWithoutBracketsKeepsHostAndPort(text: String, 
     let error = try #require(throws: Malformed.self) { try HostPort(parsing: text) }
     #expect(error.suggestion == "put an IPv6 address in brackets" + advice)
 }
+
+@Test func otherSpellingsOfAnAddressMeanTheSame() throws {
+    #expect(try HostPort(parsing: "[::ffff:127.0.0.1]:1").isLoopback)
+    #expect(try !HostPort(parsing: "[::ffff:10.0.0.1]:1").isLoopback)
+    #expect(try HostPort(parsing: "[0:0:0:0:0:0:0:0]:1").isWildcard)
+    for zone in ["br-lan", "eth0.100", "wg_0"] {
+        #expect(try HostPort(parsing: "[fe80::1%\(zone)]:1").host == "fe80::1%\(zone)")
+    }
+    let twice = Samples.peers.replacing("localhost:8989", with: "10.0.0.1:8990")
+        .replacing("localhost:8990", with: "[::ffff:10.0.0.1]:8990")
+    #expect(load(Samples.extended(peers: twice)).errors.contains { $0.key == "peers[2].address" })
+}
+
+@Test func aMalformedAddressOfThisPeerIsOneError() throws {
+    let peers = Samples.peers.replacing(#""listening_port": 8988, "address": "localhost"#, with: #""address": "a b"#)
+    #expect(try soleError(Samples.extended(peers: peers)).key == "peers[0].address")
+}

@@ -13,6 +13,9 @@ import Testing
         arguments: [
             ("30s", 30), ("10m", 600), ("2h", 7200), ("1d", 86_400), ("2026-12-22T09:59:00Z", 60),
             ("2026-12-22T09:59:00.250Z", 60), ("2026-12-22T10:59:00+01:00", 60), ("2026-12-22 09:00:00Z", 3600),
+            ("1h30m", 5400), ("1.5h", 5400), ("90 min", 5400), ("2 hours ago", 7200), ("@1797933540", 60),
+            ("2026-12-22 09:00:00 UTC", 3600), ("9:00 +0000", 3600), ("23:00Z", 39_600), ("today UTC", 36_000),
+            ("yesterday 11:00 +01:00", 86_400),
         ] as [(String, Int64)])
     func whatIsTheSameEverywhere(_ text: String, _ seconds: Int64) {
         #expect(PastTime.seconds(text, now: now) == seconds)

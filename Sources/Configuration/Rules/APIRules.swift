@@ -41,6 +41,13 @@ extension ConfigurationRules {
         } else if let mode = configuration.apiUnixSocket?.mode, mode & 0o002 != 0 {
             findings.warn(modeKey, "everyone on this machine may operate this peer", "write \"0660\"")
         }
+        // systemd makes the folders in /run only when the service starts.
+        if findings.checksFiles, let path = configuration.apiUnixSocket?.path, !path.hasPrefix("/run/"),
+            let slash = path.lastIndex(of: "/"), FileAccess.isMissing(String(path[...slash]))
+        {
+            findings.warn(
+                "api.unix_socket", "the folder of \(path.quoted) does not exist", "create it before the start")
+        }
         if let own = selfPeer {
             if !findings.has("api.listen") {
                 configuration.apiListen = HostPort(host: "127.0.0.1", port: own.api.port)
@@ -56,6 +63,8 @@ extension ConfigurationRules {
     func checkListeners() {
         guard selfPeer != nil else { return }
         for (index, listener) in listeners.enumerated() where findings.isValid(listener.key) {
+            // The port of an address that could not be read is 0.
+            guard listener.endpoint.port != 0 else { continue }
             guard let earlier = listeners[..<index].first(where: { $0.endpoint.collides(with: listener.endpoint) })
             else { continue }
             findings.error(

@@ -60,7 +60,7 @@ extension HostPort {
     /// Whether only this machine reaches it: `localhost`, 127.0.0.0/8, ::1.
     public var isLoopback: Bool { Host.canonical(host) == "localhost" }
     /// Whether it stands for every address of this machine: 0.0.0.0 and ::.
-    public var isWildcard: Bool { host == "0.0.0.0" || host == "::" }
+    public var isWildcard: Bool { ["0.0.0.0", "::"].contains(Host.canonical(host)) }
 
     /// Whether listeners on both addresses would conflict on one machine.
     func collides(with other: HostPort) -> Bool {
@@ -123,7 +123,10 @@ enum Host {
     /// The canonical form for comparisons: lower case, shortest IPv6 form, no final dot, `localhost` for all loopback.
     static func canonical(_ host: String) -> String {
         let name = host.hasSuffix(".") ? host.dropLast().lowercased() : host.lowercased()
-        let shortest = shortestIPv6(name) ?? name
+        var shortest = shortestIPv6(name) ?? name
+        // An IPv4 address, as a socket for both families shows it.
+        let mapped = shortest.trimmingPrefix("::ffff:")
+        if isIPv4(String(mapped)) { shortest = String(mapped) }
         let isLoopback = shortest == "localhost" || shortest == "::1" || isIPv4(shortest) && shortest.hasPrefix("127.")
         return isLoopback ? "localhost" : shortest
     }
@@ -163,7 +166,7 @@ enum Host {
     static func isIPv6(_ text: String) -> Bool {
         let parts = text.split(separator: "%", maxSplits: 1, omittingEmptySubsequences: false)
         let isZoneValid = parts.dropFirst().allSatisfy { zone in
-            !zone.isEmpty && zone.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber) }
+            !zone.isEmpty && zone.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-_.".contains($0)) }
         }
         return isZoneValid && shortestIPv6(String(parts[0])) != nil
     }

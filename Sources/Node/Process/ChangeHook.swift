@@ -127,7 +127,9 @@ final class ChangeHook: Sendable {
                 command, environment: ["PATH": path, "PRODHA_EVENT": type], isolation: .processGroup,
                 input: .descriptor(input), output: .descriptor(output))
         } catch {
-            throw PlainError("cannot run \(command[0]): \(error)")
+            let lacksInterpreter = error.number == ENOENT && access(command[0], F_OK) == 0
+            let hint = lacksInterpreter ? "; its #! line names no program, or ends with a carriage return" : ""
+            throw PlainError("cannot run \(command[0]): \(error)\(hint)")
         }
     }
 }

@@ -2,6 +2,7 @@
 
 import API
 import Configuration
+import Glibc
 import HTTP
 import NIOSSL
 import Transport
@@ -31,13 +32,30 @@ struct Security: Sendable {
 }
 
 extension Daemon {
-    /// Why this peer would not start although its configuration file is valid: problems with the keys, tokens and
-    /// certificates that it names.
+    /// Why this peer would not start although its configuration file is valid: problems with the keys, tokens,
+    /// certificates and paths that it names.
     public static func refusals(of configuration: Configuration) -> [String] {
-        var problems: [String] = []
-        do { _ = try Security(configuration) } catch { problems.append("\(error)") }
+        var problems = [refusalOfReload(of: configuration)].compactMap { $0 }
+        // These need not exist yet, and may be closed to this user. But nothing else may be in their place.
+        let paths = [
+            ("data_dir", configuration.dataDirectory, S_IFDIR, "directory"),
+            ("api.unix_socket", configuration.apiUnixSocket?.path, S_IFSOCK, "socket"),
+        ]
+        for case (let key, let path?, let type, let noun) in paths {
+            var status = stat()
+            let isInTheWay = stat(path, &status) == 0 ? status.st_mode & S_IFMT != type : errno == ENOTDIR
+            if isInTheWay {
+                problems.append("\(key) \(path): a file is in the way of this \(noun); choose another path")
+            }
+        }
         do { _ = try AttachmentSettings(configuration) } catch { problems.append("\(error)") }
         return problems
+    }
+
+    /// Why a running peer would keep its previous tokens and certificates.
+    public static func refusalOfReload(of configuration: Configuration) -> String? {
+        do { _ = try Security(configuration) } catch { return "\(error)" }
+        return nil
     }
 }
 

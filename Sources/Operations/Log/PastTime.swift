@@ -2,28 +2,52 @@
 
 import Glibc
 
-/// Parses the value of `--since`: a duration such as `10m`, a time of day, or a date and time.
+/// Parses the value of `--since`: a duration such as `10m` or `2 hours ago`, a time of day, a date and time, or
+/// `@` and Unix seconds.
 public enum PastTime {
-    private static let units: [Character: Int64] = ["s": 1, "m": 60, "h": 3600, "d": 86_400]
-    private static let longest: Int64 = 1_000_000
+    private static let units: [(names: [Substring], seconds: Double)] = [
+        (["s", "sec", "secs", "second", "seconds"], 1), (["m", "min", "mins", "minute", "minutes"], 60),
+        (["h", "hr", "hrs", "hour", "hours"], 3600), (["d", "day", "days"], 86_400),
+    ]
+    /// The largest number of any unit.
+    private static let longest = 1_000_000.0
+
     /// Returns the seconds before the Unix time `now`, or nil if the text is malformed or in the future.
     public static func seconds(_ text: String, now: Int64) -> Int64? {
-        if let unit = text.last.flatMap({ units[$0] }), let number = Int64(text.dropLast()) {
-            return (1...longest).contains(number) ? number * unit : nil
+        if let length = duration(text) { return length > 0 ? length : nil }
+        if text.hasPrefix("@") {
+            return Int64(text.dropFirst()).flatMap { (0...now).contains($0) ? max(1, now - $0) : nil }
         }
         guard let time = instant(text, now: now), time <= now else { return nil }
         return max(1, now - time)
     }
 
-    /// `[YYYY-MM-DD][T][HH:MM[:SS[.mmm]]][Z|+HH:MM]`; without a zone it is this machine's.
+    /// `1h30m`, `1.5h`, `90 min ago`.
+    private static func duration(_ text: String) -> Int64? {
+        var rest = text.hasSuffix(" ago") ? text.dropLast(4) : text[...]
+        var total = 0.0
+        repeat {
+            guard let part = rest.prefixMatch(of: /([0-9]+(?:\.[0-9]+)?) ?([a-z]+) ?/), let number = Double(part.1),
+                number <= longest, let unit = units.first(where: { $0.names.contains(part.2) })
+            else { return nil }
+            total += number * unit.seconds
+            rest = rest[part.range.upperBound...]
+        } while !rest.isEmpty
+        return Int64(total.rounded())
+    }
+
+    /// `[YYYY-MM-DD|today|yesterday][T][HH:MM[:SS[.mmm]]][Z|UTC|+HH:MM]`; without a zone it is this machine's.
     private static func instant(_ text: String, now: Int64) -> Int64? {
-        var today = time_t(now)
-        var time = tm()
-        localtime_r(&today, &time)
-        let form = /(?:(\d{4})-(\d\d)-(\d\d))?(?:[T ]?(\d\d):(\d\d)(?::(\d\d)(?:\.\d+)?)?)?(Z|[+-]\d\d:?\d\d)?/
-        guard let (_, year, month, day, hour, minute, second, zone) = text.wholeMatch(of: form)?.output,
-            year != nil || hour != nil
+        let form =
+            /(?:(\d{4})-(\d\d)-(\d\d)|(today|yesterday))?(?:[T ]?(\d?\d):(\d\d)(?::(\d\d)(?:\.\d+)?)?)?(?: ?(Z|UTC|[+-]\d\d:?\d\d))?/
+        guard let (_, year, month, day, dayName, hour, minute, second, zone) = text.wholeMatch(of: form)?.output,
+            year != nil || dayName != nil || hour != nil
         else { return nil }
+        // Today's date in the zone of the text.
+        var today = time_t(now + (zone.map(offset) ?? 0))
+        var time = tm()
+        if zone == nil { localtime_r(&today, &time) } else { gmtime_r(&today, &time) }
+        if dayName == "yesterday" { time.tm_mday -= 1 }
         func number(_ part: Substring?, _ range: ClosedRange<Int32>) -> Int32? {
             Int32(part ?? "0").flatMap { range.contains($0) ? $0 : nil }
         }
@@ -35,12 +59,12 @@ public enum PastTime {
         guard let hour = number(hour, 0...23), let minute = number(minute, 0...59), let second = number(second, 0...60)
         else { return nil }
         (time.tm_hour, time.tm_min, time.tm_sec) = (hour, minute, second)
-        if let zone { return Int64(timegm(&time)) - offset(zone) }
-        let result = localSeconds(&time)
+        func seconds() -> Int64 { zone.map { Int64(timegm(&time)) - offset($0) } ?? localSeconds(&time) }
+        let result = seconds()
         // A time of day that is still to come today means yesterday.
-        guard year == nil, result > now else { return result }
+        guard year == nil, dayName == nil, result > now else { return result }
         time.tm_mday -= 1
-        return localSeconds(&time)
+        return seconds()
     }
 
     /// Seconds east of Greenwich.
