@@ -16,7 +16,7 @@ extension Scrubber {
     /// log line and error message passes through here.
     public static func withoutKeys(_ message: String) -> String {
         if message.utf8.firstRange(of: "PRIVATE KEY-----".utf8) != nil { return Scrubber().scrubbed(message) }
-        return replacingWords(in: message, madeOf: { $0 > 0x20 }) { word in
+        return replacingWords(in: message, madeOf: isVisible) { word in
             let hasPassword = word.utf8.contains(UInt8(ascii: "@")) && !word.contains(exampleCredentials)
             let mayHoldKey = word.utf8.count >= shortestKey || word.utf8.firstRange(of: "PVT_".utf8) != nil
             return hasPassword || mayHoldKey ? Scrubber().scrubbed(word) : word
@@ -89,6 +89,7 @@ extension Scrubber {
         isLowercase(byte) || isUppercase(byte) || isDigit(byte) || "+/_-".utf8.contains(byte)
     }
 
+    private static func isVisible(_ byte: UInt8) -> Bool { byte > 0x20 }
     private static func isLowercase(_ byte: UInt8) -> Bool { byte >= UInt8(ascii: "a") && byte <= UInt8(ascii: "z") }
     private static func isUppercase(_ byte: UInt8) -> Bool { byte >= UInt8(ascii: "A") && byte <= UInt8(ascii: "Z") }
     private static func isDigit(_ byte: UInt8) -> Bool { byte >= UInt8(ascii: "0") && byte <= UInt8(ascii: "9") }

@@ -15,6 +15,7 @@ extension Acceptance {
             [key], [token], ["validate", key], ["validate", "--self", key], ["run", "--config", key],
             ["run", "--self=\(token)"], ["status", "--token", token], ["status", "--config", key, "--output", "json"],
             ["status", "--peer", "http://me:\(token)@127.0.0.1:1"], ["log", "--data-dir", key],
+            ["status", "--peer", "\(key):1"],
             ["status", "--peer", "127.0.0.1:1", "--cert", token, "--key", key],
         ])
         func onTheCommandLine(arguments: [String]) async throws {

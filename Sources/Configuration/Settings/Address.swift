@@ -2,6 +2,7 @@
 
 // Parsing and comparing network addresses: "host:port" and URLs.
 
+import API
 import Glibc
 import Vocabulary
 
@@ -143,6 +144,8 @@ enum Host {
     /// Why a text is neither a host name nor an IPv4 address; nil when it is one.
     static func problem(with host: String) -> String? {
         guard !host.isEmpty else { return "the host is missing" }
+        // It would be sent to the name service.
+        guard !Scrubber.isPrivateKey(host) else { return "the host is a private key" }
         guard host.utf8.count <= 253 else { return "the host is longer than 253 characters" }
         for scalar in host.unicodeScalars {
             switch scalar {
