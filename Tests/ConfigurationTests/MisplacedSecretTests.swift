@@ -23,9 +23,10 @@ struct MisplacedSecretTests {
 
     /// A file for each key, in which only that key has the value.
     private static func files(_ keys: [KnownKey], _ value: String) -> [String] {
-        keys.flatMap { key in
-            let inner = files(key.members, value).map { "{\($0)}" } + [value]
-            return (inner + inner.map { "[\($0)]" }).map { "\"\(key.name)\": \($0)" }
+        keys.flatMap { key -> [String] in
+            let inner: [String] = (key.isObject ? files(key.members, value).map { "{\($0)}" } : []) + [value]
+            let values: [String] = key.isList ? inner.map { "[\($0)]" } + [value] : inner
+            return values.map { "\"\(key.name)\": \($0)" }
         } + ["\(value): 1"]
     }
 
@@ -38,7 +39,7 @@ struct MisplacedSecretTests {
 
     @Test(arguments: secrets) func noKeyRepeatsIt(typed: String, secret: String) throws {
         let members = Self.files(Configuration.keys.map(\.known), "\"\(typed)\"")
-        try #require(members.count > 150)
+        try #require(members.count > 70)
         for member in members {
             let text = load("{\(member), \"enable_ssl\": true}").diagnostics.map { "\($0) \($0.key ?? "")" }.joined()
             #expect(!repeats(secret, in: text), "\(member): \(text)")

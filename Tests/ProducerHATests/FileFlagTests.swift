@@ -205,7 +205,7 @@ import Vocabulary
     @Test func aReleasedSnapshotGivesTheActivationThatItsHistoryStillHas() throws {
         let trio = try reactivated(byFiles: true)
         operate(trio, times: History.kept - 2)
-        let released = trio.replicas[2].state.snapshot()
+        let released = trio.replicas[2].state.snapshotWithoutAuthorship()
         try #require(released.state[0] == 4)
         #expect(try restarted(trio, from: released, flag: .init(lastRead: false)).isForbidden())
     }

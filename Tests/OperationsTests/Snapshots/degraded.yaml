@@ -137,6 +137,7 @@ regions:
                 held: false
                 remaining_ms: 0
               members_index: null
+              outdated_file: null
               preferred_site: null
               quorum_size: 2
               role: follower
@@ -253,6 +254,7 @@ regions:
               held: true
               remaining_ms: 712
             members_index: null
+            outdated_file: null
             preferred_site: null
             quorum_size: 3
             role: leader
@@ -364,6 +366,7 @@ regions:
               held: false
               remaining_ms: 0
             members_index: null
+            outdated_file: null
             preferred_site: null
             quorum_size: 3
             role: follower

@@ -144,6 +144,7 @@ regions:
               held: false
               remaining_ms: 0
             members_index: null
+            outdated_file: null
             preferred_site: null
             quorum_size: 3
             role: follower
@@ -258,6 +259,7 @@ regions:
               held: true
               remaining_ms: 712
             members_index: null
+            outdated_file: null
             preferred_site: null
             quorum_size: 3
             role: leader
@@ -372,6 +374,7 @@ regions:
               held: false
               remaining_ms: 0
             members_index: null
+            outdated_file: null
             preferred_site: null
             quorum_size: 3
             role: follower
@@ -486,6 +489,7 @@ regions:
               held: false
               remaining_ms: 0
             members_index: null
+            outdated_file: null
             preferred_site: null
             quorum_size: 3
             role: follower
@@ -600,6 +604,7 @@ regions:
               held: false
               remaining_ms: 0
             members_index: null
+            outdated_file: null
             preferred_site: null
             quorum_size: 3
             role: follower
@@ -749,6 +754,7 @@ regions:
               held: false
               remaining_ms: 0
             members_index: null
+            outdated_file: null
             preferred_site: null
             quorum_size: 3
             role: follower
@@ -863,6 +869,7 @@ regions:
               held: true
               remaining_ms: 712
             members_index: null
+            outdated_file: null
             preferred_site: null
             quorum_size: 3
             role: leader
@@ -977,6 +984,7 @@ regions:
               held: false
               remaining_ms: 0
             members_index: null
+            outdated_file: null
             preferred_site: null
             quorum_size: 3
             role: follower
@@ -1091,6 +1099,7 @@ regions:
               held: false
               remaining_ms: 0
             members_index: null
+            outdated_file: null
             preferred_site: null
             quorum_size: 3
             role: follower
@@ -1205,6 +1214,7 @@ regions:
               held: false
               remaining_ms: 0
             members_index: null
+            outdated_file: null
             preferred_site: null
             quorum_size: 3
             role: follower

@@ -165,6 +165,7 @@ regions:
               held: false
               remaining_ms: 0
             members_index: null
+            outdated_file: null
             preferred_site: null
             quorum_size: 2
             role: follower
@@ -288,6 +289,7 @@ regions:
               held: true
               remaining_ms: 712
             members_index: null
+            outdated_file: null
             preferred_site: null
             quorum_size: 2
             role: leader
@@ -411,6 +413,7 @@ regions:
               held: false
               remaining_ms: 0
             members_index: null
+            outdated_file: null
             preferred_site: null
             quorum_size: 2
             role: follower
@@ -601,6 +604,7 @@ regions:
               held: true
               remaining_ms: 712
             members_index: null
+            outdated_file: null
             preferred_site: null
             quorum_size: 2
             role: leader
@@ -724,6 +728,7 @@ regions:
               held: false
               remaining_ms: 0
             members_index: null
+            outdated_file: null
             preferred_site: null
             quorum_size: 2
             role: follower
@@ -847,6 +852,7 @@ regions:
               held: false
               remaining_ms: 0
             members_index: null
+            outdated_file: null
             preferred_site: null
             quorum_size: 2
             role: follower

@@ -161,6 +161,7 @@ regions:
               held: false
               remaining_ms: 0
             members_index: null
+            outdated_file: null
             preferred_site: null
             quorum_size: 2
             role: follower
@@ -283,6 +284,7 @@ regions:
               held: true
               remaining_ms: 712
             members_index: null
+            outdated_file: null
             preferred_site: null
             quorum_size: 2
             role: leader
@@ -405,6 +407,7 @@ regions:
               held: false
               remaining_ms: 0
             members_index: null
+            outdated_file: null
             preferred_site: null
             quorum_size: 2
             role: follower

@@ -120,6 +120,7 @@ regions:
               held: false
               remaining_ms: 0
             members_index: null
+            outdated_file: null
             preferred_site: null
             quorum_size: 2
             role: follower
@@ -210,6 +211,7 @@ regions:
               held: true
               remaining_ms: 712
             members_index: null
+            outdated_file: null
             preferred_site: null
             quorum_size: 2
             role: leader
@@ -300,6 +302,7 @@ regions:
               held: false
               remaining_ms: 0
             members_index: null
+            outdated_file: null
             preferred_site: null
             quorum_size: 2
             role: follower
@@ -425,6 +428,7 @@ regions:
               held: true
               remaining_ms: 712
             members_index: null
+            outdated_file: null
             preferred_site: null
             quorum_size: 2
             role: leader
@@ -515,6 +519,7 @@ regions:
               held: false
               remaining_ms: 0
             members_index: null
+            outdated_file: null
             preferred_site: null
             quorum_size: 2
             role: follower
@@ -605,6 +610,7 @@ regions:
               held: false
               remaining_ms: 0
             members_index: null
+            outdated_file: null
             preferred_site: null
             quorum_size: 2
             role: follower
