@@ -141,14 +141,44 @@ def new_account(chain_id, block_id, expiration, number):
     return transaction(chain_id, block_id, expiration, [account_action(account(number))])
 
 
+def pack_action(action, data, contract='eosio', actor='eosio'):
+    return name(contract) + name(action) + b'\1' + name(actor) + name('active') + sized(data)
+
+
+def pack_transaction(block_id, expiration, actions):
+    """Each action is a tuple of the arguments of `pack_action`."""
+    header = struct.pack('<IHI', expiration, int.from_bytes(block_id[2:4], 'big'), struct.unpack('<I', block_id[8:12])[0])
+    return header + b'\0\0\0\0' + bytes([len(actions)]) + b''.join(pack_action(*action) for action in actions) + b'\0'
+
+
 def transaction(chain_id, block_id, expiration, actions):
-    """Id and body of push_transaction, for actions of `eosio` as pairs of name and data."""
-    packed = struct.pack('<IHI', expiration, int.from_bytes(block_id[2:4], 'big'), struct.unpack('<I', block_id[8:12])[0])
-    packed += b'\0\0\0\0' + bytes([len(actions)])
-    for action, data in actions:
-        packed += name('eosio') + name(action) + b'\1' + name('eosio') + name('active') + sized(data)
-    packed += b'\0'
+    """Id and body of push_transaction, for actions as `pack_transaction` takes them."""
+    packed = pack_transaction(block_id, expiration, actions)
     signature = sign(hashlib.sha256(chain_id + packed + bytes(32)).digest())
     body = ('{"signatures":["%s"],"compression":"none","packed_context_free_data":"","packed_trx":"%s"}'
             % (signature, packed.hex()))
     return hashlib.sha256(packed).hexdigest(), body.encode()
+
+
+def set_code(account, module):
+    return 'setcode', name(account) + b'\0\0' + sized(module), 'eosio', account
+
+
+# WebAssembly: types, and arguments as a type and the instructions that give the value.
+I32, I64 = b'\x7f', b'\x7e'
+ADDRESS, SIZE, ZERO = (I32, b'\x41\x10'), (I32, b'\x10\0'), (I64, b'\x42\0')
+
+
+def contract(function, arguments, result=b'', account='eosio'):
+    """The action that gives `account` a contract which passes the data of its nameless action to a function of the host."""
+    def section(number, *items):
+        return bytes([number]) + sized(bytes([len(items)]) + b''.join(items))
+    types = [(b'', I32), (I32 * 2, I32), (b''.join(kind for kind, _ in arguments), result), (I64 * 3, b'')]
+    imports = [b'action_data_size', b'read_action_data', function.encode()]
+    if_nameless, read = b'\x20\2\x50\4\x40', ADDRESS[1] + SIZE[1] + b'\x10\1\x1a'
+    call = b''.join(code for _, code in arguments) + b'\x10\2' + (b'\x1a' if result else b'')
+    module = (b'\0asm\1\0\0\0' + section(1, *(b'\x60' + sized(takes) + sized(gives) for takes, gives in types))
+              + section(2, *(sized(b'env') + sized(text) + bytes([0, at]) for at, text in enumerate(imports)))
+              + section(3, b'\3') + section(5, b'\0\1') + section(7, sized(b'apply') + b'\0\3')
+              + section(10, sized(b'\0' + if_nameless + read + call + b'\x0b\x0b')))
+    return set_code(account, module)

@@ -36,40 +36,14 @@ class Block:
         self.data = header + bytes(66) + b'\0' + extensions
 
 
-class Group:
-    """`count` peers, each a process with a directory of its own."""
+class Peers:
+    """The processes of a group, and what their APIs say. `api` has the port of each peer by its id."""
 
-    def __init__(self, prodha, count=3, quorum=None, settings=None, start=True):
-        self.prodha = prodha
-        self.directory = tempfile.mkdtemp(prefix='prodha-bench-')
-        sockets = [socket.socket() for _ in range(2 * count)]
-        for s in sockets:
-            s.bind(('127.0.0.1', 0))
-        ports = [s.getsockname()[1] for s in sockets]
-        for s in sockets:
-            s.close()
-        self.ids = list(range(1, count + 1))
-        self.api = {i: ports[2 * i - 1] for i in self.ids}
-        self.configuration = {
-            'is_active_raft_cluster': True, 'leader_election_quorum_size': quorum or count // 2 + 1,
-            'peers': [{'id': i, 'address': f'127.0.0.1:{ports[2 * i - 2]}', 'api': f'127.0.0.1:{self.api[i]}'}
-                      for i in self.ids], **(settings or {})}
-        self.file = os.path.join(self.directory, 'group.json')
+    def __init__(self, directory, api):
+        self.directory = directory
+        self.api = api
+        self.ids = list(api)
         self.processes = {}
-        if start:
-            self.start_all()
-
-    def start_all(self):
-        with open(self.file, 'w') as out:
-            json.dump(self.configuration, out)
-        for i in self.ids:
-            self.start(i)
-
-    def start(self, peer):
-        log = open(os.path.join(self.directory, f'{peer}.log'), 'ab')
-        self.processes[peer] = subprocess.Popen(
-            [self.prodha, 'run', '--config', self.file, '--self', str(peer), '--data-dir',
-             os.path.join(self.directory, str(peer))], stderr=log, stdout=log)
 
     def signal(self, peer, number):
         self.processes[peer].send_signal(number)
@@ -107,6 +81,39 @@ class Group:
                 return
             time.sleep(0.01)
         raise RuntimeError('the peers do not agree; see ' + self.directory)
+
+
+class Group(Peers):
+    """`count` peers, each a process with a directory of its own."""
+
+    def __init__(self, prodha, count=3, quorum=None, settings=None, start=True):
+        self.prodha = prodha
+        sockets = [socket.socket() for _ in range(2 * count)]
+        for s in sockets:
+            s.bind(('127.0.0.1', 0))
+        ports = [s.getsockname()[1] for s in sockets]
+        for s in sockets:
+            s.close()
+        super().__init__(tempfile.mkdtemp(prefix='prodha-bench-'), {i: ports[2 * i - 1] for i in range(1, count + 1)})
+        self.configuration = {
+            'is_active_raft_cluster': True, 'leader_election_quorum_size': quorum or count // 2 + 1,
+            'peers': [{'id': i, 'address': f'127.0.0.1:{ports[2 * i - 2]}', 'api': f'127.0.0.1:{self.api[i]}'}
+                      for i in self.ids], **(settings or {})}
+        self.file = os.path.join(self.directory, 'group.json')
+        if start:
+            self.start_all()
+
+    def start_all(self):
+        with open(self.file, 'w') as out:
+            json.dump(self.configuration, out)
+        for i in self.ids:
+            self.start(i)
+
+    def start(self, peer):
+        log = open(os.path.join(self.directory, f'{peer}.log'), 'ab')
+        self.processes[peer] = subprocess.Popen(
+            [self.prodha, 'run', '--config', self.file, '--self', str(peer), '--data-dir',
+             os.path.join(self.directory, str(peer))], stderr=log, stdout=log)
 
     def stop(self):
         for process in self.processes.values():

@@ -6,7 +6,7 @@ import subprocess
 import time
 
 import antelope
-from antelope import name, sized
+from antelope import ADDRESS, I64, SIZE, ZERO, contract, name, sized
 
 RIVAL = 'bpother'
 # Public and private keys, for tests only.
@@ -18,28 +18,10 @@ FINALIZERS = [
     ('PUB_BLS_dkZs6PvG-UpIikItpjVuexI5bQ6u9eGYoIWhrE-PxpQH98xePAJkfbJMMxqjAysLw_zIBQQh'
      'D8v_S5qpUA0Kh-Mp081shUnlm_lXQPUBMWGSFCG-_AOpKunTjs4ifnYYzpAX6Q', 'PVT_BLS_UZe8QD_ra8qfnDk3SQ5HzO3By4ivvUDuPxCJVjJgsBaBLpwJ'),
 ]
-# WebAssembly: types, and arguments as a type and the instructions that give the value.
-I32, I64 = b'\x7f', b'\x7e'
-ADDRESS, SIZE, ZERO = (I32, b'\x41\x10'), (I32, b'\x10\0'), (I64, b'\x42\0')
 
 
 def is_spring(nodeos):
     return '--finalizers-dir' in subprocess.run([nodeos, '--help'], capture_output=True, text=True).stdout
-
-
-def contract(function, arguments, result=b''):
-    """The action that gives `eosio` a contract which passes the data of its nameless action to a function of the host."""
-    def section(number, *items):
-        return bytes([number]) + sized(bytes([len(items)]) + b''.join(items))
-    types = [(b'', I32), (I32 * 2, I32), (b''.join(kind for kind, _ in arguments), result), (I64 * 3, b'')]
-    imports = [b'action_data_size', b'read_action_data', function.encode()]
-    if_nameless, read = b'\x20\2\x50\4\x40', ADDRESS[1] + SIZE[1] + b'\x10\1\x1a'
-    call = b''.join(code for _, code in arguments) + b'\x10\2' + (b'\x1a' if result else b'')
-    module = (b'\0asm\1\0\0\0' + section(1, *(b'\x60' + sized(takes) + sized(gives) for takes, gives in types))
-              + section(2, *(sized(b'env') + sized(text) + bytes([0, at]) for at, text in enumerate(imports)))
-              + section(3, b'\3') + section(5, b'\0\1') + section(7, sized(b'apply') + b'\0\3')
-              + section(10, sized(b'\0' + if_nameless + read + call + b'\x0b\x0b')))
-    return 'setcode', name('eosio') + b'\0\0' + sized(module)
 
 
 def push(group, *actions):
