@@ -1,0 +1,78 @@
+#!/usr/bin/env python3
+# Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+"""A group as one producer of a chain with the system contract, beside a plain nodeos as the control.
+
+Prints a Markdown table, and its progress on standard error. Beside Spring, the chain runs Savanna. Everything listens on
+loopback, at 127.0.0.1 and 127.0.0.11 to 127.0.0.13, and writes below TMPDIR. prodha runs with a niceness of -10 where
+that is permitted.
+
+PRODHA_CONTRACTS names a folder with eosio.system/eosio.system.wasm and eosio.token/eosio.token.wasm, such as
+unittests/contracts in Spring's sources.
+
+Exit codes: 0 every row holds: the group has no fewer blocks than the plain producer, and each cost is within the bound
+that its row names; 1 a row does not hold; 2 usage.
+"""
+import argparse
+import os
+import shutil
+import signal
+import subprocess
+import sys
+from pathlib import Path
+
+from public_chain import genesis, report, runner
+from public_chain.scenarios import scenarios
+from public_chain.workspace import Programs
+
+ROUNDS, MINUTES = 3, 30
+
+
+def program(text: str) -> Path:
+    if not (found := shutil.which(text)):
+        raise argparse.ArgumentTypeError(f'{text} is not a program')
+    return Path(found).absolute()
+
+
+def make_parser() -> argparse.ArgumentParser:
+    listing = '\n'.join(f'  {s.name:18} {s.family:10} {s.summary}' for s in scenarios(ROUNDS, MINUTES))
+    parser = argparse.ArgumentParser(
+        description=__doc__, epilog=f'scenarios, and their families:\n{listing}',
+        formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument('names', nargs='*', metavar='NAME', help='scenarios or families (default: all)')
+    parser.add_argument('--prodha', type=program, required=True)
+    parser.add_argument('--nodeos', type=program, required=True, help='Spring or Leap')
+    parser.add_argument('--rounds', type=int, default=ROUNDS, help='turns to measure, except in the soak (default: %(default)s)')
+    parser.add_argument('--minutes', type=float, default=MINUTES, help='of the soak (default: %(default)s)')
+    parser.add_argument('--keep', action='store_true', help="keep the chains' folders, with all logs")
+    return parser
+
+
+def main() -> int:
+    parser = make_parser()
+    options = parser.parse_args()
+    if options.rounds < 1 or not 0 < options.minutes < float('inf'):
+        parser.error('--rounds and --minutes must be positive')
+    known = scenarios(options.rounds, options.minutes)
+    if unknown := set(options.names) - {name for s in known for name in (s.name, s.family)}:
+        parser.error(f'there is no scenario {", ".join(sorted(unknown))}; --help lists them')
+    contracts = Path(os.environ.get('PRODHA_CONTRACTS', '')).absolute()
+    for contract in (genesis.SYSTEM, genesis.TOKEN):
+        if not (file := genesis.contract_file(contracts, contract)).is_file():
+            parser.error(f"{file} is missing; set PRODHA_CONTRACTS to unittests/contracts of Spring's sources")
+    has_savanna = b'--finalizers-dir' in subprocess.run([options.nodeos, '--help'], capture_output=True, check=False).stdout
+
+    # These signals end the chain's processes as Ctrl-C does.
+    for number in (signal.SIGTERM, signal.SIGHUP):
+        signal.signal(number, lambda received, _: sys.exit(128 + received))
+    # By default a relay's thread may wait 5 ms for the interpreter, which would count as the group's delay.
+    sys.setswitchinterval(0.0005)
+    chosen = [s for s in known if not options.names or {s.name, s.family} & set(options.names)]
+    results = list(runner.run(chosen, Programs(options.prodha, options.nodeos, contracts, has_savanna), options.keep))
+    print(report.HEADING)
+    for scenario, row in results:
+        print(row.markdown(scenario.name))
+    return 0 if all(row.holds for _, row in results) else 1
+
+
+if __name__ == '__main__':
+    sys.exit(main())

@@ -1,0 +1,109 @@
+# Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+"""What the gates cost while nothing fails: the delay of blocks, and the leader's memory and CPU."""
+import os
+import re
+import statistics
+import time
+from dataclasses import dataclass
+from pathlib import Path
+
+from .chain import Chain
+from .p2p import Peer, kept_alive
+from .report import Row, blocks_row
+from .schedule import GUARDED, PLAIN, SLOT_SECONDS, TURN, time_in, time_of
+from .traffic import traffic
+
+# nodeos logs this line when it has applied a block.
+RECEIVED = re.compile(r'(\d{4}-\S+)\s.*Received block \S+ #\d+ @ (\S+) signed by (\S+) \[trxs: (\d+)')
+# A measurement with a smaller share of the offered transactions in its blocks is not one of that load.
+LEAST_SHARE_OF_LOAD = 0.8
+CROWD = 250
+CROWD_RATE = 30
+MOST_MEGABYTES = 70
+MOST_CPU_PERCENT = 10
+
+
+@dataclass(frozen=True)
+class Load:
+    title: str
+    # Transactions a second, and further bytes in each.
+    rate: int
+    padding: int
+    # The most that the group may add to the median delay, besides one round trip between its peers.
+    most_added_ms: int
+
+
+SMALL_BLOCKS = Load('small blocks', rate=5, padding=0, most_added_ms=10)
+MANY_TRANSACTIONS = Load('400 transactions a second', rate=400, padding=0, most_added_ms=15)
+LARGE_BLOCKS = Load('blocks of 1 MB', rate=40, padding=50_000, most_added_ms=25)
+
+
+@dataclass(frozen=True)
+class Arrivals:
+    """A producer's blocks at the next producer. The delay counts from the slot, before which nodeos sends a block."""
+
+    median_ms: float
+    transactions_a_second: float
+
+
+def arrivals(chain: Chain, producer: str, since: float) -> Arrivals:
+    delays, counts = [], []
+    for logged, slot, signer, count in RECEIVED.findall(chain.after.log.read_text(errors='replace')):
+        if signer == producer and time_in(slot) >= since:
+            delays.append(1000 * (time_in(logged) - time_in(slot)))
+            counts.append(int(count))
+    if not delays:
+        raise RuntimeError(f'{chain.after.log} has no block of {producer}')
+    return Arrivals(statistics.median(delays), statistics.mean(counts) / SLOT_SECONDS)
+
+
+def delay(load: Load, chain: Chain, rounds: int) -> list[Row]:
+    # The load has a turn to become steady.
+    chain.schedule.wait_for_slot(GUARDED, -TURN - 2)
+    with traffic(chain.outside, load.rate, load.padding):
+        turns = chain.next_turns(rounds)
+        blocks = chain.kept_by_both(turns)
+    guarded, plain = (arrivals(chain, producer, time_of(turns[0])) for producer in (GUARDED, PLAIN))
+    added = guarded.median_ms - plain.median_ms
+    bound = load.most_added_ms + 1000 * chain.layout.peer_round_trip
+    rates = guarded.transactions_a_second, plain.transactions_a_second
+    return [
+        Row(f'{load.title}: median ms from the slot to the next producer; at most {bound:.0f} more',
+            f'{guarded.median_ms:.0f} (**{added:+.0f}**)', f'{plain.median_ms:.0f}', round(added) <= bound),
+        Row(f'transactions a second in those blocks, of {load.rate}', f'{rates[0]:.0f}', f'{rates[1]:.0f}',
+            min(rates) >= LEAST_SHARE_OF_LOAD * load.rate),
+        blocks_row('blocks a turn', *blocks)]
+
+
+def cpu_seconds(pid: int) -> float:
+    user, system = Path(f'/proc/{pid}/stat').read_text().rpartition(')')[2].split()[11:13]
+    return (int(user) + int(system)) / os.sysconf('SC_CLK_TCK')
+
+
+def peak_megabytes(pid: int) -> float:
+    return int(Path(f'/proc/{pid}/status').read_text().partition('VmHWM:')[2].split()[0]) / 1024
+
+
+def crowd(chain: Chain, rounds: int) -> list[Row]:
+    """The leader's gate and the plain nodeos get the same number of p2p peers."""
+    chain.schedule.wait_for_slot(GUARDED, -2 * TURN)
+    leader = chain.group.leader()
+    pids = chain.group.processes[leader].pid, chain.plain.process.pid
+    crowds = [
+        [Peer(target, chain.outside.info(), number) for number in range(CROWD)]
+        for target in (chain.group.gates[leader], chain.plain.p2p)]
+    with kept_alive(crowds[0] + crowds[1]), traffic(chain.outside, CROWD_RATE):
+        start, used = time.monotonic(), [cpu_seconds(pid) for pid in pids]
+        blocks = chain.kept_by_both(chain.next_turns(rounds))
+        cpu = [100 * (cpu_seconds(pid) - before) / (time.monotonic() - start) for pid, before in zip(pids, used, strict=True)]
+        linked = [sum(peer.is_linked() for peer in peers) for peers in crowds]
+    still_leads = chain.group.leader() == leader
+    memory = [peak_megabytes(pid) for pid in pids]
+    return [
+        Row(f'p2p peers linked, of {CROWD}', str(linked[0]), str(linked[1]), linked[0] == CROWD),
+        Row('the leader has stayed the same', 'yes' if still_leads else 'no', '', still_leads),
+        Row(f'peak MB of the leading prodha, at most {MOST_MEGABYTES}, and of the plain nodeos',
+            f'{memory[0]:.0f}', f'{memory[1]:.0f}', memory[0] <= MOST_MEGABYTES),
+        Row(f'% of a core for the leading prodha, at most {MOST_CPU_PERCENT}, and for the plain nodeos',
+            f'{cpu[0]:.1f}', f'{cpu[1]:.1f}', cpu[0] <= MOST_CPU_PERCENT),
+        blocks_row('blocks a turn', *blocks)]

@@ -1,0 +1,94 @@
+# Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+"""p2p peers without a chain of their own, which keep a link open and discard what arrives."""
+import contextlib
+import os
+import selectors
+import socket
+import struct
+import threading
+import time
+from collections.abc import Iterator
+from typing import Any
+
+from antelope import sized
+
+from .workspace import Address
+
+HANDSHAKE, TIME, TRANSACTION = 0, 3, 8
+NETWORK_VERSION = 1212
+# nodeos closes a link that is silent for 20 s.
+HEARTBEAT_SECONDS = 4
+EMPTY_KEY, EMPTY_TOKEN, EMPTY_SIGNATURE = bytes(34), bytes(32), bytes(66)
+
+
+def frame(kind: int, message: bytes) -> bytes:
+    return struct.pack('<IB', len(message) + 1, kind) + message
+
+
+def handshake(info: Any, address: str) -> bytes:
+    """Claims the blocks of `info`, an answer of get_info, so that the other side has nothing to catch up on."""
+    node_id = os.urandom(32)
+    blocks = b''.join(
+        struct.pack('<I', info[f'{block}_block_num']) + bytes.fromhex(info[f'{block}_block_id'])
+        for block in ('last_irreversible', 'head'))
+    return frame(HANDSHAKE, b''.join([
+        struct.pack('<H', NETWORK_VERSION), bytes.fromhex(info['chain_id']), node_id, EMPTY_KEY,
+        struct.pack('<q', time.time_ns()), EMPTY_TOKEN, EMPTY_SIGNATURE, sized(f'{address} - {node_id.hex()[:7]}'.encode()),
+        blocks, sized(b'linux'), sized(b'benchmark'), struct.pack('<h', 1)]))
+
+
+class Peer:
+    def __init__(self, target: Address, info: Any, number: int = 0, only_transactions: bool = False) -> None:
+        # Each has an address of its own, because nodeos and the gate limit the links from one address.
+        host = f'127.0.{1 + number // 250}.{1 + number % 250}'
+        self.link = socket.create_connection(target, timeout=30, source_address=(host, 0))
+        self.sending = threading.Lock()
+        self.last_heard = 0.0
+        self.is_open = True
+        self.send(handshake(info, f'{host}:9876' + (':trx' if only_transactions else '')))
+
+    def send(self, data: bytes) -> None:
+        with self.sending:
+            self.link.sendall(data)
+
+    def read(self) -> None:
+        try:
+            self.is_open = bool(self.link.recv(1 << 18))
+        except OSError:
+            self.is_open = False
+        self.last_heard = time.time()
+
+    def is_linked(self) -> bool:
+        return self.is_open and time.time() - self.last_heard < 2 * HEARTBEAT_SECONDS
+
+
+@contextlib.contextmanager
+def kept_alive(peers: list[Peer]) -> Iterator[None]:
+    """Serves the peers' links, and closes them afterwards."""
+    done = threading.Event()
+    thread = threading.Thread(target=serve, args=(peers, done), daemon=True)
+    thread.start()
+    try:
+        yield
+    finally:
+        done.set()
+        thread.join()
+        for peer in peers:
+            peer.link.close()
+
+
+def serve(peers: list[Peer], done: threading.Event) -> None:
+    with selectors.DefaultSelector() as selector:
+        for peer in peers:
+            selector.register(peer.link, selectors.EVENT_READ, peer)
+        next_heartbeat = time.monotonic()
+        while not done.is_set():
+            for key, _ in selector.select(0.2):
+                key.data.read()
+                if not key.data.is_open:
+                    selector.unregister(key.fileobj)
+            if time.monotonic() >= next_heartbeat:
+                next_heartbeat = time.monotonic() + HEARTBEAT_SECONDS
+                for peer in peers:
+                    with contextlib.suppress(OSError):
+                        peer.send(frame(TIME, struct.pack('<4q', 0, 0, time.time_ns(), 0)))

@@ -1,0 +1,46 @@
+# Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+"""Time slots and the producers' turns. A turn is named by its first slot."""
+import time
+from datetime import UTC, datetime
+
+SLOT_SECONDS = 0.5
+TURN = 12
+FIRST_SLOT_TIME = datetime(2000, 1, 1, tzinfo=UTC).timestamp()
+GUARDED, PLAIN = 'bpb', 'bpe'
+
+
+def time_in(text: str) -> float:
+    """A time as nodeos writes it, in seconds since 1970."""
+    return datetime.fromisoformat(text).replace(tzinfo=UTC).timestamp()
+
+
+def slot_at(moment: float) -> int:
+    return int((moment - FIRST_SLOT_TIME) / SLOT_SECONDS)
+
+
+def time_of(slot: int) -> float:
+    return FIRST_SLOT_TIME + slot * SLOT_SECONDS
+
+
+def sleep_until(slot: int) -> None:
+    time.sleep(max(0, time_of(slot) - time.time()))
+
+
+class Schedule:
+    def __init__(self, length: int) -> None:
+        # The system contract orders the producers by name.
+        self.producers = ['bp' + chr(ord('a') + index) for index in range(length)]
+        self.round = length * TURN
+
+    def turn_after(self, slot: int, producer: str) -> int:
+        return slot + 1 + (self.producers.index(producer) * TURN - slot - 1) % self.round
+
+    def next_turn(self, producer: str, lead: int = 2) -> int:
+        """The first turn that is more than `lead` slots away. nodeos begins a block a slot before its time."""
+        return self.turn_after(slot_at(time.time()) + lead, producer)
+
+    def wait_for_slot(self, producer: str, place: int) -> int:
+        """Sleeps until `place` slots after the start of a turn, and returns that turn."""
+        turn = self.next_turn(producer, lead=-place)
+        sleep_until(turn + place)
+        return turn
