@@ -23,8 +23,9 @@ nodeos:
       - "bp3.example.net:9877"
       - "seed.example.org:9876"
   signer:
-    # signature-provider = EOS6MRy...=KEOSD:http://127.0.0.1:10988/v1/wallet/sign_digest
+    # signature-provider = EOS6MRy...=KEOSD:http://127.0.0.1:10988/v1/wallet/sign_digest/SECRET
     listen: "127.0.0.1:10988"
+    secret_file: /etc/prodha/signer.secret   # one line, SECRET, from `openssl rand -hex 24`; mode 0600
     public_key: EOS6MRyAjQq8ud7hVNYcfnVPJqcVpscN5So8BhtHuGYqET5GDW5CV   # a well-known one: put yours
     key_file: /etc/prodha/bp.key  # one line, the private key; mode 0600. nodeos itself has none any more
 

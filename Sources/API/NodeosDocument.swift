@@ -100,6 +100,8 @@ extension StatusDocument {
         /// Refused requests, by reason.
         public var refused: [String: UInt64] = [:]
         public var malformed: UInt64 = 0
+        /// Signatures that were seen in no block of the local nodeos. Null from older peers.
+        @Nullable public var unused: UInt64?
         /// The gate has signed a block that is not committed yet.
         public var outstanding = false
 

@@ -1,6 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
-/// Removes secrets from text: passwords in URLs, bearer tokens, private keys, the values of names like `password` and
-/// `token`, and a given list of known secrets.
+/// Removes secrets from text: passwords in URLs, bearer tokens, private keys, the secret in the signature gate's URL,
+/// the values of names like `password` and `token`, and a given list of known secrets.
 ///
 /// When in doubt it removes too much, such as everything between `://` and the last `@` of a word, or everything after
 /// an unterminated PEM key. Scrubbing is idempotent.
@@ -80,6 +80,7 @@ private struct Scan {
                 case (.forms, UInt8(ascii: "-")): maskKeyBlock()
                 case (.forms, UInt8(ascii: "P")): maskPrivateKey()
                 case (.forms, UInt8(ascii: "5")): maskWIF()
+                case (.forms, UInt8(ascii: "s")): maskSigningSecret()
                 case (.forms, UInt8(ascii: "b")), (.forms, UInt8(ascii: "B")): maskAuthorization()
                 default: false
                 }
@@ -164,6 +165,15 @@ private struct Scan {
         let end = end(from: start, while: isBLS ? Self.isNameByte : Self.isLetterOrDigit)
         guard end > start else { return false }
         return mask(start..<end)
+    }
+
+    /// What follows `/v1/wallet/sign_digest/` in a URL of the signature gate.
+    private mutating func maskSigningSecret() -> Bool {
+        let route: StaticString = "sign_digest/"
+        guard has(route, at: at) else { return false }
+        let start = at + route.utf8CodeUnitCount
+        let end = end(from: start, while: Self.isNameByte)
+        return end > start && mask(start..<end)
     }
 
     /// A private key as wallets import it: 51 characters that begin with 5H, 5J or 5K.

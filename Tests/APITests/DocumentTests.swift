@@ -235,6 +235,7 @@ private let id1034 = String(repeating: "0", count: 5) + "40a" + String(repeating
         var signer = StatusDocument.Signer(publicKeys: ["EOS1", "PUB_R1_2"])
         signer.signed = 3
         signer.repeated = 1
+        signer.unused = 2
         signer.refused = ["not_leader": 7]
         signer.outstanding = true
         nodeos.signer = signer
@@ -272,7 +273,7 @@ private let id1034 = String(repeating: "0", count: 5) + "40a" + String(repeating
              "distance": 4, "clock_offset_ms": 6000, "problem": "paused: late",
              "scheduled": true, "scheduled_for_ms": 40, "signed_elsewhere": {"block_num": 1000, "block_id": "0001"},
              "signer": {"public_key": "EOS1", "public_keys": ["EOS1", "PUB_R1_2"], "signed": 3, "repeated": 1, "refused": {"not_leader": 7}, "malformed": 0,
-                        "outstanding": true},
+                        "outstanding": true, "unused": 2},
              "p2p": {"links": [{"number": 1, "outside": "10.0.0.9:1", "direction": "in", "up": true, "bytes_in": 5,
                                 "bytes_out": 6, "held": 2, "released": 1, "queued_bytes": 0}],
                      "peers": [{"address": "10.0.0.2:9", "linked": false, "failures": 4, "last_failure": "refused"}],

@@ -25,6 +25,8 @@ private let pem = """
         ("http://127.0.0.1:8888/v1/chain at 12:30", "http://127.0.0.1:8888/v1/chain at 12:30"),
         ("\"http://u:p@h\" <http://u:p@h>", "\"http://u:***@h\" <http://u:***@h>"),
         ("http://u:@h", "http://u:***@h"), ("://a:b@c", "://a:b@c"), ("http://é:ü@h", "http://***@h"),
+        ("KEOSD:http://[::1]:1/v1/wallet/sign_digest/0a-Z_9 x", "KEOSD:http://[::1]:1/v1/wallet/sign_digest/*** x"),
+        ("http://[::1]:1/v1/wallet/sign_digest x", "http://[::1]:1/v1/wallet/sign_digest x"),
         // Headers
         ("> Authorization: Bearer abc.def", "> Authorization: ***"),
         ("use bearer  abcdefgh-123 here", "use bearer  *** here"),

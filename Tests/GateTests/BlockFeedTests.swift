@@ -63,7 +63,7 @@ import Vocabulary
         let refusal = try await failure(node.port) {
             try await node.wire(0).send(Frames.frame(2, [11] + [UInt8](repeating: 0, count: 35)))
         }
-        #expect(refusal.contains("allowed-connection = any"), "\(refusal)")
+        #expect(refusal.contains("nodeos.p2p.key_file"), "\(refusal)")
         #expect(try await failure(node.port) { try await node.wire(1).close() }.contains("max-clients"))
         await node.stop()
         #expect(try await failure(node.port) {}.contains("nodeos.p2p.node"))

@@ -106,6 +106,7 @@ import Testing
                 #expect(nodeos.text.contains(Self.finalizer) == (index == 0))
                 #expect(nodeos.text.contains("\n# signature-provider") || nodeos.text.hasPrefix("# signature-provider"))
                 #expect(!nodeos.text.contains("p2p-peer-address"))
+                #expect(nodeos.text.contains(nodeos.secret.path) && !setup.text.contains(nodeos.secret.text))
                 let text = plan.configuration(of: machine, beside: nodeos)
                 let file = try #require(
                     ConfigurationLoader.load(
@@ -116,18 +117,19 @@ import Testing
                 #expect(gate.peers.map(\.description).contains("seed.example.org:9876"))
                 #expect(gate.peers.count == 3)
                 #expect(!file.isActive)
+                #expect(file.nodeos.signer?.secretFile == "/etc/prodha/signer.secret")
             }
         }
     }
 
     /// Members of the group `prodha` may read /etc/prodha.
-    @Test func aNodeosConfigurationWithAPrivateKeyIsForRootAlone() throws {
+    @Test func theConfigurationOfNodeosIsForRootAlone() throws {
         try withFolder { folder in
             let file = folder.appending(path: "config.ini")
             try Self.nodeosConfig.write(to: file, atomically: true, encoding: .utf8)
             let setup = Setup(try GroupPlan(["east=bp1,bp2,bp3"]), nodeosFiles: [file.path])
             try SetupFolder(folder.path + "/group").create(setup)
-            for (peer, mode) in [(1, 0o600), (2, 0o644)] {
+            for (peer, mode) in [(1, 0o600), (2, 0o600)] {
                 let arguments = ["-xpf", "\(folder.path)/group/east-\(peer).tar", "-C", folder.path, "nodeos.ini"]
                 try Process.run(URL(filePath: "/bin/tar"), arguments: arguments).waitUntilExit()
                 let unpacked = try FileManager.default.attributesOfItem(atPath: folder.path + "/nodeos.ini")

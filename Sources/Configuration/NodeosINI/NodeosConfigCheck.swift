@@ -14,7 +14,8 @@ public struct NodeosConfigCheck {
     /// - Parameter peer: the configuration of the prodha on that machine. Without it, ports and keys are not compared.
     public mutating func findings(file: String, beside peer: Configuration?) -> [Diagnostic] {
         do {
-            return findings(in: try FileAccess.read(file), file: file, beside: peer)
+            let mode = try? FileAccess.status(file).st_mode
+            return findings(in: try FileAccess.read(file), file: file, mode: mode, beside: peer)
         } catch {
             return [error.diagnostic(for: file)]
         }
@@ -26,7 +27,10 @@ public struct NodeosConfigCheck {
         return check.findings(in: bytes, file: file, beside: peer)
     }
 
-    mutating func findings(in bytes: [UInt8], file: String, beside peer: Configuration?) -> [Diagnostic] {
+    /// - Parameter mode: the permissions of the file, if it exists.
+    mutating func findings(
+        in bytes: [UInt8], file: String, mode: UInt32? = nil, beside peer: Configuration?
+    ) -> [Diagnostic] {
         let findings = Findings(file: file)
         guard let config = NodeosConfigReader.read(bytes, findings: findings) else { return findings.sorted }
         if let peer, peer.nodeos.http == nil {
@@ -41,6 +45,7 @@ public struct NodeosConfigCheck {
         rules.checkHTTP()
         rules.checkLinks()
         rules.checkSigning()
+        if let mode { rules.checkPrivacy(mode: mode) }
         rules.checkProduction()
         rules.checkFinalizers(&finalizerKeys)
         return findings.sorted

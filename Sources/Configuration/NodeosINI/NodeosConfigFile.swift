@@ -3,12 +3,14 @@
 // nodeos reads its config.ini with boost::program_options: `#` begins a comment anywhere in a line, blanks and CR
 // around names and values are dropped, and quotes are a part of the value.
 
-/// The options of a `config.ini`. Secrets are removed while it is read, so no message can quote one.
+/// The options of a `config.ini`.
 struct NodeosConfigFile {
     struct Entry: Hashable {
         var name: String
-        /// Without quotes around it, even where nodeos keeps them.
+        /// Without secrets, so that messages can quote it. Without quotes around it, even where nodeos keeps them.
         var value: String
+        /// As nodeos reads it, secrets included. No message may quote it.
+        var verbatim: String
         var position: Position
     }
 
@@ -94,12 +96,17 @@ struct NodeosConfigReader {
                 "remove this line")
             self.section = nil
         }
-        guard let (name, value) = assignment(text, position) else { return }
-        result.entries.append(.init(name: name, value: unquoted(value, of: name, position), position: position))
+        guard let (name, bytes) = assignment(text, position) else { return }
+        result.entries.append(
+            .init(
+                name: name, value: unquoted(value(bytes, of: name), of: name, position),
+                verbatim: String(decoding: Self.trimmed(bytes), as: UTF8.self), position: position))
     }
 
     /// The option and its value. A missing `=` is reported, and the line is read as if it were there.
-    private func assignment(_ text: ArraySlice<UInt8>, _ position: Position) -> (name: String, value: String)? {
+    private func assignment(_ text: ArraySlice<UInt8>, _ position: Position) -> (
+        name: String, value: ArraySlice<UInt8>
+    )? {
         if text.starts(with: ";".utf8) || text.starts(with: "//".utf8) {
             findings.error(position, nil, "nodeos knows no such comment, and does not start", "begin a comment with #")
             return nil
@@ -107,7 +114,7 @@ struct NodeosConfigReader {
         if let equals = text.firstIndex(of: UInt8(ascii: "=")) {
             let name = Self.text(Self.trimmed(text[..<equals]))
             if !name.contains(where: { $0 == " " || $0 == "\t" || $0 == ":" }) {
-                return (name, value(text[(equals + 1)...], of: name))
+                return (name, text[(equals + 1)...])
             }
         }
         let word = text.prefix { !Self.isBlank($0) && $0 != UInt8(ascii: ":") }
@@ -118,11 +125,12 @@ struct NodeosConfigReader {
                 "write an option as: NAME = VALUE")
             return nil
         }
-        let value = value(text[word.endIndex...].drop { Self.isBlank($0) || $0 == UInt8(ascii: ":") }, of: name)
+        let bytes = text[word.endIndex...].drop { Self.isBlank($0) || $0 == UInt8(ascii: ":") }
+        let value = value(bytes, of: name)
         findings.error(
             position, name, "there is no '=' after \(name), and nodeos does not start",
             NodeosConfigFile.write(name, value.isEmpty && kind == .flag ? "true" : value))
-        return (name, value)
+        return (name, bytes)
     }
 
     private func value(_ bytes: ArraySlice<UInt8>, of name: String) -> String {
@@ -163,6 +171,9 @@ struct NodeosConfigReader {
 
     /// nodeos accepts bytes that are not UTF-8.
     private static func text(_ bytes: ArraySlice<UInt8>) -> String {
-        String(decoding: bytes, as: UTF8.self).withoutSecrets
+        let text = String(decoding: bytes, as: UTF8.self).withoutSecrets
+        // Whatever follows the signing call's path is a secret, however it is written.
+        guard let route = text.firstRange(of: "sign_digest/"), route.upperBound < text.endIndex else { return text }
+        return text[..<route.upperBound] + String.hidden
     }
 }

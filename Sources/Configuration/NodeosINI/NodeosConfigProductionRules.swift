@@ -28,13 +28,17 @@ public struct NodeosSignatureProvider {
 
 extension NodeosConfigRules {
     private static let option = "signature-provider"
-    private static let signPath = "/v1/wallet/sign_digest"
     private static let near = ["producer-name", "plugin"]
     /// The signature gate's address with the default ports.
     private static let defaultGate = HostPort(host: "127.0.0.1", port: 10988)
 
     private var signer: NodeosSettings.Signer? { peer?.nodeos.signer }
-    private var gateURL: String { "http://\(signer?.listen ?? Self.defaultGate)\(Self.signPath)" }
+
+    /// The URL as it is suggested, without the secret.
+    private var gateURL: String {
+        let secret = signer?.secretFile.map { "/SECRET, with the content of \($0) as SECRET" } ?? ""
+        return "http://\(signer?.listen ?? Self.defaultGate)\(SigningSecret.route)\(secret)"
+    }
 
     // MARK: - Signatures
 
@@ -47,7 +51,7 @@ extension NodeosConfigRules {
                 report(entry, "nodeos cannot read this signature provider, and does not start", write: value(key))
                 continue
             }
-            if let problem = problem(with: provider) {
+            if let problem = problem(with: provider) ?? problemWithSecret(entry) {
                 report(entry, problem, write: value(key ?? (try? PublicKey(text: provider.publicKey))))
             }
         }
@@ -57,6 +61,26 @@ extension NodeosConfigRules {
                 "nodeos has no signature-provider, and no key of its own that the chain knows")
         }
         checkTimeout()
+    }
+
+    /// Compares the end of the URL with the gate's secret, if that can be read here.
+    private func problemWithSecret(_ entry: Entry) -> String? {
+        guard let signer, let route = entry.verbatim.firstRange(of: SigningSecret.route) else { return nil }
+        let path = String(entry.verbatim[route.lowerBound...])
+        // A gate without a secret ignores one, so that nodeos can get it first.
+        guard let file = signer.secretFile else { return nil }
+        if path == SigningSecret.route { return "nodeos sends no secret, so the signature gate refuses it" }
+        guard let secret = try? SigningSecret(file: file), !secret.admits(path: path) else { return nil }
+        return "nodeos sends another secret than the one in \(file.quoted), so the signature gate refuses it"
+    }
+
+    /// The secret is of no use if others can read nodeos's copy.
+    func checkPrivacy(mode: UInt32) {
+        let entry = config[Self.option].first { $0.value.contains("\(SigningSecret.route)/") }
+        guard let entry, mode & 0o004 != 0 else { return }
+        report(
+            entry, as: .warning, "every user of this machine can read the signature gate's secret in this file",
+            "give the file to nodeos's user, and run: chmod 600 \(findings.file.shortened(to: 300))")
     }
 
     private func problem(with provider: NodeosSignatureProvider) -> String? {
@@ -74,7 +98,9 @@ extension NodeosConfigRules {
         }
         if key == nil { return "\(provider.publicKey.quoted) is no public key, and nodeos does not start" }
         let url = try? ServiceURL(parsing: provider.data)
-        guard let url, url.scheme == .http, url.path == Self.signPath, url.endpoint.isLoopback,
+        guard let url, url.scheme == .http,
+            [SigningSecret.route, "\(SigningSecret.route)/\(String.hidden)"].contains(url.path),
+            url.endpoint.isLoopback,
             signer?.listen.serves(url.endpoint) ?? true
         else {
             let gate =

@@ -51,6 +51,14 @@ extension ConfigurationRules {
                 "write \("127.0.0.1:\(signer.listen.port)".quoted)")
         }
         listeners.append(("the signature gate", signer.listen, key))
+        if findings.checksFiles, !findings.has("nodeos.signer.secret_file") {
+            findings.warn(
+                "nodeos.signer.secret_file",
+                "nodeos.signer.secret_file is not given, so every user of this machine can have any digest signed with the "
+                    + "producer's key",
+                "put a secret into a file (\(SigningSecret.advice)), name the file here, and append /SECRET to the URL of "
+                    + "nodeos's signature-provider")
+        }
         var seen: Set<PublicKey> = []
         for (index, entry) in ([signer.first] + signer.others).enumerated() {
             let path = index == 0 ? "nodeos.signer" : "nodeos.signer.keys[\(index - 1)]"
@@ -59,6 +67,11 @@ extension ConfigurationRules {
             case (false, false): findings.error("\(path).key_file", "\(path) has nothing to sign with", choice)
             case (true, true): findings.error("\(path).keosd_url", "both key_file and keosd_url are given", choice)
             default: break
+            }
+            if entry.keosdURL?.endpoint.collides(with: signer.listen) == true {
+                findings.error(
+                    "\(path).keosd_url", "\(signer.listen) is the signature gate itself",
+                    "give the address of the keosd that has the key, or key_file")
             }
             if let publicKey = entry.publicKey, !seen.insert(publicKey).inserted {
                 findings.error("\(path).public_key", "\(publicKey) is listed twice", "keep one")

@@ -19,6 +19,7 @@ public struct NodeosSettings: FileObject, Hashable, Sendable {
         public var peers: [HostPort] = []
         public var maxLinks = 256
         public var maxLinksPerAddress = 32
+        public var keyFile: String?
     }
 
     /// The signature gate.
@@ -42,6 +43,7 @@ public struct NodeosSettings: FileObject, Hashable, Sendable {
         }
 
         public var listen = HostPort.unknown
+        public var secretFile: String?
         var first = Entry()
         var others: [Entry] = []
 
@@ -101,6 +103,10 @@ extension NodeosSettings.P2P: FileObject {
         FileKey(
             "max_links_per_address", \.maxLinksPerAddress, .integer(links),
             "How many of them may come from one address, such as that of a proxy."),
+        FileKey(
+            "key_file", \.keyFile, .file(),
+            "The private key with which prodha identifies itself to a nodeos that has `allowed-connection` and `peer-key`."
+        ),
     ]
 }
 
@@ -109,6 +115,9 @@ extension NodeosSettings.Signer: FileObject {
         FileKey(
             "listen", \.listen, .address, defaultText: "127.0.0.1 and the port of the API + 1000",
             "Where nodeos asks for signatures, on loopback only."),
+        FileKey(
+            "secret_file", \.secretFile, .file(),
+            "The file with the secret that nodeos must send. Without it, every user of this machine gets signatures."),
         FileKey("public_key", \.first.publicKey, .publicKey, required: Entry.sample, Entry.publicKeyHelp),
         FileKey("key_file", \.first.keyFile, .file(), Entry.keyFileHelp),
         FileKey("keosd_url", \.first.keosdURL, .urlWithPath, Entry.keosdHelp),

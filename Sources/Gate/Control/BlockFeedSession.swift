@@ -2,6 +2,7 @@
 
 import Antelope
 import HTTP
+import Keys
 import NIOCore
 import NIOPosix
 import Vocabulary
@@ -18,16 +19,22 @@ public final class BlockFeedSession {
     static let openingTime = TimeAmount.seconds(1)
     /// nodeos closes a session that is silent for 10 s.
     static let keepalive = TimeAmount.seconds(5)
+    /// The gate's links come from 127.0.0.1. With an address of its own, the feed does not share nodeos's
+    /// `p2p-max-nodes-per-host` with them.
+    private static let loopbackSource = try? SocketAddress(ipAddress: "127.0.0.2", port: 0)
 
     private let eventLoop: any EventLoop
     private let node: HostPort
+    private let key: PrivateKey?
     private let wallClock: () -> Int64
     /// The latest session. `channel` is nil while it is being opened.
     private var session: (opened: EventLoopFuture<any Channel>, channel: (any Channel)?)?
     private var isStopped = false
 
-    /// `node` is where the local nodeos listens for p2p. `wallClock` returns milliseconds since 1970.
-    public init(eventLoop: any EventLoop, node: HostPort, wallClock: @escaping () -> Int64) {
+    /// `node` is where the local nodeos listens for p2p. `key` signs the handshake. `wallClock` returns milliseconds
+    /// since 1970.
+    public init(eventLoop: any EventLoop, node: HostPort, key: PrivateKey? = nil, wallClock: @escaping () -> Int64) {
+        self.key = key
         self.eventLoop = eventLoop
         self.node = node
         self.wallClock = wallClock
@@ -55,10 +62,13 @@ public final class BlockFeedSession {
         if let session, session.channel?.isActive ?? true { return session.opened }
         let opened = eventLoop.makePromise(of: (any Channel).self)
         session = (opened.futureResult, nil)
-        let hello = P2PSessionOpening.handshake(chainID: chainID, unixMilliseconds: wallClock(), blocksOnly: true)
+        let hello = P2PSessionOpening.handshake(
+            chainID: chainID, unixMilliseconds: wallClock(), traffic: .blocks, key: key)
         let handler = NIOLoopBound(
             BlockFeedHandler(hello: hello, opened: opened, wallClock: wallClock), eventLoop: eventLoop)
-        ClientBootstrap(group: eventLoop)
+        var bootstrap = ClientBootstrap(group: eventLoop)
+        if node.host == "127.0.0.1", let source = Self.loopbackSource { bootstrap = bootstrap.bind(to: source) }
+        bootstrap
             .connectTimeout(Self.openingTime)
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)
             .channelInitializer { channel in

@@ -149,7 +149,7 @@ enum P2PLinkError: Error, Hashable, CustomStringConvertible {
         switch reason {
         case 3: "it is on another chain"
         case 11:
-            "it lets in known keys only; set allowed-connection = any in its config.ini, since only the gate reaches it"
+            "it lets in known keys only (allowed-connection); give nodeos.p2p.key_file a key that its config.ini has as a peer-key"
         case let reason?: "go_away with reason \(reason)"
         case nil: "go_away without a reason"
         }

@@ -198,7 +198,8 @@ extension P2PGate {
             local.close()
             return end(link, reason: "the chain's id is not known", by: nil)
         }
-        let opening = P2PSessionOpening.handshake(chainID: chainID, unixMilliseconds: wallClock(), blocksOnly: false)
+        let opening = P2PSessionOpening.handshake(
+            chainID: chainID, unixMilliseconds: wallClock(), traffic: .all, key: nil)
         link.join(local, opening: opening)
     }
 

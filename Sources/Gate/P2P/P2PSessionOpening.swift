@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import Antelope
+import Configuration
+import Keys
 import NIOCore
 
 /// Starts a session between two nodeos that the gate has connected. A nodeos that accepts a connection is silent until
@@ -15,18 +17,28 @@ enum P2PSessionOpening {
     /// The versions of EOSIO 2.1, whose blocks have another format and another kind of message (`net_plugin.cpp`,
     /// `proto_pruned_types` to `proto_dup_node_id_goaway`).
     static let unknownVersions: ClosedRange<UInt16> = 1208...1211
+    /// The packed sizes of K1 and R1 keys and signatures, including the byte for the curve.
+    private static let keyBytes = 34
+    private static let signatureBytes = 66
 
-    /// `net_plugin/protocol.hpp`, `handshake_message`. `unixMilliseconds` is the current time. With `blocksOnly`, the
-    /// address asks nodeos to send no transactions (`net_plugin.cpp`, `set_connection_type`).
-    static func handshake(chainID: Checksum256, unixMilliseconds: Int64, blocksOnly: Bool) -> ByteBuffer {
+    /// `net_plugin/protocol.hpp`, `handshake_message`. `unixMilliseconds` is the current time. The address tells
+    /// nodeos what the link is to carry (`net_plugin.cpp`, `set_connection_type`). With `key`, the handshake passes
+    /// nodeos's `allowed-connection` (`authenticate_peer`).
+    static func handshake(
+        chainID: Checksum256, unixMilliseconds: Int64, traffic: P2PEndpoint.Traffic, key: PrivateKey?
+    ) -> ByteBuffer {
+        let time = unixMilliseconds &* 1_000_000
+        let token = Checksum256.sha256(withUnsafeBytes(of: time.littleEndian) { Array($0) })
+        let proof = (try? key?.sign(token)).map { token.bytes + $0.packed }
         var content = ByteBuffer()
         content.writeInteger(networkVersion, endianness: .little)
         content.writeBytes(chainID.bytes)
         content.writeBytes((0..<32).map { _ in UInt8.random(in: .min ... .max) })  // the node id
-        content.writeRepeatingByte(0, count: 34)  // a key: none
-        content.writeInteger(unixMilliseconds &* 1_000_000, endianness: .little)
-        content.writeRepeatingByte(0, count: 32 + 66)  // a token and a signature: none
-        content.writeText("127.0.0.1:1\(blocksOnly ? ":blk" : "") - prodha")
+        // Zeros stand for no key, no token and no signature.
+        content.writeBytes(key?.publicKey.packed ?? Array(repeating: 0, count: keyBytes))
+        content.writeInteger(time, endianness: .little)
+        content.writeBytes(proof ?? Array(repeating: 0, count: 32 + signatureBytes))
+        content.writeText("127.0.0.1:1\(traffic.rawValue) - prodha")
         // Last irreversible block and head: none.
         content.writeRepeatingByte(0, count: 2 * (4 + 32))
         content.writeText("linux")

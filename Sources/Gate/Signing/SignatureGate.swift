@@ -59,6 +59,10 @@ public final class SignatureGate {
     public private(set) var counters: StatusDocument.Signer
     public private(set) var trouble: Trouble?
     public private(set) var permit = SignaturePermit()
+    /// Called with the digest of each signature that appeared in no block of the local nodeos.
+    public var onUnusedSignature: (Checksum256) -> Void = { _ in }
+    private var audit = SignatureAudit()
+    private var auditTimer: Scheduled<Void>?
     private let eventLoop: any EventLoop
     private let signers: [any BlockSigner]
     private let longestWait: TimeAmount
@@ -82,6 +86,7 @@ public final class SignatureGate {
         self.eventLoop = eventLoop
         self.signers = signers
         counters = .init(publicKeys: signers.map(\.publicKey.description))
+        counters.unused = 0
         self.longestWait = longestWait
         self.owner = owner
         waitsAgainAt = eventLoop.now
@@ -179,6 +184,8 @@ public final class SignatureGate {
                     waitOrRefuse(pending, .mayNotProduce(SigningObstacle("queue_order", .lasting)))
                 } else if permit.signed(call, signature) {
                     counters.signed += 1
+                    audit.gave(signature, for: call.digest, at: eventLoop.now)
+                    scheduleAudit()
                     trouble = nil
                     send(signature, for: pending)
                 } else {
@@ -210,8 +217,25 @@ public final class SignatureGate {
         pending.answer.succeed(answer)
     }
 
+    private func scheduleAudit() {
+        guard auditTimer == nil, let due = audit.nextDue else { return }
+        auditTimer = eventLoop.assumeIsolated().scheduleTask(deadline: due) { [weak self] in
+            guard let self else { return }
+            auditTimer = nil
+            for digest in audit.overdue(at: eventLoop.now) {
+                counters.unused? += 1
+                onUnusedSignature(digest)
+            }
+            scheduleAudit()
+        }
+    }
+
+    /// Counts a request that was refused before it reached the gate.
+    public func countRefusal(_ reason: String) { counters.refused[reason, default: 0] += 1 }
+
     /// A block with this signature was committed and applied.
     public func committed(_ signature: Signature) {
+        audit.sawInBlock(signature)
         permit.committed(signature)
         scheduleRecheck()
     }
@@ -231,8 +255,12 @@ public final class SignatureGate {
 
     public func nodeosMayHaveRestarted() { permit.mayHaveRestarted() }
 
-    /// The gate made this signature, and its block is not committed yet.
-    public func gave(_ signature: Signature) -> Bool { permit.outstanding?.has(signature) ?? false }
+    /// Whether the gate made this signature, and its block is not committed yet. Ask only with the signature of a block,
+    /// because it then counts as used.
+    public func gave(_ signature: Signature) -> Bool {
+        audit.sawInBlock(signature)
+        return permit.outstanding?.has(signature) ?? false
+    }
 
     /// An error in nodeos's own format. nodeos writes the text to its log.
     private func refusal(_ code: Int, name: String, _ what: String) -> Response {

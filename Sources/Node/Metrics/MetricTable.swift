@@ -87,6 +87,9 @@ extension Node {
             Metric("prodha_signatures_refused_total", "Signing requests refused for any reason.") {
                 $0.signatures?.counters.refused.values.reduce(0, +)
             },
+            Metric("prodha_signatures_unused_total", "Signatures that appeared in no block of nodeos.") {
+                $0.signatures?.counters.unused
+            },
             Metric("prodha_signing_seconds", "Time from a signing request to its answer.") {
                 $0.signatures == nil ? nil : $0.node.counters.signingTime
             })

@@ -13,7 +13,9 @@ struct AttachmentSettings {
     var producerHTTP: ServiceURL?
     var producers = GuardedProducers.all
     var p2p: NodeosSettings.P2P?
-    var signer: (listen: HostPort, keys: [SigningKey])?
+    /// Signs prodha's own handshakes with the local nodeos.
+    var p2pKey: PrivateKey?
+    var signer: SignerSettings?
     var finalizer: FinalizerSettings?
 
     /// The p2p address at which nodeos receives the group's blocks. 9876 is the default of its `p2p-listen-endpoint`.
@@ -27,8 +29,22 @@ struct AttachmentSettings {
         producerHTTP = nodeos.producerHTTP
         if case .only(let names) = nodeos.producers { producers = .only(Set(names.compactMap { try? Name($0) })) }
         p2p = nodeos.p2p
-        if let signer = nodeos.signer { self.signer = (signer.listen, try signer.keys.map(SigningKey.init)) }
+        p2pKey = try nodeos.p2p?.keyFile.map(KeyFile.read)
+        signer = try nodeos.signer.map(SignerSettings.init)
         finalizer = try nodeos.finalizer.map(FinalizerSettings.init)
+    }
+}
+
+/// `nodeos.signer` with the content of its files.
+struct SignerSettings {
+    var listen: HostPort
+    var secret: SigningSecret?
+    var keys: [SigningKey]
+
+    fileprivate init(_ signer: NodeosSettings.Signer) throws {
+        listen = signer.listen
+        secret = try signer.secretFile.map(SigningSecret.init(file:))
+        keys = try signer.keys.map(SigningKey.init)
     }
 }
 
@@ -36,7 +52,7 @@ extension SigningKey {
     fileprivate init(_ key: NodeosSettings.Signer.Key) throws {
         switch key.source {
         case .keosd(let url):
-            self = .keosd(url.path.isEmpty ? url.appending("/v1/wallet/sign_digest") : url, key.publicKey)
+            self = .keosd(url.path.isEmpty ? url.appending(SigningSecret.route) : url, key.publicKey)
         case .file(let path):
             let found = try KeyFile.read(path)
             guard found.publicKey == key.publicKey else {

@@ -84,7 +84,8 @@ final class NodeosAttachment: NodeosDriverOwner {
         lock = try NodeosLock(settings.http)
         http = HTTPClient(eventLoop: node.eventLoop)
         feed = BlockFeedSession(
-            eventLoop: node.eventLoop, node: settings.p2pAddress, wallClock: Clock.unixMilliseconds)
+            eventLoop: node.eventLoop, node: settings.p2pAddress, key: settings.p2pKey,
+            wallClock: Clock.unixMilliseconds)
         client = NodeosClient(
             url: settings.http, producerURL: settings.producerHTTP, client: http, feed: feed)
         let signers = settings.signer?.keys.map { [http] in KeySigner($0, client: http) } ?? []

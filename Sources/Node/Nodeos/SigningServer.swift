@@ -2,48 +2,90 @@
 
 import Gate
 import HTTP
+import Keys
 import NIOCore
 import Raft
 import Vocabulary
 
 // The HTTP server through which nodeos reaches the signature gate.
 
+/// Who may ask the signature gate. A request that is turned away here changes nothing in the gate.
+struct SigningAccess {
+    enum Refusal: String {
+        /// A web page could use up the permit.
+        case notNodeos = "not_nodeos"
+        case wrongSecret = "wrong_secret"
+    }
+
+    let names: HostNames
+    /// Without it, every local process is admitted.
+    let secret: SigningSecret?
+
+    func refusal(of request: Request) -> Refusal? {
+        guard !request.isFromAPage, names.foreignName(in: request) == nil else { return .notNodeos }
+        return secret?.admits(path: request.path) == false ? .wrongSecret : nil
+    }
+}
+
 extension NodeosAttachment {
     /// Fails if the port is not available.
-    func startSigningServer(
-        _ signer: (listen: HostPort, keys: [SigningKey]), signatures: SignatureGate
-    ) -> EventLoopFuture<Void> {
-        let server = makeSigningServer(signatures, names: HostNames([signer.listen.host]))
+    func startSigningServer(_ signer: SignerSettings, signatures: SignatureGate) -> EventLoopFuture<Void> {
+        let access = SigningAccess(names: HostNames([signer.listen.host]), secret: signer.secret)
+        let server = makeSigningServer(signatures, access: access)
         server.onAbandonedRequest = { [weak self] in self?.node.transactions.queue?.signatureRefused() }
+        signatures.onUnusedSignature = { [logger = node.logger] digest in
+            logger.warning(
+                """
+                a signature appeared in no block of the local nodeos: either nodeos stopped waiting for it (see its log and \
+                keosd-provider-timeout), or another program on this machine asked for it
+                """, metadata: ["digest": "\(digest)"])
+        }
         signingServer = server
         return server.start(host: signer.listen.host, port: signer.listen.port)
     }
 
-    private func makeSigningServer(_ signatures: SignatureGate, names: HostNames) -> HTTPServer {
-        let refusal: (HTTPRefusal) -> Response = { Response.plainError($0) }
-        var router = Router(eventLoop: node.eventLoop, errorDocument: refusal)
-        router.on([.POST], "/v1/wallet/sign_digest") { [unowned self] request in
-            // A request from a web page could use up the permit.
-            guard !request.isFromAPage, names.foreignName(in: request) == nil else {
-                return node.eventLoop.makeSucceededFuture(.text(.forbidden, "this gate signs for a nodeos only"))
-            }
-            if request.connection != lastSigningConnection {
-                lastSigningConnection = request.connection
-                if !signatures.permit.expectsNewConnection { driver.handle(.signing(.newConnection)) }
-            }
-            let started = Clock.now()
-            let answer = signatures.answer(request)
-            answer.assumeIsolated().whenComplete { [unowned self] _ in
-                node.counters.signingTime.note((Clock.now() - started).inSeconds)
-            }
-            return answer
-        }
+    private func makeSigningServer(_ signatures: SignatureGate, access: SigningAccess) -> HTTPServer {
+        let errorDocument: (HTTPRefusal) -> Response = { Response.plainError($0) }
+        var router = Router(eventLoop: node.eventLoop, errorDocument: errorDocument)
+        router.on([.POST], SigningSecret.route) { [unowned self] in sign($0, with: signatures) }
         var limits = HTTPLimits()
         limits.maxBodyBytes = { _, _ in 4096 }
         limits.maxConnections = 32
         limits.idleTime = .hours(24)
+        var warnings = WarningLimiter(interval: .seconds(60))
         return HTTPServer(
-            eventLoop: node.eventLoop, limits: limits, logger: node.logger, errorDocument: refusal
-        ) { router.handle($0) }
+            eventLoop: node.eventLoop, limits: limits, logger: node.logger, errorDocument: errorDocument
+        ) { [unowned self] request in
+            guard let refusal = access.refusal(of: request) else {
+                // A gate without a secret ignores one, so that nodeos can be given its secret first.
+                var request = request
+                if request.path.hasPrefix("\(SigningSecret.route)/") { request.path = SigningSecret.route }
+                return router.handle(request)
+            }
+            signatures.countRefusal(refusal.rawValue)
+            if refusal == .wrongSecret, let suppressed = warnings.pass(refusal.rawValue, at: .now) {
+                node.logger.warning(
+                    """
+                    refused a signing request without the right secret: if it came from nodeos, compare the end of the URL in \
+                    its signature-provider with nodeos.signer.secret_file\(suppressed > 0 ? " (and \(suppressed) more like it)" : "")
+                    """)
+            }
+            var answer = Response.text(.forbidden, "this gate signs for its nodeos only")
+            answer.closesConnection = true
+            return node.eventLoop.makeSucceededFuture(answer)
+        }
+    }
+
+    private func sign(_ request: Request, with signatures: SignatureGate) -> EventLoopFuture<Response> {
+        if request.connection != lastSigningConnection {
+            lastSigningConnection = request.connection
+            if !signatures.permit.expectsNewConnection { driver.handle(.signing(.newConnection)) }
+        }
+        let started = Clock.now()
+        let answer = signatures.answer(request)
+        answer.assumeIsolated().whenComplete { [unowned self] _ in
+            node.counters.signingTime.note((Clock.now() - started).inSeconds)
+        }
+        return answer
     }
 }

@@ -1,6 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import API
 import Configuration
+import Keys
 import Vocabulary
 
 /// Rewrites nodeos's `config.ini` to work behind the gates, and derives the `nodeos` section of prodha's file from it.
@@ -22,6 +24,7 @@ public struct GuardedNodeos: Hashable, Sendable {
     /// Removed lines, with `-` in front, and new ones, with `+`. Without private keys.
     private(set) var changes: [String] = []
     private(set) var keys: [Key] = []
+    let secret = SigningSecret()
     /// The values of each option.
     private var values: [String: [String]] = [:]
     private var http: HostPort
@@ -91,11 +94,11 @@ public struct GuardedNodeos: Hashable, Sendable {
             added.append("\(name) = \(value)")
         }
         added += keys.map {
-            "signature-provider = \($0.publicKey)=KEOSD:http://127.0.0.1:\(signerPort)/v1/wallet/sign_digest"
+            "signature-provider = \($0.publicKey)=KEOSD:http://127.0.0.1:\(signerPort)\(secret.path)"
         }
         while kept.last?.isEmpty == true { kept.removeLast() }
         text = (kept + ["", "# Behind prodha's gates:"] + added).joinedLines
-        changes += added.map { "+ \($0)" }
+        changes += added.map { "+ \(Scrubber().scrubbed($0))" }
     }
 
     /// The files with private keys, by name.
@@ -123,7 +126,7 @@ public struct GuardedNodeos: Hashable, Sendable {
             "\(HostPort(host: $0.address.host, port: outside.port))"
         }
         lines += (gates + seeds.filter { !gates.contains($0) }).map { "      - \(quoted($0))" }
-        lines.append("  signer:")
+        lines += ["  signer:", "    secret_file: \(UsualFile.folder)/signer.secret"]
         for (index, key) in keys.enumerated() {
             if index == 1 { lines.append("    keys:") }
             let indent = index == 0 ? "    " : "        "

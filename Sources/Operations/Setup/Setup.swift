@@ -79,7 +79,8 @@ public struct Setup: Sendable {
         ]
         if !nodeos.isEmpty {
             lines.append(
-                "  copy \(UsualFile.folder)/nodeos.ini over nodeos's config.ini, and restart nodeos")
+                "  copy \(UsualFile.folder)/nodeos.ini over nodeos's config.ini, readable for nodeos's user only, and restart nodeos"
+            )
         }
         lines += ["  systemctl enable --now prodha@\(first.id)", "  prodha status"]
         if !nodeos.isEmpty {

@@ -1,6 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import API
 import Configuration
 import FoundationEssentials
 import POSIX
@@ -41,9 +40,10 @@ public struct SetupFolder: Sendable {
             ]
             items += try authority.issue(machine.name, days: CertificateAuthority.defaultPeerDays)
             if let nodeos {
-                // Secrets such as a finalizer's key stay in this file.
-                let access: Tar.Access = Scrubber().scrubbed(nodeos.text) == nodeos.text ? .everybody : .unpacker
-                items.append(.init(name: "nodeos.ini", bytes: Array(nodeos.text.utf8), access: access))
+                // It has the signature gate's secret.
+                items.append(.init(name: "nodeos.ini", bytes: Array(nodeos.text.utf8), access: .unpacker))
+                items.append(
+                    .init(name: "signer.secret", bytes: Array("\(nodeos.secret.text)\n".utf8), access: .daemon))
                 items += nodeos.keyFiles.map { .init(name: $0.name, bytes: Array("\($0.key)\n".utf8), access: .daemon) }
             }
             try pack(items, "\(machine.name).tar")
