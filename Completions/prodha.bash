@@ -897,7 +897,7 @@ _prodha_validate() {
     repeating_flags=()
     non_repeating_flags=(--live --version -h --help)
     repeating_options=(--nodeos-config)
-    non_repeating_options=(--self --timeout --cacert --cert --key --output -o)
+    non_repeating_options=(--self --user --timeout --cacert --cert --key --output -o)
     __prodha_offer_flags_options -1
 
     # Offer option value completions
@@ -908,6 +908,9 @@ _prodha_validate() {
         ;;
     '--self')
         __prodha_add_completions -W "$(__prodha_custom_complete ---completion validate -- --self "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--user')
         return
         ;;
     '--timeout')
@@ -987,15 +990,35 @@ _prodha_bundle() {
 
 _prodha_setup() {
     repeating_flags=()
-    non_repeating_flags=(--dry-run --yes -y --version -h --help)
-    repeating_options=(--nodeos-config --witness)
-    non_repeating_options=(--directory)
+    non_repeating_flags=(--sole-producer --dry-run --yes -y --version -h --help)
+    repeating_options=(--nodeos-config --accept --witness)
+    non_repeating_options=(--nodeos-script --nodeos-arguments --nodeos-url --nodeos-version --name --directory)
     __prodha_offer_flags_options -1
 
     # Offer option value completions
     case "${prev}" in
     '--nodeos-config')
         __prodha_add_completions -o plusdirs -fX '!*.@(ini)'
+        return
+        ;;
+    '--nodeos-script')
+        __prodha_add_completions -f
+        return
+        ;;
+    '--nodeos-arguments')
+        return
+        ;;
+    '--nodeos-url')
+        return
+        ;;
+    '--nodeos-version')
+        return
+        ;;
+    '--accept')
+        __prodha_add_completions -W 'closed-http'$'\n''open-api'$'\n''public-info'$'\n''nodeos-errors'
+        return
+        ;;
+    '--name')
         return
         ;;
     '--witness')

@@ -21,7 +21,7 @@ nodeos:
     peers:                        # whom to dial: the gates of the other peers, and seeds
       - "bp2.example.net:9877"
       - "bp3.example.net:9877"
-      - "seed.example.org:9876"
+      - "seed.example.org:9876"   # with :blk or :trx after it, for blocks or transactions only
   signer:
     # signature-provider = EOS6MRy...=KEOSD:http://127.0.0.1:10988/v1/wallet/sign_digest/SECRET
     listen: "127.0.0.1:10988"

@@ -9,7 +9,21 @@ public enum UsualFile {
 
     private static func files(in folder: String) -> [String] { ["\(folder)/group.yaml", "\(folder)/group.json"] }
 
-    public static func isUsual(_ file: String) -> Bool { files(in: folder).contains(file) }
+    /// The folder of a group that has a name, which lets a machine serve several chains.
+    public static func groupFolder(_ name: String?) -> String { name.map { "\(folder)/\($0)" } ?? folder }
+
+    /// A group's name is also the instance of the systemd unit, so it must not look like a peer's id. The folder `tls`
+    /// belongs to the group without a name.
+    public static func isGroupName(_ name: String) -> Bool {
+        name.first?.isLetter == true && name.utf8.count <= 32 && name != "tls"
+            && name.allSatisfy { $0.isASCII && ($0.isLowercase || $0.isNumber) || $0 == "-" }
+    }
+
+    /// Whether the systemd unit runs with this file, for a group with or without a name.
+    public static func isUsual(_ file: String) -> Bool {
+        let name = file.split(separator: "/").dropLast().last.map(String.init).flatMap { isGroupName($0) ? $0 : nil }
+        return (files(in: folder) + files(in: groupFolder(name))).contains(file)
+    }
 
     /// Both files exist.
     public struct Ambiguous: Error, Hashable, Sendable, CustomStringConvertible {

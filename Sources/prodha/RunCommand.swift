@@ -32,9 +32,13 @@ struct RunCommand: ParsableCommand {
     var config: String?
 
     @Option(
-        name: .customLong("self"), help: ArgumentHelp("This peer's id; overrides `self` in the file.", valueName: "id"),
-        completion: .peers)
-    var selfID: Int?
+        name: .customLong("self"),
+        help: ArgumentHelp(
+            "This peer's id; overrides `self` in the file. A group's name instead selects /etc/prodha/NAME/group.yaml.",
+            valueName: "id"), completion: .peers)
+    var instance: String?
+
+    private var selfID: Int? { instance.flatMap { Int($0) } }
 
     @Option(
         help: ArgumentHelp(
@@ -43,10 +47,19 @@ struct RunCommand: ParsableCommand {
     var dataDir: String?
 
     /// Loads the configuration and prints its diagnostics. Returns nil if it has errors.
-    func load() throws -> Configuration? { load(try config ?? usualFile()) }
+    func load() throws -> Configuration? { load(try file()) }
+
+    private func file() throws -> String {
+        guard let name = instance, selfID == nil else { return try config ?? usualFile() }
+        let folder = UsualFile.groupFolder(name)
+        guard config == nil, UsualFile.isGroupName(name), let file = try? UsualFile.find(in: folder) else {
+            throw ValidationError("--self \(name) is neither a peer's id nor, without --config, a group in \(folder)")
+        }
+        return file
+    }
 
     func run() throws {
-        let file = try config ?? usualFile()
+        let file = try file()
         guard let configuration = load(file) else { throw ExitCode.badConfiguration }
         let code = Daemon.run(configuration, environment: Invocation.current.environment) { load(file) }
         throw ExitCode(code)

@@ -14,15 +14,18 @@ struct SetupCommand: Command {
 
             With --nodeos-config the archives have a configuration for nodeos, too, that works behind prodha: \
             `nodeos.ini`, to take the place of config.ini. Keys that sign blocks move from it to prodha; those of a \
-            finalizer stay with the first machine, since each nodeos has its own.
+            finalizer stay with one machine, since each nodeos has its own. Every other line stays in effect, or a \
+            note says what becomes of it. What would open or close a service needs consent: an answer, or --accept.
 
             Examples:
               prodha setup east=bp1.example.net,bp2.example.net,bp3.example.net
               prodha setup east=10.0.0.1,10.0.0.2,10.0.0.3 --nodeos-config config.ini
+              prodha setup east=a,b,c --name wax --nodeos-config config.ini --nodeos-script start.sh
               prodha setup bp=paris/10.0.0.1,oslo/10.0.0.2,rome/10.0.0.3 --witness 10.0.0.3
 
-            Exit codes: 0 written, or shown with --dry-run; 1 nothing was written; 64 usage; 74 the folder cannot be \
-            made; 78 nodeos's configuration cannot be used.
+            Exit codes: 0 written, or shown with --dry-run; 1 nothing was written; 64 usage; 69 the nodeos of \
+            --nodeos-url does not answer; 74 the folder cannot be made; 78 nodeos's configuration cannot be used, or \
+            needs an --accept.
             """)
 
     @Argument(
@@ -37,6 +40,35 @@ struct SetupCommand: Command {
             valueName: "file"), completion: .file(extensions: ["ini"]))
     var nodeosConfig: [String] = []
 
+    @Option(
+        help: ArgumentHelp(
+            "The script or systemd unit that starts nodeos, for its options. It is not run.", valueName: "file"),
+        completion: .file())
+    var nodeosScript: String?
+
+    @Option(
+        parsing: .unconditional,
+        help: ArgumentHelp("The arguments of nodeos in one string, in place of --nodeos-script.", valueName: "text"))
+    var nodeosArguments: String?
+
+    @Option(help: ArgumentHelp("A running nodeos, to ask for its version and the chain's producers.", valueName: "url"))
+    var nodeosUrl: String?
+
+    @Option(help: ArgumentHelp("The version of nodeos, like 4.0, 5.0 or 1.2.", valueName: "version"))
+    var nodeosVersion: String?
+
+    @Flag(help: "The group makes all blocks of the chain.")
+    var soleProducer = false
+
+    @Option(help: ArgumentHelp("Agree to a change that needs consent; --yes does not.", valueName: "change"))
+    var accept: [SetupConsent] = []
+
+    @Option(
+        help: ArgumentHelp(
+            "Gives the group a folder, a unit and ports of its own, for machines with several chains.",
+            valueName: "name"))
+    var name: String?
+
     @Option(help: ArgumentHelp("A host whose peer only votes and stores blocks, without a nodeos.", valueName: "host"))
     var witness: [String] = []
 
@@ -49,8 +81,23 @@ struct SetupCommand: Command {
     @Flag(name: .shortAndLong, help: "Do not ask for confirmation.")
     var yes = false
 
+    func validate() throws {
+        guard nodeosScript == nil || nodeosArguments == nil else {
+            throw ValidationError("give either --nodeos-script or --nodeos-arguments")
+        }
+        if let nodeosVersion, NodeosVersion(nodeosVersion) == nil {
+            throw ValidationError(
+                "--nodeos-version \(nodeosVersion) is not supported: write 4.x or 5.x for Leap, 1.x for Spring")
+        }
+    }
+
     func execute() throws {
         let invocation = Invocation.current
+        var choices = Setup.Choices()
+        (choices.script, choices.arguments) = (nodeosScript, nodeosArguments)
+        choices.isSoleProducer = soleProducer
+        choices.version = nodeosVersion.flatMap(NodeosVersion.init)
+        choices.accepted = Set(accept)
         var (regions, nodeosConfig) = (regions, nodeosConfig)
         if regions.isEmpty {
             guard let ask = invocation.ask, !yes else {
@@ -59,7 +106,7 @@ struct SetupCommand: Command {
             (regions, nodeosConfig) = Self.answers(ask, nodeosConfig)
         }
         let plan: GroupPlan
-        do throws(CommandError) { plan = try GroupPlan(regions, witnesses: witness) } catch {
+        do throws(CommandError) { plan = try GroupPlan(regions, witnesses: witness, name: name) } catch {
             throw ValidationError("\(error)")
         }
         guard nodeosConfig.count <= 1 || nodeosConfig.count == plan.guarded.count else {
@@ -67,17 +114,46 @@ struct SetupCommand: Command {
                 "\(nodeosConfig.count) --nodeos-config and \(plan.guarded.count) peers with a nodeos: give one for all, or one for each"
             )
         }
-        let setup = Setup(plan, nodeosFiles: nodeosConfig)
+        let hasCommandLine = nodeosScript != nil || nodeosArguments != nil
+        guard !nodeosConfig.isEmpty || !hasCommandLine && nodeosUrl == nil && !soleProducer else {
+            throw ValidationError("--nodeos-config is missing; give /dev/null if nodeos has no config.ini")
+        }
+        let ask = yes || dryRun ? nil : invocation.ask
+        if let ask, !nodeosConfig.isEmpty, !hasCommandLine {
+            let answer = ask("Options on nodeos's command line, as `ps -o args= -C nodeos` shows them [none]: ") ?? ""
+            if !answer.allSatisfy(\.isWhitespace) { choices.arguments = answer }
+        }
+        choices.running = try nodeosUrl.map(RunningNodeos.ask(at:))
+        let setup = try Setup(plan, nodeosFiles: nodeosConfig, choices: choices)
         for finding in setup.findings { invocation.sink.writeError("\(finding)\n") }
         guard setup.isUsable else { throw ExitCode.badConfiguration }
         try invocation.print(setup.text, isJSON: false)
+        if !setup.notes.isEmpty { invocation.sink.writeError("\n") }
+        for note in setup.notes { invocation.sink.writeError("\(note)\n") }
+        try obtain(Set(setup.notes.compactMap(\.consent)).subtracting(accept), ask)
         guard !dryRun else { return }
         let question = ActQuestion(text: "\nMake the folder \(directory) with this?")
-        if let ask = invocation.ask, !yes, !question.isConfirmed(by: ask(question.prompt)) {
+        if let ask, !question.isConfirmed(by: ask(question.prompt)) {
             throw CommandError("nothing was written", name: "not_confirmed", exitCode: 1)
         }
         try SetupFolder(directory).create(setup)
         try invocation.print("\n" + setup.nextSteps(in: directory), isJSON: false)
+    }
+
+    private func obtain(_ consents: Set<SetupConsent>, _ ask: ((String) -> String?)?) throws {
+        let missing = SetupConsent.allCases.filter(consents.contains)
+        guard !missing.isEmpty else { return }
+        guard let ask else {
+            let options = missing.map { "--accept \($0.rawValue)" }.joined(separator: " ")
+            throw CommandError.badConfiguration(
+                "nothing was written; to go on despite the warning above, give \(options)")
+        }
+        for consent in missing {
+            let question = ActQuestion(text: "Go on despite the warning above (\(consent.rawValue))?")
+            guard question.isConfirmed(by: ask(question.prompt)) else {
+                throw CommandError("nothing was written", name: "not_confirmed", exitCode: 1)
+            }
+        }
     }
 
     private static func answers(_ ask: (String) -> String?, _ files: [String]) -> ([String], [String]) {
@@ -99,6 +175,8 @@ struct SetupCommand: Command {
         return (regions, file.isEmpty ? [] : [file])
     }
 }
+
+extension SetupConsent: ExpressibleByArgument {}
 
 struct CertificateCommand: Command {
     static let configuration = CommandConfiguration(
@@ -131,6 +209,6 @@ struct CertificateCommand: Command {
     func execute() throws {
         let invocation = Invocation.current
         let archive = try SetupFolder(directory).renew(peer, days: days)
-        try? invocation.sink.write(SetupFolder.renewalSteps(peer, archive))
+        try? invocation.sink.write(SetupFolder(directory).renewalSteps(peer, archive))
     }
 }

@@ -49,6 +49,12 @@ struct ValidateCommand: Command, SessionCommand {
         completion: .peers)
     var selfID: Int?
 
+    @Option(
+        help: ArgumentHelp(
+            "The user that the peer runs as, who must be able to read its files; needs root. Default: prodha.",
+            valueName: "name"))
+    var user: String?
+
     @Flag(help: "Compare the running peers with the files, one for each region, and with each other.")
     var live = false
 
@@ -74,15 +80,10 @@ struct ValidateCommand: Command, SessionCommand {
 
     func execute() throws {
         let environment = Invocation.current.environment
-        let results = files.map { file in
-            ConfigurationLoader.load(
-                file: file, overrides: .init(selfID: selfID), environment: environment,
-                tlsCheck: TLSFilesCheck.check)
-        }
-        let found = zip(files, results).map { file, result in
-            let refusals = result.configuration.map(Daemon.refusals) ?? []
-            return result.diagnostics
-                + refusals.map { Diagnostic(file: file, error: $0) }
+        let results = files.map(load)
+        let found = try zip(files, results).map { file, result in
+            let own = findings(in: file, result)
+            return own.contains { $0.severity == .error } ? own : own + (try findingsOfTheServiceUser(in: file))
         }
         let across = CrossCheck.findings(results, areForTheirPeers: selfID == nil)
         let nodeos = nodeosFindings(environment)
@@ -100,6 +101,29 @@ struct ValidateCommand: Command, SessionCommand {
         if checks.contains(where: \.isDenied) { throw ExitCode.denied }
         if checks.contains(where: { !$0.isReachable }) { throw ExitCode.unreachable }
         if checks.contains(where: { $0.exitCode != 0 }) { throw ExitCode.degraded }
+    }
+
+    private func load(_ file: String) -> LoadResult {
+        ConfigurationLoader.load(
+            file: file, overrides: .init(selfID: selfID), environment: Invocation.current.environment,
+            tlsCheck: TLSFilesCheck.check)
+    }
+
+    private func findings(in file: String, _ result: LoadResult) -> [Diagnostic] {
+        let refusals = result.configuration.map(Daemon.refusals) ?? []
+        return result.diagnostics + refusals.map { Diagnostic(file: file, error: $0) }
+    }
+
+    private func findingsOfTheServiceUser(in file: String) throws -> [Diagnostic] {
+        let service = ServiceUser(named: user ?? ServiceUser.usualName)
+        if service?.isThisProcess == true { return [] }
+        let isCertain = user != nil || UsualFile.isUsual(URL(filePath: file).standardizedFileURL.path)
+        if let found = service?.findings(in: file, isCertain: isCertain, check: { findings(in: file, load(file)) }) {
+            return found
+        }
+        guard let user else { return [] }
+        throw ValidationError(
+            "--user \(user): \(service == nil ? "there is no such user" : "only root can act as another user")")
     }
 
     private func nodeosFindings(_ environment: [String: String]) -> [[Diagnostic]] {

@@ -18,7 +18,7 @@ extension Acceptance {
             plugin = eosio::producer_api_plugin
             p2p-listen-endpoint = 127.0.0.1:9876
             max-clients = 0
-            p2p-max-nodes-per-host = 100
+            p2p-max-nodes-per-host = 10000
             producer-name = yourbp
             pause-on-startup = true
             enable-stale-production = true
@@ -74,6 +74,30 @@ extension Acceptance {
                 #expect(list.map { $0["key"]?.string } == ["p2p-peer-address", "signature-provider"], "\(json)")
                 #expect(
                     list.first?["file"]?.string == "bad.ini" && list.first?["severity"]?.string == "error", "\(json)")
+            }
+        }
+
+        @Test(.enabled(if: geteuid() == 0, "only root can act as another user"))
+        func aFileThatOnlyRootCanReadIsAnErrorForTheService() async throws {
+            try await inFolder { folder in
+                let key = folder.appending(path: "bp.key").path
+                try Self.privateKey.write(toFile: key, atomically: true, encoding: .utf8)
+                let file = folder.appending(path: "1.json").path
+                try Self.group(1).replacing(#""keosd_url": "http://127.0.0.1:6666""#, with: #""key_file": "\#(key)""#)
+                    .write(toFile: file, atomically: true, encoding: .utf8)
+                for (path, mode) in [(folder.path, 0o755), (file, 0o644), (key, 0o600)] {
+                    try #require(chmod(path, mode_t(mode)) == 0)
+                }
+                func validate(as user: String) async throws -> Finished {
+                    try await Program.run(["validate", file, "--user", user], in: folder)
+                }
+                #expect(try await validate(as: "root").ending == .exit(0))
+                let denied = try await validate(as: "nobody")
+                #expect(denied.ending == .exit(78) && denied.output.contains("chown nobody:"), "\(denied)")
+                try #require(chown(key, try #require(getpwnam("nobody")).pointee.pw_uid, 0) == 0)
+                let allowed = try await validate(as: "nobody")
+                #expect(allowed.ending == .exit(0), "\(allowed)")
+                #expect(try await validate(as: "no-such-user").ending == .exit(64))
             }
         }
 

@@ -105,6 +105,27 @@ import Vocabulary
             adding: "deep-mind = maybe", found: ["13 error deep-mind; write: deep-mind = true, or false"])
     }
 
+    @Test(arguments: [
+        "wasm-runtime = wabt", "read-mode = Head", "read-mode = irreversible", "validation-mode = light",
+        "database-map-mode = shared", "eos-vm-oc-enable = sometimes", "net-threads = 0", "chain-threads = 70000",
+        "resource-monitor-space-threshold = 100", "sync-fetch-span = 4294967296", "read-only-threads = 2",
+        "actor-blacklist = Mallory", "peer-key = \(Samples.publicKey)", "peer-key =",
+        "peer-private-key = \(Samples.privateKey)",
+    ])
+    func aValueThatNodeosRefusesIsAnError(_ line: String) {
+        let found = nodeosFindings(Samples.nodeos(adding: [line]))
+        #expect(found.map(\.line) == [13] && found.first?.severity == .error, "\(found)")
+        #expect(!"\(found)".contains(Samples.privateKey))
+    }
+
+    @Test(arguments: [
+        "wasm-runtime=eos-vm-jit", "read-mode = speculative", "eos-vm-oc-enable = 1", "eos-vm-oc-enable = auto",
+        "net-threads = +2", "sync-fetch-span = 0100", "max-irreversible-block-age = -1", "read-only-threads = 0",
+        "contracts-console = YES # for a while", "peer-key = \"\(Samples.publicKey)\"",
+        "peer-private-key = [ \"\(Samples.publicKey)\", \"\(Samples.privateKey)\" ]",
+    ])
+    func everySpellingThatNodeosAcceptsIsAccepted(_ line: String) { expect(adding: line, found: []) }
+
     @Test func noOptionIsBothKnownAndRefused() {
         #expect(Set(NodeosOptions.known.keys).isDisjoint(with: NodeosOptions.refused.keys))
         #expect(NodeosOptions.known.count == 136)
@@ -117,17 +138,37 @@ import Vocabulary
         let peer = try Samples.guarding()
         let write = "3 error http-server-address; write: http-server-address = 127.0.0.1:8888"
         expect(3, nil, [], peer)
-        expect(3, "http-server-address = 0.0.0.0:8888", [], peer)
-        expect(3, "http-server-address = :8888", [], peer)
         expect(3, "http-server-address =", [write])
         expect(3, "http-server-address = 127.0.0.1:8889", [])
         expect(3, "http-server-address = 127.0.0.1:8889", [write], peer)
-        expect(3, "http-server-address = 10.0.0.1:8888", [write], peer)
+        #expect(nodeosFindings(Samples.nodeos(3, "http-server-address = 10.0.0.1:8888"), peer).first?.brief == write)
         let other = try Samples.guarding(http: "http://127.0.0.1:8889")
         expect(3, nil, ["2 error http-server-address; add: http-server-address = 127.0.0.1:8889"], other)
         expect(
             adding: "api-accept-transactions = false",
             found: ["13 warning api-accept-transactions; write: api-accept-transactions = true"], peer)
+    }
+
+    @Test(
+        arguments: [
+            ("0.0.0.0:8888", .error), (":8888", .error), ("[::]:8888", .error), ("198.51.100.1:8888", .error),
+            ("bp.example.org:8888", .error), ("10.0.0.1:8888", .warning), ("127.0.0.1:8888", nil), ("[::1]:8888", nil),
+        ] as [(String, Diagnostic.Severity?)])
+    func aProducerOrNetAPIOnTheNetworkIsReported(_ address: String, _ severity: Diagnostic.Severity?) {
+        func exposures(_ lines: String...) -> [Diagnostic.Severity] {
+            nodeosFindings(lines.joined(separator: "\n")).filter { $0.message.contains("can control nodeos") }.map(
+                \.severity)
+        }
+        let expected = severity.map { [$0] } ?? []
+        let server = "http-server-address = \(address)"
+        #expect(exposures(server, "plugin = eosio::producer_api_plugin") == expected)
+        #expect(exposures(server, "plugin = eosio::chain_api_plugin,eosio::net_api_plugin") == expected)
+        #expect(exposures(server, "plugin = eosio::chain_api_plugin") == [])
+        let categories = "http-server-address = http-category-address\nplugin = eosio::producer_api_plugin"
+        for category in ["producer_ro", "producer_rw", "snapshot", "net_rw"] {
+            #expect(exposures(categories, "http-category-address = \(category),\(address)") == expected)
+        }
+        #expect(exposures(categories, "http-category-address = chain_rw,\(address)") == [])
     }
 
     @Test func hostNamesThatNodeosRefuses() throws {
@@ -144,7 +185,7 @@ import Vocabulary
         }
         let good = text(
             "chain_ro,127.0.0.1:8888", "chain_rw,127.0.0.1:8888", "producer_ro,127.0.0.1:8888",
-            "producer_rw,127.0.0.1:8888", "net_ro,127.0.0.1:9999")
+            "producer_rw,127.0.0.1:8888", "snapshot,127.0.0.1:9999")
         #expect(nodeosFindings(good) == [])
         #expect(nodeosFindings(good, try Samples.guarding()) == [])
         #expect(nodeosFindings(good, try Samples.guarding(http: "http://127.0.0.1:9999")).count == 4)
@@ -175,13 +216,13 @@ import Vocabulary
             adding: "p2p-peer-address = seed.example.org:9876:trx", "p2p-peer-address = [2001:db8::1]:9876:blk",
             found: [
                 "13 error p2p-peer-address; remove this line; nodeos.p2p.peers in prodha's file has seed.example.org:9876",
-                #"14 error p2p-peer-address; remove this line, and add "[2001:db8::1]:9876" to nodeos.p2p.peers in prodha's file"#,
+                #"14 error p2p-peer-address; remove this line, and add "[2001:db8::1]:9876:blk" to nodeos.p2p.peers in prodha's file"#,
             ], peer)
         expect(
             adding: "p2p-auto-bp-peer = bp2,p2p.example.org:9876:blk",
             "p2p-bp-gossip-endpoint = yourbp,bp.example.org:9876,198.51.100.1",
             found: [
-                #"13 error p2p-auto-bp-peer; remove this line, and add "p2p.example.org:9876" to nodeos.p2p.peers in prodha's file"#,
+                #"13 error p2p-auto-bp-peer; remove this line, and add "p2p.example.org:9876:blk" to nodeos.p2p.peers in prodha's file"#,
                 "14 error p2p-bp-gossip-endpoint; remove this line",
             ])
         expect(adding: "p2p-peer-address = here", found: ["13 error p2p-peer-address; remove this line"])
@@ -207,7 +248,7 @@ import Vocabulary
         expect(4, "p2p-listen-endpoint = 0.0.0.0:9876", [], unguarded)
         expect(
             adding: "allowed-connection = none",
-            found: ["13 error allowed-connection; write: allowed-connection = any"], unguarded)
+            found: ["13 error allowed-connection; \(Self.admitProdha)"], unguarded)
     }
 
     @Test func nodeosMayDialItsOwnGate() throws {
@@ -220,14 +261,38 @@ import Vocabulary
             found: ["13 warning p2p-peer-address; remove this line if it is another address"])
     }
 
-    @Test func whomNodeosTurnsAway() {
-        let write = "13 error allowed-connection; write: allowed-connection = any"
+    private static let admitProdha = "write specified, with the key of nodeos.p2p.key_file as a peer-key, or any"
+
+    @Test func anAllowListMustAdmitProdha() throws {
+        let nobody = "13 error allowed-connection; \(Self.admitProdha)"
+        let noKey =
+            #"13 error allowed-connection; make a key for prodha, give it as nodeos.p2p.key_file, and add: peer-key = "EOS...""#
         expect(adding: "allowed-connection = any", found: [])
-        expect(adding: "allowed-connection = producers", found: [write])
-        expect(adding: "allowed-connection = none", found: [write])
-        expect(adding: "allowed-connection = Any", found: [write])
+        expect(adding: "allowed-connection = none", found: [nobody])
+        expect(adding: "allowed-connection = Any", found: [nobody])
         expect(adding: "allowed-connection = none", "allowed-connection = any", found: [])
-        expect(adding: "allowed-connection = specified", "allowed-connection = any", found: [write])
+        expect(adding: "allowed-connection = specified", "allowed-connection = any", found: [noKey])
+        var peer = try Samples.guarding()
+        expect(adding: "allowed-connection = producers", found: [noKey], peer)
+
+        let file = FileManager.default.temporaryDirectory.appending(path: "prodha-p2p-\(UUID())").path
+        try Samples.privateKey.write(toFile: file, atomically: true, encoding: .utf8)
+        defer { try? FileManager.default.removeItem(atPath: file) }
+        try FileManager.default.setAttributes([.posixPermissions: 0o600], ofItemAtPath: file)
+        peer.nodeos.p2p?.keyFile = file
+        let own = "peer-key = \"\(Samples.publicKey)\""
+        expect(adding: "allowed-connection = specified", own, found: [], peer)
+        expect(
+            adding: "allowed-connection = specified", "peer-key = \"\(Samples.otherPublicKey)\"",
+            found: ["14 error peer-key; add: \(own)"], peer)
+    }
+
+    @Test func aPeerThatIsListedTwiceIsOnePeer() throws {
+        let peers = #"["a:1:blk", "A:1:trx", "b:1:blk", "b:1:blk", "[::1]:2:trx", "127.0.0.2:2", "b:2"]"#
+        let gate = try Samples.guarding(p2p: #""node": "n:1", "listen": ["[::]:1", "c:2:trx"], "peers": \#(peers)"#)
+            .nodeos.p2p
+        #expect(gate?.peers.map(\.description) == ["a:1", "b:1:blk", "[::1]:2:trx", "127.0.0.2:2", "b:2"])
+        #expect(gate?.listeners.map(\.description) == ["[::]:1", "c:2:trx"])
     }
 
     @Test func howManyLinksNodeosTakes() throws {
@@ -235,15 +300,23 @@ import Vocabulary
         expect(5, "max-clients = 25", ["5 warning max-clients; write: max-clients = 0"])
         expect(5, "max-clients = 60", [])
         expect(5, "max-clients = 1", ["5 error max-clients; write: max-clients = 0"])
-        expect(6, nil, ["4 error p2p-max-nodes-per-host; add: p2p-max-nodes-per-host = 100"])
-        expect(6, "p2p-max-nodes-per-host = 0", ["6 error p2p-max-nodes-per-host; write: p2p-max-nodes-per-host = 100"])
+        expect(6, nil, ["4 error p2p-max-nodes-per-host; add: p2p-max-nodes-per-host = 10000"])
         expect(
-            6, "p2p-max-nodes-per-host = 10", ["6 warning p2p-max-nodes-per-host; write: p2p-max-nodes-per-host = 100"])
+            6, "p2p-max-nodes-per-host = 0", ["6 error p2p-max-nodes-per-host; write: p2p-max-nodes-per-host = 10000"])
+        expect(
+            6, "p2p-max-nodes-per-host = 10",
+            ["6 warning p2p-max-nodes-per-host; write: p2p-max-nodes-per-host = 10000"])
         expect(6, "p2p-max-nodes-per-host = -1", [])
         let peers = (1...40).map { #""n\#($0).example:9876""# }.joined(separator: ", ")
         let busy = try Samples.guarding(p2p: #""node": "127.0.0.1:9876", "peers": [\#(peers)]"#)
         expect(5, "max-clients = 40", ["5 error max-clients; write: max-clients = 0"], busy)
-        expect(5, "max-clients = 60", [], busy)
+        expect(5, "max-clients = 60", ["5 warning max-clients; write: max-clients = 0"], busy)
+        expect(5, "max-clients = 200", [], busy)
+        // The gate admits 256 from outside.
+        expect(
+            6, "p2p-max-nodes-per-host = 256",
+            ["6 warning p2p-max-nodes-per-host; write: p2p-max-nodes-per-host = 10000"],
+            try Samples.guarding())
     }
 
     @Test func whereNodeosListens() throws {
@@ -324,19 +397,43 @@ import Vocabulary
     @Test func whatAFinalizerNeeds() {
         let folder = "finalizers-dir = /srv/finalizers"
         expect(adding: Self.finalizer, folder, found: [])
-        expect(
-            adding: Self.finalizer,
-            found: ["7 warning finalizers-dir; add: finalizers-dir = /var/lib/nodeos-finalizers"])
+        func move(_ folder: String) -> String {
+            "stop nodeos, move the folder \"\(folder)\" from its data directory to /var/lib/nodeos-finalizers-8888, and "
+                + "write: finalizers-dir = /var/lib/nodeos-finalizers-8888"
+        }
+        expect(adding: Self.finalizer, found: ["7 warning finalizers-dir; \(move("finalizers"))"])
         expect(adding: Self.finalizer, "finalizers-dir = ../finalizers", found: [])
         expect(
             adding: Self.finalizer, "finalizers-dir = votes",
-            found: ["14 warning finalizers-dir; write: finalizers-dir = /var/lib/nodeos-finalizers"])
-        expect(
-            adding: Self.finalizer, folder, "vote-threads = 0",
-            found: ["15 error vote-threads; write: vote-threads = 4"])
+            found: ["14 warning finalizers-dir; \(move("votes"))"])
+        // A producer votes nevertheless.
+        expect(adding: Self.finalizer, folder, "vote-threads = 0", found: [])
         expect(
             adding: "signature-provider = PUB_BLS_a=\(Self.gate)", folder,
             found: ["13 error signature-provider; write: signature-provider = PUB_BLS_...=KEY:PVT_BLS_..."])
+    }
+
+    @Test func theKeyThatProdhaActivatesIsOneOfThisNodeos() throws {
+        var peer = try Samples.guarding()
+        peer.nodeos.finalizer = NodeosSettings.Finalizer(finalizerKey: "PUB_BLS_Fmgk-x_iuA")
+        func messages(_ lines: String...) -> [String] {
+            nodeosFindings(Samples.nodeos(adding: lines + ["finalizers-dir = /srv/f"]), peer).map(\.message)
+        }
+        let wrong = ["prodha would activate the finalizer key PUB_BLS_Fmgk-x_iuA, which this nodeos does not have"]
+        #expect(messages(Self.finalizer) == [])
+        #expect(messages(Self.finalizer.replacing("Fmgk", with: "Gmgk")) == wrong)
+        #expect(messages() == wrong)
+    }
+
+    @Test func everySigningKeyHasItsProvider() throws {
+        let keosd = #""keosd_url": "http://127.0.0.1:6666""#
+        let peer = try Samples.guarding(
+            signer: #""public_key": "\#(Samples.publicKey)", \#(keosd), "#
+                + #""keys": [{"public_key": "\#(Samples.otherPublicKey)", \#(keosd)}]"#)
+        let other = "signature-provider = \(Samples.otherPublicKey)=\(Self.gate)"
+        expect(found: ["10 error signature-provider; add: \(other)"], peer)
+        expect(adding: other, found: [], peer)
+        expect(10, other, ["10 error signature-provider; add: \(Samples.nodeosLines[9])"], peer)
     }
 
     @Test func oneFinalizerKeyOnTwoMachines() throws {

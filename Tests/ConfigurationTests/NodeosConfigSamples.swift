@@ -20,7 +20,7 @@ extension Samples {
         "http-server-address = 127.0.0.1:8888",
         "p2p-listen-endpoint = 127.0.0.1:9876",
         "max-clients = 0",
-        "p2p-max-nodes-per-host = 100",
+        "p2p-max-nodes-per-host = 10000",
         "producer-name = yourbp",
         "pause-on-startup = true",
         "enable-stale-production = true",

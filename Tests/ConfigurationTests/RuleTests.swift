@@ -92,11 +92,10 @@ struct Case: CustomTestStringConvertible, Sendable {
             #""nodeos": {"p2p": {"node": "n:1", "listen": "0.0.0.0:9988"}}"#, "nodeos.p2p.listen",
             "in the way of the API"),
         Case(#""nodeos": {"p2p": {"node": "n:1", "peers": ["a:1", "a"]}}"#, "nodeos.p2p.peers[1]", "no port"),
-        Case(#""nodeos": {"p2p": {"node": "n:1", "peers": ["a:1", "a:1"]}}"#, "nodeos.p2p.peers[1]", "twice"),
-        Case(#""nodeos": {"p2p": {"node": "n:1", "peers": ["a:1:trx"]}}"#, "nodeos.p2p.peers[0]", #"write "a:1""#),
+        Case(#""nodeos": {"p2p": {"node": "n:1", "listen": "a:1:1MB/s"}}"#, "nodeos.p2p.listen", "no rate cap"),
         Case(
-            #""nodeos": {"p2p": {"node": "n:1", "peers": ["[::1]:9:blk"]}}"#, "nodeos.p2p.peers[0]", #"write "[::1]:9""#
-        ),
+            #""nodeos": {"p2p": {"node": "n:1", "listen": ["[::]:1", "[::1]:1:blk"]}}"#, "nodeos.p2p.listen",
+            "in the way"),
         Case(#""nodeos": {"p2p": {"node": "n:1", "max_links": 0}}"#, "nodeos.p2p.max_links", "not from 1"),
         Case(#""nodeos": {"signer": {}}"#, "nodeos.signer.public_key", "is missing"),
         Case(#""nodeos": {"signer": {}}"#, "nodeos.signer.key_file", "nothing to sign with"),

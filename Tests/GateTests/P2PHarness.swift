@@ -242,11 +242,13 @@ struct TestGate {
     let gate: NIOLoopBound<P2PGate>
     let loop: any EventLoop
     let port: Int
+    let groupPort: Int
     let localPort: Int
 
     static func run(
         node: Int?, peers: [Int] = [], limits: P2PLimits = P2PLimits(), hold: Bool = false,
         chainID: Checksum256 = .zero, withheld: Set<Checksum256>? = nil, maxLinks: Int = 256, maxPerAddress: Int = 32,
+        traffic: P2PEndpoint.Traffic = .all, members: [String] = [],
         _ body: (TestGate) async throws -> Void
     ) async throws {
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
@@ -259,9 +261,11 @@ struct TestGate {
         if hold { owner.state.withLockedValue { $0.hold = { _ in true } } }
         let any = HostPort(host: "127.0.0.1", port: 0)
         let settings = NodeosSettings.P2P(
-            node: node.map { HostPort(host: "127.0.0.1", port: $0) }, localListen: any, listen: any,
-            peers: peers.map { HostPort(host: "127.0.0.1", port: $0) }, maxLinks: maxLinks,
-            maxLinksPerAddress: maxPerAddress)
+            node: node.map { HostPort(host: "127.0.0.1", port: $0) }, localListen: any,
+            listeners: [P2PEndpoint(any, traffic: traffic)], groupListen: any,
+            peers: peers.map { P2PEndpoint(HostPort(host: "127.0.0.1", port: $0), traffic: traffic) },
+            maxLinks: maxLinks,
+            maxLinksPerAddress: maxPerAddress, memberHosts: members)
         let gate = try await loop.submit {
             NIOLoopBound(
                 P2PGate(
@@ -271,12 +275,10 @@ struct TestGate {
         }.get()
         try await loop.flatSubmit { gate.value.start() }.get()
         let ports = try await loop.submit {
-            (
-                gate.value.listeners[.outside]?.localAddress?.port ?? 0,
-                gate.value.listeners[.local]?.localAddress?.port ?? 0
-            )
+            gate.value.listeners.map { $0.channel.localAddress?.port ?? 0 }
         }.get()
-        let test = TestGate(owner: owner, gate: gate, loop: loop, port: ports.0, localPort: ports.1)
+        let test = TestGate(
+            owner: owner, gate: gate, loop: loop, port: ports[0], groupPort: ports[1], localPort: ports[2])
         do {
             try await body(test)
         } catch {

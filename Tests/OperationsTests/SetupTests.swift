@@ -70,7 +70,7 @@ import Testing
         try withFolder { folder in
             let config = folder.appending(path: "config.ini")
             try Self.nodeosConfig.write(to: config, atomically: true, encoding: .utf8)
-            let setup = Setup(plan, nodeosFiles: [config.path])
+            let setup = try Setup(plan, nodeosFiles: [config.path])
             #expect(setup.isUsable, "\(setup.findings)")
             for machine in plan.machines {
                 let text = plan.configuration(of: machine, beside: setup.nodeos[machine])
@@ -94,7 +94,7 @@ import Testing
         try withFolder { folder in
             let file = folder.appending(path: "config.ini")
             try Self.nodeosConfig.write(to: file, atomically: true, encoding: .utf8)
-            let setup = Setup(plan, nodeosFiles: [file.path])
+            let setup = try Setup(plan, nodeosFiles: [file.path])
             #expect(setup.isUsable)
             #expect(!setup.findings.contains { $0.severity == .error }, "\(setup.findings)")
             #expect(!setup.text.contains(Self.privateKey) && !setup.text.contains("PVT_BLS"))
@@ -113,8 +113,8 @@ import Testing
                         bytes: Array(text.utf8), file: "group.yaml", environment: [:], purpose: .tool
                     ).configuration)
                 let gate = try #require(file.nodeos.p2p)
-                #expect(gate.listen?.description == "0.0.0.0:9876")
-                #expect(gate.peers.map(\.description).contains("seed.example.org:9876"))
+                #expect(gate.listeners.map(\.description) == ["0.0.0.0:9876"])
+                #expect(gate.peers.map(\.description).contains("seed.example.org:9876:trx"))
                 #expect(gate.peers.count == 3)
                 #expect(!file.isActive)
                 #expect(file.nodeos.signer?.secretFile == "/etc/prodha/signer.secret")
@@ -127,7 +127,7 @@ import Testing
         try withFolder { folder in
             let file = folder.appending(path: "config.ini")
             try Self.nodeosConfig.write(to: file, atomically: true, encoding: .utf8)
-            let setup = Setup(try GroupPlan(["east=bp1,bp2,bp3"]), nodeosFiles: [file.path])
+            let setup = try Setup(GroupPlan(["east=bp1,bp2,bp3"]), nodeosFiles: [file.path])
             try SetupFolder(folder.path + "/group").create(setup)
             for (peer, mode) in [(1, 0o600), (2, 0o600)] {
                 let arguments = ["-xpf", "\(folder.path)/group/east-\(peer).tar", "-C", folder.path, "nodeos.ini"]
@@ -138,9 +138,24 @@ import Testing
         }
     }
 
-    @Test func aNodeosWithoutAKeyIsRefused() throws {
-        #expect(throws: CommandError.self) {
-            try GuardedNodeos(config: "producer-name = bp\n", signerPort: 10988, keepsFinalizers: true)
+    @Test func aGroupWithANameHasAFolderAndAUnitOfItsOwn() throws {
+        try withFolder { folder in
+            let group = SetupFolder(folder.appending(path: "group").path)
+            let setup = try Setup(GroupPlan(["east=a,b,c"], name: "wax"), nodeosFiles: [])
+            try group.create(setup)
+            #expect(setup.nextSteps(in: "group").contains("prodha@wax"))
+            try run("tar", "-xkf", "\(group.path)/east-2.tar", "-C", folder.path)
+            let text = try String(contentsOf: folder.appending(path: "wax/group.yaml"), encoding: .utf8)
+            #expect(text.contains("/etc/prodha/wax/tls/peer.key") && text.contains("/var/lib/prodha/wax-east-2"))
+            let key = folder.appending(path: "wax/tls/peer.key")
+            let old = try Data(contentsOf: key)
+            let renewed = try group.renew("east-2", days: 30)
+            try run("tar", "-xf", renewed, "-C", folder.path)
+            #expect(try Data(contentsOf: key) != old)
+            #expect(group.renewalSteps("east-2", renewed).contains("prodha@wax"))
+        }
+        for name in ["", "1", "tls", "../x", "Wax"] {
+            #expect(throws: CommandError.self) { try GroupPlan(["east=a,b,c"], name: name) }
         }
     }
 
@@ -148,7 +163,7 @@ import Testing
     @Test func theFolderIsMadeOnceAndRenews() throws {
         try withFolder { folder in
             let path = folder.appending(path: "group").path
-            let setup = Setup(try GroupPlan(["east=bp1.example.net,10.0.0.2,2001:db8::3"]), nodeosFiles: [])
+            let setup = try Setup(GroupPlan(["east=bp1.example.net,10.0.0.2,2001:db8::3"]), nodeosFiles: [])
             try SetupFolder(path).create(setup)
             #expect(throws: CommandError.self) { try SetupFolder(path).create(setup) }
             let renewed = try SetupFolder(path).renew("east-2", days: 30)
@@ -179,7 +194,7 @@ import Testing
     @Test func theDaemonMayEnterTheFolderOfCertificates() throws {
         try withFolder { folder in
             let path = folder.appending(path: "group").path
-            try SetupFolder(path).create(Setup(try GroupPlan(["east=a,b,c"]), nodeosFiles: []))
+            try SetupFolder(path).create(Setup(GroupPlan(["east=a,b,c"]), nodeosFiles: []))
             try run("sh", "-c", "umask 077; tar -xpkf '\(path)/east-1.tar' -C '\(folder.path)'")
             let tls = try FileManager.default.attributesOfItem(atPath: folder.appending(path: "tls").path)
             #expect(tls[.posixPermissions] as? Int == 0o755)

@@ -7,6 +7,9 @@ public struct NodeosConfigCheck {
     /// The finalizer keys in the files checked so far, each with its `file:line`.
     private var finalizerKeys: [String: String] = [:]
 
+    /// False where the operator has accepted that the producer API is on the network.
+    package var reportsExposure = true
+
     /// Use one instance for the files of all machines, so that it finds a finalizer key that two of them share.
     public init() {}
 
@@ -28,7 +31,7 @@ public struct NodeosConfigCheck {
     }
 
     /// - Parameter mode: the permissions of the file, if it exists.
-    mutating func findings(
+    package mutating func findings(
         in bytes: [UInt8], file: String, mode: UInt32? = nil, beside peer: Configuration?
     ) -> [Diagnostic] {
         let findings = Findings(file: file)
@@ -43,6 +46,7 @@ public struct NodeosConfigCheck {
         rules.checkOptions()
         rules.checkPlugins()
         rules.checkHTTP()
+        if reportsExposure { rules.checkExposure() }
         rules.checkLinks()
         rules.checkSigning()
         if let mode { rules.checkPrivacy(mode: mode) }

@@ -4,24 +4,56 @@
 // around names and values are dropped, and quotes are a part of the value.
 
 /// The options of a `config.ini`.
-struct NodeosConfigFile {
-    struct Entry: Hashable {
-        var name: String
+package struct NodeosConfigFile: Sendable {
+    package struct Entry: Hashable, Sendable {
+        package var name: String
         /// Without secrets, so that messages can quote it. Without quotes around it, even where nodeos keeps them.
-        var value: String
+        package var value: String
         /// As nodeos reads it, secrets included. No message may quote it.
-        var verbatim: String
+        package var verbatim: String
         var position: Position
+
+        package var line: Int { position.line }
     }
 
     /// In the order of the file.
-    var entries: [Entry] = []
+    package var entries: [Entry] = []
+
+    /// Reads as much as possible. `NodeosConfigCheck` reports what nodeos would refuse.
+    package static func options(in text: String) -> NodeosConfigFile {
+        NodeosConfigReader.read(Array(text.utf8), findings: Findings(file: "")) ?? NodeosConfigFile()
+    }
+
+    /// The content of a `config.ini` or of a start script. Throws if it cannot be read or is not text.
+    package static func text(of file: String) throws(Diagnostic) -> String {
+        let bytes: [UInt8]
+        do { bytes = try FileAccess.read(file) } catch { throw error.diagnostic(for: file) }
+        let findings = Findings(file: file)
+        if NodeosConfigReader.read(bytes, findings: findings) == nil, let problem = findings.sorted.first {
+            throw problem
+        }
+        return String(decoding: bytes, as: UTF8.self)
+    }
 
     /// Every line for this option.
-    subscript(name: String) -> [Entry] { entries.filter { $0.name == name } }
+    package subscript(name: String) -> [Entry] { entries.filter { $0.name == name } }
 
     /// The effective line of a single-valued option.
-    func last(_ name: String) -> Entry? { entries.last { $0.name == name } }
+    package func last(_ name: String) -> Entry? { entries.last { $0.name == name } }
+
+    /// The effective value of a numeric option. Nil if it is not a number.
+    package func number(_ name: String, default fallback: Int) -> Int? { last(name).map { Int($0.value) } ?? fallback }
+
+    /// The effective value of a boolean option, whose default in nodeos is `missing`.
+    package func flag(_ name: String, missing: Bool = false) -> Bool {
+        last(name).flatMap { NodeosOptions.flag($0.value) } ?? missing
+    }
+
+    /// The plugins that the file names, without `eosio::`.
+    package var plugins: Set<String> {
+        let names = self["plugin"].flatMap { $0.value.split { ", \t".contains($0) } }
+        return Set(names.map { String($0.trimmingPrefix("eosio::")) })
+    }
 
     /// The suggestion to replace an existing line.
     static func write(_ name: String, _ value: String) -> String { "write: \(line(name, value))" }
@@ -141,7 +173,8 @@ struct NodeosConfigReader {
     /// For nodeos, quotes are a part of the value, except around a path.
     private func unquoted(_ value: String, of name: String, _ position: Position) -> String {
         let kind = NodeosOptions.known[name]
-        guard kind != .anyText, value.utf8.count >= 2, let quote = value.first, quote == "\"" || quote == "'",
+        guard kind != .anyText, kind != .jsonList, value.utf8.count >= 2, let quote = value.first,
+            quote == "\"" || quote == "'",
             value.last == quote
         else {
             if kind == .path, value.contains(" ") {

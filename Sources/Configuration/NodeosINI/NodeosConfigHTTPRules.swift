@@ -15,23 +15,25 @@ extension HostPort {
 
     fileprivate var hasUnknownAddress: Bool { !isLoopback && !Host.isIPv4(host) && !Host.isIPv6(host) }
 
-    /// Where nodeos's HTTP server listens; without a host it is every address.
-    fileprivate init?(httpServer text: String) {
-        guard let address = try? HostPort(parsing: text.hasPrefix(":") ? "0.0.0.0\(text)" : text) else { return nil }
-        self = address
+    /// Whether it is an address of a private network (RFC 1918, 6598 and 4193).
+    fileprivate var isOfAPrivateNetwork: Bool {
+        guard Host.isIPv4(host) else { return Host.isIPv6(host) && ["fc", "fd"].contains(host.prefix(2).lowercased()) }
+        let parts = host.split(separator: ".").compactMap { Int($0) }
+        return switch (parts[0], parts[1]) {
+        case (10, _), (172, 16...31), (192, 168), (100, 64...127): true
+        default: false
+        }
     }
 }
 
 extension NodeosConfigRules {
-    private static let option = "http-server-address"
-    private static let categoryOption = "http-category-address"
-    /// nodeos's default.
-    private static let defaultServer = HostPort(host: "127.0.0.1", port: 8888)
-    /// The categories of the calls that prodha makes.
-    private static let neededCategories = ["chain_ro", "chain_rw", "producer_ro", "producer_rw"]
+    private static let option = NodeosHTTPServer.option
+    private static let categoryOption = NodeosHTTPServer.categoryOption
+    private static let defaultServer = NodeosHTTPServer.usual
+    private static let neededCategories = NodeosHTTPServer.neededCategories
 
     func checkHTTP() {
-        if config.last(Self.option)?.value == Self.categoryOption || !config[Self.categoryOption].isEmpty {
+        if config.usesHTTPCategories || !config[Self.categoryOption].isEmpty {
             checkCategories()
         } else {
             checkServer()
@@ -59,7 +61,7 @@ extension NodeosConfigRules {
         let problem: String
         if entry.value.isEmpty {
             problem = "nodeos serves no HTTP, and prodha cannot ask it for its head"
-        } else if let server = HostPort(httpServer: entry.value) {
+        } else if let server = config.httpServer?.endpoint {
             guard !server.serves(wanted), peer != nil else {
                 checkCollision(of: server, entry)
                 return
@@ -72,16 +74,14 @@ extension NodeosConfigRules {
     }
 
     private func checkCategories() {
-        if config.last(Self.option)?.value != Self.categoryOption {
+        if !config.usesHTTPCategories {
             require(
                 Self.option, Self.categoryOption, near: [Self.categoryOption],
                 "nodeos does not start with \(Self.categoryOption) unless \(Self.option) says so")
         }
-        let served = config[Self.categoryOption].compactMap {
-            entry -> (category: String, address: String, endpoint: HostPort)? in
-            let parts = entry.value.split(separator: ",", maxSplits: 1).map(String.init)
-            guard parts.count == 2, let endpoint = HostPort(httpServer: parts[1]) else { return nil }
-            return (parts[0], parts[1], endpoint)
+        checkCategoryLines()
+        let served = config.httpCategories.compactMap { server in
+            server.endpoint.map { (category: server.category ?? "", address: server.address, endpoint: $0) }
         }
         let needed = served.first { Self.neededCategories.contains($0.category) }
         let wanted = peer?.nodeos.http?.endpoint ?? needed?.endpoint ?? Self.defaultServer
@@ -95,6 +95,55 @@ extension NodeosConfigRules {
             add(
                 Self.categoryOption, "\(category),\(spelling)", near: [Self.categoryOption, Self.option],
                 "prodha asks \(manner), and \(category) is not served at \(wanted)")
+        }
+    }
+
+    /// Reports lines of `http-category-address` with which nodeos does not start.
+    private func checkCategoryLines() {
+        if let socket = config.last(NodeosHTTPServer.socketOption) {
+            report(
+                socket, "nodeos does not start with both this and \(Self.categoryOption)",
+                "remove this line, and give the path as the address of each category")
+        }
+        let pluginLines = Set(config["plugin"].map(\.value))
+        for server in config.httpCategories {
+            guard let plugin = server.category.flatMap(NodeosHTTPServer.plugin),
+                server.endpoint != nil || server.isUnixSocket
+            else {
+                let names = NodeosHTTPServer.categories.map(\.name).joined(separator: ", ")
+                report(
+                    server.entry, "nodeos does not start with \(server.entry.value.quoted)",
+                    "write CATEGORY,HOST:PORT with one of \(names)")
+                continue
+            }
+            if !pluginLines.contains("eosio::\(plugin)") {
+                report(
+                    server.entry, "nodeos does not start unless the plugin of this category has a line of its own",
+                    NodeosConfigFile.add("plugin", "eosio::\(plugin)"))
+            }
+            if let endpoint = server.endpoint { checkCollision(of: endpoint, server.entry) }
+        }
+    }
+
+    /// Reports a producer or net API that other machines can call.
+    func checkExposure() {
+        let servers = config.httpServer.map { [$0] } ?? config.httpCategories
+        let loaded = config.plugins
+        for server in servers where server.isOnTheNetwork {
+            let plugins = server.category.map { NodeosHTTPServer.plugin(of: $0).map { [$0] } ?? [] } ?? loaded.sorted()
+            let apis = plugins.compactMap { NodeosHTTPServer.controlPlugins[$0] }
+            guard !apis.isEmpty else { continue }
+            // prodha itself may have to come over the network.
+            let isMeant =
+                server.endpoint?.isOfAPrivateNetwork == true
+                || (peer?.nodeos.producerHTTP ?? peer?.nodeos.http).map { !$0.endpoint.isLoopback } == true
+            report(
+                server.entry, as: isMeant ? .warning : .error,
+                "nodeos serves its \(enumeration(apis)) at \(server.address.shortened), without any authentication: "
+                    + "whoever reaches that address can control nodeos",
+                server.category == nil
+                    ? "use 127.0.0.1 or, since Leap 5, give these APIs a loopback address with \(Self.categoryOption)"
+                    : "use 127.0.0.1 and another port for this category")
         }
     }
 
@@ -113,10 +162,10 @@ extension NodeosConfigRules {
     /// Reports a port of nodeos on which prodha also listens on the same machine.
     func checkCollision(of listener: HostPort, _ entry: Entry) {
         guard let peer, peer.nodeos.http?.endpoint.isLoopback == true else { return }
-        let own = [
-            ("API", peer.apiListen), ("signature gate", peer.nodeos.signer?.listen),
-            ("p2p gate", peer.nodeos.p2p?.listen), ("p2p gate", peer.nodeos.p2p?.localListen),
-        ]
+        let own: [(String, HostPort?)] =
+            [
+                ("API", peer.apiListen), ("signature gate", peer.nodeos.signer?.listen),
+            ] + (peer.nodeos.p2p?.allListeners ?? []).map { ("p2p gate", Optional($0.endpoint)) }
         for case (let name, let endpoint?) in own where endpoint.collides(with: listener) {
             report(
                 entry, "\(listener) is in the way of prodha's \(name) on \(endpoint)",

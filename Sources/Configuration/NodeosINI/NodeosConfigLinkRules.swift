@@ -6,21 +6,34 @@ import Vocabulary
 
 /// `host:port[:trx|:blk][:rate]`, as nodeos writes p2p addresses.
 public struct NodeosP2PAddress {
-    public var endpoint: HostPort
-    /// `trx` or `blk` if the link carries only transactions or only blocks.
-    var only: String?
+    /// A value for nodeos's `p2p-max-nodes-per-host` that leaves the limiting to the gate.
+    package static let ampleLinks = 10_000
 
+    public var endpoint: HostPort
+    package var traffic = P2PEndpoint.Traffic.all
+    /// How fast a listener sends blocks to a node that catches up, such as `1MiB/s`. Nil if there is no cap.
+    package var rateCap: (text: String, bytesPerSecond: Double)?
+
+    /// Without a host it is every address, as for Leap 4.
     public init?(_ text: String) {
-        var head = text[...]
+        let text = text.hasPrefix(":") ? "0.0.0.0\(text)" : text
         let hostEnd = text.hasPrefix("[") ? text.firstIndex(of: "]") ?? text.startIndex : text.startIndex
         guard let colon = text[hostEnd...].firstIndex(of: ":") else { return nil }
-        if let second = text[text.index(after: colon)...].firstIndex(of: ":") {
-            head = text[..<second]
-            only = ["trx", "blk"].first { text[text.index(after: second)...].hasPrefix($0) }
-        }
-        guard let endpoint = try? HostPort(parsing: String(head)) else { return nil }
+        let port = text[text.index(after: colon)...].prefix { $0.isASCII && $0.isNumber }
+        let rest = text[port.endIndex...]
+        guard rest.isEmpty || rest.hasPrefix(":"), let endpoint = try? HostPort(parsing: String(text[..<port.endIndex]))
+        else { return nil }
         self.endpoint = endpoint
+        traffic = [.blocks, .transactions].first { rest.hasPrefix($0.rawValue) } ?? .all
+        guard let last = rest.split(separator: ":").last else { return }
+        let digits = last.prefix { $0.isNumber || $0 == "." }
+        guard let number = Double(digits), number > 0 else { return }
+        let unit = last[digits.endIndex...].drop { $0 == " " }
+        let steps = unit.first.flatMap { Array("KMGT").firstIndex(of: $0) }.map { $0 + 1 } ?? 0
+        rateCap = (String(last), (0..<steps).reduce(number) { bytes, _ in bytes * (unit.contains("i") ? 1024 : 1000) })
     }
+
+    package var link: P2PEndpoint { P2PEndpoint(endpoint, traffic: traffic) }
 }
 
 extension NodeosConfigRules {
@@ -45,8 +58,9 @@ extension NodeosConfigRules {
             return
         }
         checkOutgoing()
-        checkLimit("max-clients", missing: Self.defaultClients, unlimited: "0") { $0 == 0 }
-        checkLimit("p2p-max-nodes-per-host", missing: 1, unlimited: "100") { $0 < 0 }
+        checkLimit("max-clients", missing: Self.defaultClients, unlimited: "0") { $0 <= 0 }
+        let ample = max(NodeosP2PAddress.ampleLinks, gate?.mostLinks ?? 0)
+        checkLimit("p2p-max-nodes-per-host", missing: 1, unlimited: "\(ample)") { $0 < 0 }
         checkListening()
     }
 
@@ -67,12 +81,12 @@ extension NodeosConfigRules {
                     "nodeos connects to \(address.endpoint), which must be nodeos.p2p.local_listen of prodha's file",
                     "remove this line if it is another address")
             } else {
-                reportBypass(entry, address.endpoint)
+                reportBypass(entry, address.link)
             }
         }
         for entry in config["p2p-auto-bp-peer"] {
             reportBypass(
-                entry, entry.value.split(separator: ",").last.flatMap { NodeosP2PAddress(String($0)) }?.endpoint)
+                entry, entry.value.split(separator: ",").last.flatMap { NodeosP2PAddress(String($0)) }?.link)
         }
         for entry in config["p2p-bp-gossip-endpoint"] {
             report(
@@ -87,39 +101,21 @@ extension NodeosConfigRules {
         }
     }
 
-    private func reportBypass(_ entry: Entry, _ endpoint: HostPort?) {
+    private func reportBypass(_ entry: Entry, _ endpoint: P2PEndpoint?) {
         let suggestion =
             switch endpoint {
             case nil: "remove this line"
-            case let known? where gate?.peers.contains(known) == true:
-                "remove this line; nodeos.p2p.peers in prodha's file has \(known)"
+            case let known? where gate?.peers.contains(where: { $0.address == known.address }) == true:
+                "remove this line; nodeos.p2p.peers in prodha's file has \(known.address)"
             case let new?: "remove this line, and add \"\(new)\" to nodeos.p2p.peers in prodha's file"
             }
         report(
             entry,
-            "nodeos connects to \(endpoint?.description ?? "others") past the gate, so its uncommitted blocks leave",
+            "nodeos connects to \(endpoint?.address.description ?? "others") past the gate, so its uncommitted blocks leave",
             suggestion)
     }
 
     // MARK: - Incoming links
-
-    /// prodha has no peer key to authenticate with, so `allowed-connection` must be `any`.
-    private func checkAllowed() {
-        let entries = config["allowed-connection"]
-        // `none` cancels the earlier values, and nodeos ignores unknown ones.
-        var allowed: Set<String> = entries.isEmpty ? ["any"] : []
-        for entry in entries {
-            switch entry.value {
-            case "none": allowed = []
-            case "any", "producers", "specified": allowed.insert(entry.value)
-            default: break
-            }
-        }
-        guard allowed != ["any"] else { return }
-        for entry in entries where entry.value != "any" {
-            report(entry, "with \(entry.value.quoted) nodeos refuses the links of prodha", write: "any")
-        }
-    }
 
     /// Through the gate every link is a client of nodeos, and all come from one address.
     private func checkLimit(_ name: String, missing: Int, unlimited: String, _ isUnlimited: (Int) -> Bool) {
@@ -127,11 +123,13 @@ extension NodeosConfigRules {
         guard let limit = number(name, default: missing), !isUnlimited(limit) else { return }
         // The links that the gate opens, one from outside, and the one over which prodha feeds blocks.
         let needed = (gate?.peers.count ?? 0) + 2
-        guard limit <= max(needed, Self.defaultClients) else { return }
+        let most = gate?.mostLinks ?? Self.defaultClients + 1
+        guard limit < most else { return }
+        let consequence = gate == nil ? "and closes all others" : "but the gate and the feed may open \(most)"
         require(
             name, unlimited, near: [Self.listenOption, "plugin"], as: limit < needed ? .error : .warning,
-            "nodeos takes \(limit) link\(limit == 1 ? "" : "s") through the gate\(entry == nil ? " by default" : "")"
-                + ", and closes all others")
+            "nodeos takes \(limit) link\(limit == 1 ? "" : "s") through the gate\(entry == nil ? " by default" : ""), "
+                + consequence)
     }
 
     // MARK: - Where nodeos listens
@@ -181,7 +179,7 @@ extension NodeosConfigRules {
             } else {
                 report(entry, message, write: "127.0.0.1:\(endpoint.port)")
             }
-        } else if address.only == "trx" {
+        } else if address.traffic == .transactions {
             report(
                 entry, "with ':trx' nodeos asks for no blocks, and the gate has no other link to it",
                 write: endpoint.description)

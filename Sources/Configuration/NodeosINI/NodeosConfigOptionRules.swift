@@ -38,13 +38,10 @@ struct NodeosConfigRules {
         findings.report(severity, place, name, message, NodeosConfigFile.add(name, value))
     }
 
-    /// The effective value of a numeric option. Nil if it is not a number, which `checkOptions` reports.
-    func number(_ name: String, default fallback: Int) -> Int? { config.last(name).map { Int($0.value) } ?? fallback }
+    /// Nil if it is not a number, which `checkOptions` reports.
+    func number(_ name: String, default fallback: Int) -> Int? { config.number(name, default: fallback) }
 
-    /// The effective value of a boolean option, whose default in nodeos is `missing`.
-    func flag(_ name: String, missing: Bool = false) -> Bool {
-        config.last(name).map { NodeosOptions.flag($0.value) ?? missing } ?? missing
-    }
+    func flag(_ name: String, missing: Bool = false) -> Bool { config.flag(name, missing: missing) }
 
     /// Whether only Spring starts with this file. Other files may be for Leap 4 or 5.
     private var isForSpring: Bool {
@@ -65,27 +62,14 @@ struct NodeosConfigRules {
                 continue
             }
             checkValue(entry, kind)
-            guard kind != .list else { continue }
+            guard !kind.isList else { continue }
             if let earlier = first.add(entry.position, for: entry.name) {
                 report(
                     entry, "\(entry.name) is already set in line \(earlier.line), and nodeos takes it only once",
                     "keep one")
             }
         }
-    }
-
-    private func checkValue(_ entry: Entry, _ kind: NodeosOptions.Kind) {
-        switch kind {
-        case .flag where NodeosOptions.flag(entry.value) == nil:
-            report(
-                entry, "nodeos cannot read \(entry.value.quoted) as true or false",
-                "write: \(entry.name) = true, or false")
-        case .number where Int(entry.value) == nil:
-            report(
-                entry, "nodeos cannot read \(entry.value.quoted) as a number", "write digits alone, or remove this line"
-            )
-        default: break
-        }
+        checkValuesOfAProducer()
     }
 
     private func unknown(_ entry: Entry, isForSpring: Bool) {

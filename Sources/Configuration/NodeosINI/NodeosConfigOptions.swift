@@ -2,9 +2,9 @@
 
 // The options of nodeos's config.ini: those of Spring 1.2, and those that other versions had.
 
-enum NodeosOptions {
+package enum NodeosOptions {
     /// What an option takes, which decides how nodeos reads its value.
-    enum Kind {
+    package enum Kind: Sendable {
         /// Nothing, or a word like `true`.
         case flag
         case number
@@ -13,12 +13,16 @@ enum NodeosOptions {
         case path
         /// May be given several times; each line is one value.
         case list
+        /// A list whose values are JSON, so a text stands in double quotes.
+        case jsonList
         /// Any text, quotes included.
         case anyText
+
+        package var isList: Bool { self == .list || self == .jsonList }
     }
 
     /// Every option that the configuration file of Spring 1.2 may have.
-    static let known: [String: Kind] = {
+    package static let known: [String: Kind] = {
         var result: [String: Kind] = [:]
         for (kind, names) in table { for name in names.split(separator: " ") { result[String(name)] = kind } }
         return result
@@ -65,9 +69,10 @@ enum NodeosOptions {
         action-blacklist actor-blacklist actor-whitelist allowed-connection checkpoint contract-blacklist \
         contract-whitelist disable-subjective-account-billing eos-vm-oc-whitelist greylist-account http-alias \
         http-category-address key-blacklist p2p-auto-bp-peer p2p-bp-gossip-endpoint p2p-listen-endpoint \
-        p2p-peer-address p2p-server-address peer-key peer-private-key plugin producer-name profile-account \
+        p2p-peer-address p2p-server-address plugin producer-name profile-account \
         sender-bypass-whiteblacklist signature-provider trace-rpc-abi trusted-producer
         """,
+        .jsonList: "peer-key peer-private-key",
         .anyText: """
         access-control-allow-headers access-control-allow-origin access-control-max-age agent-name peer-log-format \
         resource-monitor-not-shutdown-on-threshold-exceeded trace-no-abis
@@ -83,6 +88,12 @@ enum NodeosOptions {
         /// Whether a version that prodha supports still accepts it.
         var isTakenByLeap: Bool { last == "Leap 4" || last == "Leap 5" }
     }
+
+    /// Whether Leap 5 and Spring refuse this option, and Leap 4 accepts it.
+    package static func isOfLeap4Only(_ name: String) -> Bool { refused[name]?.last == "Leap 4" }
+
+    /// Whether any version has this option in its configuration file.
+    package static func isOption(_ name: String) -> Bool { known[name] != nil || refused[name] != nil }
 
     /// Options that came with Spring: a file that has one is not for Leap.
     static let sinceSpring: Set<String> = [

@@ -36,7 +36,7 @@ extension NodeosConfigRules {
 
     /// The URL as it is suggested, without the secret.
     private var gateURL: String {
-        let secret = signer?.secretFile.map { "/SECRET, with the content of \($0) as SECRET" } ?? ""
+        let secret = signer?.secretFile.map { "/<content of \($0)>" } ?? ""
         return "http://\(signer?.listen ?? Self.defaultGate)\(SigningSecret.route)\(secret)"
     }
 
@@ -46,19 +46,33 @@ extension NodeosConfigRules {
         guard peer == nil || signer != nil else { return }
         let key = signer?.keys.first?.publicKey
         let providers = config[Self.option].map { ($0, NodeosSignatureProvider($0.value)) }
+        var isReported = false
         for (entry, provider) in providers where provider?.isFinalizer != true {
             guard let provider else {
+                isReported = true
                 report(entry, "nodeos cannot read this signature provider, and does not start", write: value(key))
                 continue
             }
             if let problem = problem(with: provider) ?? problemWithSecret(entry) {
-                report(entry, problem, write: value(key ?? (try? PublicKey(text: provider.publicKey))))
+                let own = try? PublicKey(text: provider.publicKey)
+                let wanted = signer?.keys.contains { $0.publicKey == own } == false ? key : own
+                isReported = isReported || wanted == key
+                report(entry, problem, write: value(wanted))
             }
         }
         if providers.allSatisfy({ $1?.isFinalizer == true }) {
             add(
                 Self.option, value(key), near: Self.near,
                 "nodeos has no signature-provider, and no key of its own that the chain knows")
+        }
+        // The findings above have already advised a line for the first key.
+        let advised = isReported || providers.allSatisfy { $1?.isFinalizer == true } ? key : nil
+        let provided = Set(providers.compactMap { $1.flatMap { try? PublicKey(text: $0.publicKey) } })
+        for key in (signer?.keys ?? []).map(\.publicKey) where !provided.contains(key) && key != advised {
+            add(
+                Self.option, value(key), near: [Self.option] + Self.near,
+                "nodeos.signer in prodha's file has \(key), but nodeos has no provider for it and makes no block with it"
+            )
         }
         checkTimeout()
     }
@@ -144,7 +158,8 @@ extension NodeosConfigRules {
         case .only? where flag("enable-stale-production"):
             require(
                 "enable-stale-production", "false", near: Self.near, as: .warning,
-                "nodeos produces on an old head, and other producers have gone on meanwhile")
+                "nodeos produces on a head of any age, which is right only if this group makes all blocks, but prodha's file "
+                    + "has nodeos.producers")
         default: break
         }
     }
@@ -170,10 +185,9 @@ extension NodeosConfigRules {
     /// - Parameter keys: the finalizer keys of other machines, with their `file:line`. This file's keys are added.
     func checkFinalizers(_ keys: inout [String: String]) {
         let otherMachines = keys
-        var hasKey = false
+        var own: Set<String> = []
         for entry in config[Self.option] {
             guard let provider = NodeosSignatureProvider(entry.value), provider.isFinalizer else { continue }
-            hasKey = true
             if provider.type != "KEY" {
                 report(
                     entry, "nodeos takes a finalizer key only with its private key, and does not start",
@@ -181,6 +195,7 @@ extension NodeosConfigRules {
             }
             var key = provider.publicKey
             while key.last == "=" { key.removeLast() }
+            own.insert(key)
             _ = keys.add("\(findings.file):\(entry.position.line)", for: key)
             if let other = otherMachines[key] {
                 report(
@@ -190,15 +205,32 @@ extension NodeosConfigRules {
                     "make a key for each nodeos: spring-util bls create key --to-console")
             }
         }
-        guard hasKey else { return }
-        if config.last("vote-threads")?.value == "0" {
-            require("vote-threads", "4", near: Self.near, "nodeos does not vote, and it has a finalizer key")
-        }
-        let folder = config.last("finalizers-dir")?.value ?? "finalizers"
-        if !folder.hasPrefix("/"), !folder.hasPrefix("../") {
-            require(
-                "finalizers-dir", "/var/lib/nodeos-finalizers", near: Self.near, as: .warning,
-                "the finalizer's record, safety.dat, is in the data directory, and a recovery would remove it")
-        }
+        checkActivatedKey(among: own)
+        if !own.isEmpty { checkFinalizersFolder() }
+    }
+
+    /// A leader that activates the key of another nodeos takes the producer's vote away from its own.
+    private func checkActivatedKey(among own: Set<String>) {
+        guard let key = peer?.nodeos.finalizer?.finalizerKey, !own.contains(key) else { return }
+        findings.error(
+            config.last(Self.option)?.position ?? .start, Self.option,
+            "prodha would activate the finalizer key \(key.shortened(to: 20)), which this nodeos does not have",
+            own.isEmpty
+                ? "give this nodeos a finalizer key of its own, and write it as nodeos.finalizer.finalizer_key"
+                : "write this nodeos's key as nodeos.finalizer.finalizer_key in prodha's file")
+    }
+
+    private func checkFinalizersFolder() {
+        let name = "finalizers-dir"
+        let folder = config.last(name)?.value ?? "finalizers"
+        guard !folder.hasPrefix("/"), !folder.hasPrefix("../") else { return }
+        // The port tells the chains of one machine apart, which must not share a record.
+        let server = config.httpServer?.endpoint ?? config.httpCategories.lazy.compactMap(\.endpoint).first
+        let new = "/var/lib/nodeos-finalizers-\((server ?? NodeosHTTPServer.usual).port)"
+        findings.warn(
+            ([name] + Self.near).lazy.compactMap { config.last($0)?.position }.first ?? .start, name,
+            "the finalizer's record of votes, safety.dat, is in the data directory, and a recovery would remove it",
+            "stop nodeos, move the folder \(folder.quoted) from its data directory to \(new), and write: \(name) = \(new)"
+        )
     }
 }

@@ -5,6 +5,15 @@ import Vocabulary
 
 // The rules of the `nodeos` object: the p2p gate and the signature gate.
 
+extension NodeosSettings.P2P {
+    /// Every address on which the gate listens, with its key.
+    var allListeners: [(key: String, endpoint: HostPort)] {
+        let single = [("group_listen", groupListen), ("local_listen", localListen)]
+        return listeners.map { ("listen", $0.address) }
+            + single.compactMap { key, address in address.map { (key, $0) } }
+    }
+}
+
 extension ConfigurationRules {
     mutating func checkNodeos() {
         let nodeos = configuration.nodeos
@@ -26,9 +35,11 @@ extension ConfigurationRules {
                 "nodeos.p2p.node", "the p2p gate has no way to the local nodeos",
                 "give node, where nodeos listens, or local_listen, where nodeos connects")
         }
-        for (key, endpoint) in [("listen", p2p.listen), ("local_listen", p2p.localListen)] {
-            if let endpoint { listeners.append(("the p2p gate (\(key))", endpoint, "nodeos.p2p.\(key)")) }
+        for (key, endpoint) in p2p.allListeners {
+            listeners.append(("the p2p gate (\(key))", endpoint, "nodeos.p2p.\(key)"))
         }
+        let others = configuration.peers.filter { $0.id != configuration.selfID && !$0.isWitness }
+        configuration.nodeos.p2p?.memberHosts = others.map(\.address.host)
     }
 
     private mutating func checkSigner() {

@@ -15,11 +15,25 @@ public struct NodeosSettings: FileObject, Hashable, Sendable {
     public struct P2P: Hashable, Sendable {
         public var node: HostPort?
         public var localListen: HostPort?
-        public var listen: HostPort?
-        public var peers: [HostPort] = []
+        public var listeners: [P2PEndpoint] = []
+        public var groupListen: HostPort?
+        public var peers: [P2PEndpoint] = []
         public var maxLinks = 256
         public var maxLinksPerAddress = 32
         public var keyFile: String?
+        /// The hosts of the group's other peers. Not a key: it is taken from the file's `peers`.
+        public var memberHosts: [String] = []
+
+        /// The places beyond `maxLinks` for each of `peers` and `memberHosts`: one for its link, and one for the next
+        /// while a dead one has not timed out.
+        public static let reservedPlaces = 2
+
+        /// The most connections that prodha has to nodeos at once: those from outside, those to peers, the feed, and
+        /// one that tests whether nodeos is back.
+        var mostLinks: Int {
+            (listeners.isEmpty ? 0 : maxLinks) + (peers.count + memberHosts.count) * Self.reservedPlaces + peers.count
+                + 2
+        }
     }
 
     /// The signature gate.
@@ -97,9 +111,18 @@ extension NodeosSettings.P2P: FileObject {
     static let keys: [FileKey<Self>] = [
         FileKey("node", \.node, .address, "The p2p address of the local nodeos."),
         FileKey("local_listen", \.localListen, .address, "Where the local nodeos may connect to its gate."),
-        FileKey("listen", \.listen, .address, "Where nodes outside connect to the gate."),
-        FileKey("peers", \.peers, .set(of: .p2pPeer), "The nodes outside that the gate connects to."),
-        FileKey("max_links", \.maxLinks, .integer(links), "How many links from outside the gate accepts."),
+        FileKey(
+            "listen", \.listeners, .p2pListeners,
+            "Where nodes outside connect to the gate; with `:blk` or `:trx` after it, for blocks or transactions only."),
+        FileKey(
+            "group_listen", \.groupListen, .address,
+            "Where the gate accepts only the hosts of the group and of `nodeos.p2p.peers`."),
+        FileKey(
+            "peers", \.peers, .p2pPeers,
+            "The nodes outside that the gate connects to, each with `:blk` or `:trx` if wanted."),
+        FileKey(
+            "max_links", \.maxLinks, .integer(links),
+            "How many links from outside the gate accepts, besides those from the group and from `nodeos.p2p.peers`."),
         FileKey(
             "max_links_per_address", \.maxLinksPerAddress, .integer(links),
             "How many of them may come from one address, such as that of a proxy."),
@@ -187,13 +210,31 @@ extension Kind<NodeosSettings.Producers> {
     }
 }
 
-extension Kind<HostPort> {
-    static let p2pPeer = Kind.text("address", like: "seed.example.org:9876") { text throws(Malformed) in
-        // nodeos's p2p-peer-address allows these suffixes, so users may copy them.
-        guard [":trx", ":blk"].contains(where: text.hasSuffix) else { return try HostPort(parsing: text) }
-        throw Malformed(
-            "\(text.quoted): the gate passes both blocks and transactions",
-            "write \(String(text.dropLast(4)).quoted)")
+extension Kind<[P2PEndpoint]> {
+    private static let endpoint = Kind<P2PEndpoint>.text(
+        "address", like: "seed.example.org:9876", parse: P2PEndpoint.init(parsing:))
+
+    /// A peer that is listed twice is one peer.
+    static var p2pPeers: Kind {
+        let list = Kind.list(of: endpoint, isShownEmpty: true)
+        var peers = list
+        peers.parse = { field, _ throws(Malformed) in P2PEndpoint.merged(try list.parse(field, nil)) }
+        return peers
+    }
+
+    /// One address, or a list of them.
+    static var p2pListeners: Kind {
+        let list = Kind.list(of: endpoint)
+        return Kind(
+            name: "address or list of addresses",
+            show: { $0.count == 1 ? endpoint.show($0[0]) : list.show($0) },
+            parse: { field, _ throws(Malformed) in
+                if case .list = field.node.value {
+                    try list.parse(field, nil)
+                } else {
+                    [try endpoint.parse(field, nil)]
+                }
+            })
     }
 }
 

@@ -9,7 +9,12 @@ struct P2PFrameReader {
     /// Size of the length field before each message.
     static let lengthBytes = 4
 
-    enum Verdict { case pass, swallow }
+    enum Verdict: Equatable {
+        case pass, swallow
+        /// Another frame passes in its place.
+        case replace(ByteBuffer)
+    }
+
     typealias Judge = (P2PFrame) throws(P2PLinkError) -> Verdict
 
     /// The longest message including its type, in bytes.
@@ -61,6 +66,10 @@ struct P2PFrameReader {
             case .swallow:
                 passPermitted()
                 unsent = unread
+            case .replace(let other):
+                passPermitted()
+                unsent = unread
+                pass(other)
             }
         }
         return ByteBuffer(buffer: unread)
@@ -110,6 +119,9 @@ struct P2PFrame {
         default: nil
         }
     }
+
+    /// The id of a handshake's sender, which nodeos chooses anew at each start.
+    var nodeID: [UInt8]? { content.getBytes(at: 2 + 32, length: 32) }  // version, chain
 
     /// The first of the four bytes of a go_away's `go_away_reason`.
     var goAwayReason: UInt8? { content.peekInteger() }

@@ -12,7 +12,7 @@ import NIOPosix
 /// loop.
 ///
 /// Depending on the settings (`nodeos.p2p`), the two ends of a link are connected in one of these ways:
-/// - Another node connects to `listen`. After its handshake the gate connects to `node`.
+/// - Another node connects to `listen` or `groupListen`. After its handshake the gate connects to `node`.
 /// - `node` is given: the gate connects to each of `peers`, and each time also to `node`. A nodeos that accepts a
 ///   connection is silent until it receives a handshake, so the gate sends one to the local nodeos: see
 ///   `P2PSessionOpening`. This way a lost link is back within tenths of a second, whereas nodeos itself waits for 30 s.
@@ -21,6 +21,8 @@ import NIOPosix
 ///   `node` is given, this only fills gaps.
 public final class P2PGate {
     let settings: NodeosSettings.P2P
+    /// Signs the gate's own handshakes with the local nodeos.
+    let key: PrivateKey?
     let limits: P2PLimits
     let eventLoop: any EventLoop
     /// Milliseconds since 1970.
@@ -30,7 +32,14 @@ public final class P2PGate {
 
     private enum State { case idle, starting, running, stopped }
     private var state = State.idle
-    private(set) var listeners: [P2PLinkEnd.Side: any Channel] = [:]
+    /// Whom a listener is for.
+    enum Entrance: Hashable {
+        case anybody(P2PEndpoint.Traffic)
+        case group
+        case nodeos
+    }
+
+    private(set) var listeners: [(entrance: Entrance, channel: any Channel)] = []
     private var stopped: EventLoopFuture<Void>?
     private var sweeper: Scheduled<Void>?
 
@@ -54,7 +63,7 @@ public final class P2PGate {
     /// `wallClock` returns milliseconds since 1970. The gate does not retain its owner; without an owner it passes no
     /// blocks.
     public init(
-        eventLoop: any EventLoop, settings: NodeosSettings.P2P, limits: P2PLimits = P2PLimits(),
+        eventLoop: any EventLoop, settings: NodeosSettings.P2P, key: PrivateKey? = nil, limits: P2PLimits = P2PLimits(),
         owner: any P2PGateOwner, logger: Logger, wallClock: @escaping () -> Int64
     ) {
         precondition((1...ChainLimits.frameSize).contains(limits.maxFrameBytes), "maxFrameBytes")
@@ -62,6 +71,7 @@ public final class P2PGate {
         precondition(limits.redialPause.lowerBound > .zero && limits.probePause.lowerBound > .zero, "pauses")
         self.eventLoop = eventLoop
         self.settings = settings
+        self.key = key
         self.limits = limits
         self.owner = owner
         self.logger = logger
@@ -82,9 +92,11 @@ public final class P2PGate {
         precondition(state == .idle, "the p2p gate is started twice")
         state = .starting
         var listening = eventLoop.makeSucceededVoidFuture()
-        for (side, address) in [(P2PLinkEnd.Side.outside, settings.listen), (.local, settings.localListen)] {
+        var entrances: [(Entrance, HostPort?)] = settings.listeners.map { (.anybody($0.traffic), $0.address) }
+        entrances += [(.group, settings.groupListen), (.nodeos, settings.localListen)]
+        for (entrance, address) in entrances {
             guard let address else { continue }
-            listening = listening.assumeIsolated().flatMap { self.listen(address, side) }.nonisolated()
+            listening = listening.assumeIsolated().flatMap { self.listen(address, entrance) }.nonisolated()
         }
         return listening.assumeIsolated().flatMapThrowing {
             guard self.state == .starting else { throw P2PGate.stoppedError }
@@ -96,7 +108,7 @@ public final class P2PGate {
         }.nonisolated()
     }
 
-    private func listen(_ address: HostPort, _ side: P2PLinkEnd.Side) -> EventLoopFuture<Void> {
+    private func listen(_ address: HostPort, _ entrance: Entrance) -> EventLoopFuture<Void> {
         let gate = NIOLoopBound(self, eventLoop: eventLoop)
         return ServerBootstrap(group: eventLoop)
             .serverChannelOption(.backlog, value: 256)
@@ -106,7 +118,7 @@ public final class P2PGate {
             .childChannelOption(.socketOption(.so_keepalive), value: 1)
             .childChannelOption(.writeBufferWaterMark, value: waterMark)
             .childChannelInitializer { channel in
-                channel.eventLoop.makeCompletedFuture { try gate.value.accept(channel, side) }
+                channel.eventLoop.makeCompletedFuture { try gate.value.accept(channel, entrance) }
             }
             .bind(host: address.host, port: address.port)
             .flatMapErrorThrowing {
@@ -115,9 +127,9 @@ public final class P2PGate {
             }
             .assumeIsolated().flatMap { server in
                 guard self.state == .starting else { return server.close() }
-                self.listeners[side] = server
+                self.listeners.append((entrance, server))
                 self.logger.info(
-                    "listens for \(side == .outside ? "other nodes" : "the local nodeos") on \(address) (p2p)")
+                    "listens for \(entrance == .nodeos ? "the local nodeos" : "other nodes") on \(address) (p2p)")
                 return self.eventLoop.makeSucceededVoidFuture()
             }.nonisolated()
     }
@@ -133,9 +145,9 @@ public final class P2PGate {
         state = .stopped
         owner = nil
         sweeper?.cancel()
-        var closing = listeners.values.map { $0.closeFuture }
-        for listener in listeners.values { listener.close(promise: nil) }
-        listeners = [:]
+        var closing = listeners.map { $0.channel.closeFuture }
+        for listener in listeners { listener.channel.close(promise: nil) }
+        listeners = []
         stopDialling()
         for link in links { _ = link.shut(by: nil) }
         links = []
@@ -153,26 +165,23 @@ public final class P2PGate {
     func opened(_ end: P2PLinkEnd) { ends[ObjectIdentifier(end)] = end }
     func closed(_ end: P2PLinkEnd) { ends[ObjectIdentifier(end)] = nil }
 
-    private func accept(_ channel: any Channel, _ side: P2PLinkEnd.Side) throws {
+    private func accept(_ channel: any Channel, _ entrance: Entrance) throws {
         guard isRunning else { throw P2PGate.stoppedError }
-        let end = P2PLinkEnd(side: side, gate: self)
-        switch side {
-        case .local:
+        let end = P2PLinkEnd(side: entrance == .nodeos ? .local : .outside, gate: self)
+        guard entrance != .nodeos else {
             try channel.pipeline.syncOperations.addHandler(end)
-            eventLoop.assumeIsolated().execute { self.acceptNodeos(end) }
-        case .outside:
-            let incoming = links.filter { $0.direction == .dialedIn }
-            let host = channel.remoteAddress?.plainHost ?? ""
-            guard incoming.count < settings.maxLinks else {
-                return try turnAway("all \(settings.maxLinks) links are taken", host)
-            }
-            guard incoming.count(where: { $0.outside?.host == host }) < settings.maxLinksPerAddress else {
-                return try turnAway("it has \(settings.maxLinksPerAddress) links already", host)
-            }
-            guard settings.node != nil else { return try turnAway("nodeos.p2p.node is not given", host) }
-            try channel.pipeline.syncOperations.addHandler(end)
-            add(.dialedIn, nil, end)
+            return eventLoop.assumeIsolated().execute { self.acceptNodeos(end) }
         }
+        let host = channel.remoteAddress?.plainHost ?? ""
+        let linked = links.filter { $0.direction == .dialedIn }.compactMap { $0.outside?.host }
+        let admission = P2PAdmission(settings, knownHosts: settings.memberHosts + peers.map(\.host))
+        if let reason = admission.refusal(of: host, linked: linked, admitsStrangers: entrance != .group) {
+            return try turnAway(reason, host)
+        }
+        guard settings.node != nil else { return try turnAway("nodeos.p2p.node is not given", host) }
+        try channel.pipeline.syncOperations.addHandler(end)
+        let traffic: P2PEndpoint.Traffic = if case .anybody(let traffic) = entrance { traffic } else { .all }
+        add(.dialedIn, nil, end, traffic: traffic)
     }
 
     private func turnAway(_ reason: String, _ host: String) throws {
@@ -182,9 +191,12 @@ public final class P2PGate {
     }
 
     @discardableResult
-    func add(_ direction: P2PLink.Direction, _ peer: P2PGatePeer?, _ end: P2PLinkEnd) -> P2PLink {
+    func add(_ direction: P2PLink.Direction, _ peer: P2PGatePeer?, _ end: P2PLinkEnd, traffic: P2PEndpoint.Traffic)
+        -> P2PLink
+    {
         lastNumber += 1
-        let link = P2PLink(number: lastNumber, direction: direction, peer: peer?.address, first: end, gate: self)
+        let link = P2PLink(
+            number: lastNumber, direction: direction, peer: peer?.address, traffic: traffic, first: end, gate: self)
         links.append(link)
         peer?.state = .linked(link)
         return link
@@ -204,11 +216,18 @@ public final class P2PGate {
         if wasUp {
             logger.info("p2p link \(link.number) (\(link.direction.rawValue)) to \(address) ended: \(reason)")
             if cause == .local, !links.contains(where: \.isUp) { owner?.nodeosLeft() }
-        } else if link.direction == .dialedIn {
+        } else if link.direction == .dialedIn, !isDuplicate(link) {
             turnedAway += 1
             warn(kind: "before", "p2p: no link with \(address): \(reason)")
         }
         peerLost(link, reason: reason)
+    }
+
+    /// Whether the two nodes have another link, which is usual when each side lists the other. nodeos says so before it
+    /// closes this one, but that message can be lost with the connection.
+    func isDuplicate(_ link: P2PLink) -> Bool {
+        link.isDuplicate
+            || link.outsideNodeID != nil && links.contains { $0.isUp && $0.outsideNodeID == link.outsideNodeID }
     }
 
     private func sweep() {

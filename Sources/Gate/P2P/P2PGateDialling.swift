@@ -20,13 +20,18 @@ final class P2PGatePeer {
     }
 
     let address: HostPort
+    let traffic: P2PEndpoint.Traffic
+    /// The IP address at which it was reached last; until then the host of `address`.
+    var host: String
     var state = State.idle
     var pause: Duration
     var failures = 0
     var lastFailure: String?
 
-    init(_ address: HostPort, pause: Duration) {
-        self.address = address
+    init(_ endpoint: P2PEndpoint, pause: Duration) {
+        address = endpoint.address
+        traffic = endpoint.traffic
+        host = endpoint.address.host
         self.pause = pause
     }
 
@@ -68,7 +73,9 @@ extension P2PGate {
         peer.state = .dialling
         connect(to: peer.address, side: .outside) { result in
             switch result {
-            case .success(let end): self.joinLocal(self.add(.dialedOut, peer, end))
+            case .success(let end):
+                peer.host = end.host
+                self.joinLocal(self.add(.dialedOut, peer, end, traffic: peer.traffic))
             case .failure(let error): self.redial(peer, reason: "cannot be dialled: \(plainReason(error))")
             }
         }
@@ -83,7 +90,7 @@ extension P2PGate {
             peer.pause = limits.redialPause.lowerBound
             peer.failures = 0
         }
-        if link.isDuplicate {
+        if isDuplicate(link) {
             // Not a failure: the other side has already connected to us.
             peer.failures = 0
             wait(peer, limits.duplicatePause)
@@ -142,7 +149,7 @@ extension P2PGate {
             return end.close()
         }
         if case .pausing(let timer) = peer.state { timer.cancel() }
-        joinOutside(add(.dialedByNodeos, peer, end), peer)
+        joinOutside(add(.dialedByNodeos, peer, end, traffic: peer.traffic), peer)
     }
 
     private func joinOutside(_ link: P2PLink, _ peer: P2PGatePeer) {
@@ -199,7 +206,7 @@ extension P2PGate {
             return end(link, reason: "the chain's id is not known", by: nil)
         }
         let opening = P2PSessionOpening.handshake(
-            chainID: chainID, unixMilliseconds: wallClock(), traffic: .all, key: nil)
+            chainID: chainID, unixMilliseconds: wallClock(), traffic: link.traffic, key: key)
         link.join(local, opening: opening)
     }
 

@@ -2,6 +2,7 @@
 
 import API
 import Antelope
+import Configuration
 import DequeModule
 import NIOCore
 
@@ -31,6 +32,7 @@ final class P2PLink {
     let direction: Direction
     /// The configured peer at the other end, if any.
     let peer: HostPort?
+    let traffic: P2PEndpoint.Traffic
     let since = NIODeadline.now()
     private(set) var phase: Phase
     private(set) var outside: P2PLinkEnd?
@@ -40,6 +42,8 @@ final class P2PLink {
     private(set) var upSince: NIODeadline?
     /// One of the two nodes already has a link to the other (go_away, `duplicate`).
     private(set) var isDuplicate = false
+    /// From the other node's first handshake.
+    private(set) var outsideNodeID: [UInt8]?
 
     /// What the other node sent before nodeos was connected: its handshake and what came with it.
     private var early: [ByteBuffer] = []
@@ -65,7 +69,11 @@ final class P2PLink {
     private lazy var counters = StatusDocument.P2P.Link(
         number: number, outside: outsideAddress, direction: direction.rawValue)
 
-    init(number: UInt64, direction: Direction, peer: HostPort?, first end: P2PLinkEnd, gate: P2PGate) {
+    init(
+        number: UInt64, direction: Direction, peer: HostPort?, traffic: P2PEndpoint.Traffic, first end: P2PLinkEnd,
+        gate: P2PGate
+    ) {
+        self.traffic = traffic
         self.number = number
         self.direction = direction
         self.peer = peer
@@ -166,8 +174,11 @@ final class P2PLink {
     }
 
     private func judgeIncoming(_ frame: P2PFrame) throws(P2PLinkError) -> P2PFrameReader.Verdict {
+        // Before the handshake, every frame counts toward the limit below.
+        if !traffic.carries(frame.type), sawOutsideHandshake { return .swallow }
         switch frame.type {
         case .handshake:
+            outsideNodeID = outsideNodeID ?? frame.nodeID
             sawOutsideHandshake = true
             becomeUp()
         case .request, .syncRequest:
@@ -189,10 +200,11 @@ final class P2PLink {
             throw .noHandshake(limits.maxEarlyFrames)
         }
         framesIn += 1
-        return .pass
+        return verdict(onPermitted: frame)
     }
 
     private func judgeOutgoing(_ frame: P2PFrame) throws(P2PLinkError) -> P2PFrameReader.Verdict {
+        guard traffic.carries(frame.type) else { return .swallow }
         if let time = frame.sentAt { gate.sawNodeosTime(unixMilliseconds: time / 1_000_000) }
         if frame.type == .handshake {
             try P2PSessionOpening.check(frame)
@@ -225,7 +237,11 @@ final class P2PLink {
         }
         if frame.type == .packedTransaction, gate.withholds(frame) { return .swallow }
         if frame.type == .vote, !mayLeave(frame) { return .swallow }
-        return .pass
+        return verdict(onPermitted: frame)
+    }
+
+    private func verdict(onPermitted frame: P2PFrame) -> P2PFrameReader.Verdict {
+        frame.type == .handshake ? traffic.marking(handshake: frame) : traffic.carries(frame.type) ? .pass : .swallow
     }
 
     /// Whether a vote of the local nodeos may pass now. One that cannot be read may not.
@@ -257,6 +273,7 @@ final class P2PLink {
     /// Sends a released block to the other node, unless it has the block or may lack its parent. A Spring that is
     /// catching up takes any block for progress, and so would never repeat a request that failed.
     func release(_ id: BlockID, parent: BlockID, frame: ByteBuffer) {
+        guard traffic.carries(.signedBlock) else { return }
         // Every node has the first block.
         let fits = isUp && waiting.isEmpty && (parent.blockNumber == 1 || known.contains(parent))
         // A block that does not fit is left to nodeos, unless the gate held back its copy: nodeos sends only one.

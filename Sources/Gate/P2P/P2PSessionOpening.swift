@@ -20,6 +20,8 @@ enum P2PSessionOpening {
     /// The packed sizes of K1 and R1 keys and signatures, including the byte for the curve.
     private static let keyBytes = 34
     private static let signatureBytes = 66
+    /// Where a handshake has its address: after version, chain, node, key, time, token and signature.
+    static let addressOffset = 2 + 32 + 32 + keyBytes + 8 + 32 + signatureBytes
 
     /// `net_plugin/protocol.hpp`, `handshake_message`. `unixMilliseconds` is the current time. The address tells
     /// nodeos what the link is to carry (`net_plugin.cpp`, `set_connection_type`). With `key`, the handshake passes

@@ -230,6 +230,9 @@ public final class SignatureGate {
         }
     }
 
+    /// The local nodeos has a block with this signature.
+    public func sawInBlock(_ signature: Signature) { audit.sawInBlock(signature) }
+
     /// Counts a request that was refused before it reached the gate.
     public func countRefusal(_ reason: String) { counters.refused[reason, default: 0] += 1 }
 

@@ -96,7 +96,8 @@ final class NodeosAttachment: NodeosDriverOwner {
         }
         if let settings = settings.p2p {
             p2p = P2PGate(
-                eventLoop: node.eventLoop, settings: settings, owner: self, logger: node.logger,
+                eventLoop: node.eventLoop, settings: settings, key: self.settings.p2pKey, owner: self,
+                logger: node.logger,
                 wallClock: Clock.unixMilliseconds)
         }
         finalizerActivation = settings.finalizer.map { FinalizerActivation($0, node: node) }
@@ -241,6 +242,7 @@ final class NodeosAttachment: NodeosDriverOwner {
 
     /// The driver found nodeos's own block on top of the group's head.
     func proposeOwn(_ block: FeedBlock) {
+        if let signature = block.signature { signatures?.sawInBlock(signature) }
         // The block came as JSON. It must be identical to the one that nodeos has.
         guard let whole = try? SignedBlock(checking: block.bytes)
         else { return node.logger.error("nodeos's block \(block.number), \(block.id.hex), cannot be read") }

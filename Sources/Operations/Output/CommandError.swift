@@ -24,7 +24,7 @@ public struct CommandError: Error, Hashable, Sendable, CustomStringConvertible {
     static func denied(_ message: String) -> Self { Self(message, name: "unauthorized", exitCode: 77) }
     static func credentials(_ message: String) -> Self { Self(message, name: "credentials", exitCode: 78) }
 
-    static func badConfiguration(_ message: String, findings: [Diagnostic]? = nil) -> Self {
+    package static func badConfiguration(_ message: String, findings: [Diagnostic]? = nil) -> Self {
         Self(message, name: "bad_configuration", exitCode: 78, findings: findings)
     }
 

@@ -5,7 +5,7 @@ import Vocabulary
 
 /// The regions of a new group, and the machines of their peers.
 public struct GroupPlan: Hashable, Sendable {
-    static let usualPort = 8988
+    public static let usualPort = 8988
 
     public struct Machine: Hashable, Sendable {
         public var region: String
@@ -15,6 +15,18 @@ public struct GroupPlan: Hashable, Sendable {
         public var site: String?
         /// A witness has no nodeos.
         public var isWitness = false
+        /// False if setup chose the port of `address`.
+        var isPortGiven = false
+
+        // prodha's own defaults put the API and the signature gate at these distances from the port of `address`.
+        static let apiOffset = 1000
+        static let signerOffset = 2000
+        var signerPort: Int { address.port + Self.signerOffset }
+        var ports: [Int] { [address.port, address.port + Self.apiOffset, signerPort] }
+        // Where the search for a free port starts, if one of these is needed.
+        var nodeosP2PPort: Int { address.port + 3000 }
+        var nodeosHTTPPort: Int { address.port + 4000 }
+        var groupGatePort: Int { address.port + 5000 }
 
         /// Used in file names and as the subject of its certificate.
         public var name: String { "\(region)-\(id)" }
@@ -28,7 +40,11 @@ public struct GroupPlan: Hashable, Sendable {
     }
 
     /// The first one is active.
-    public let regions: [Region]
+    public private(set) var regions: [Region]
+    /// Tells this group from those of other chains on the same machines.
+    public let name: String?
+    /// Where the files are on each machine.
+    var folder: String { UsualFile.groupFolder(name) }
     public var machines: [Machine] { regions.flatMap(\.machines) }
     /// The machines that run a nodeos.
     public var guarded: [Machine] { machines.filter { !$0.isWitness } }
@@ -36,7 +52,12 @@ public struct GroupPlan: Hashable, Sendable {
     /// - Parameters:
     ///   - regions: each like `east=bp1.example.net,[2001:db8::3]:8988`. `SITE/HOST` gives a host's site.
     ///   - witnesses: hosts of peers without a nodeos.
-    public init(_ regions: [String], witnesses: [String] = []) throws(CommandError) {
+    public init(_ regions: [String], witnesses: [String] = [], name: String? = nil) throws(CommandError) {
+        guard name.map(UsualFile.isGroupName) ?? true else {
+            throw .usage("--name takes up to 32 of a-z, 0-9 and '-', beginning with a letter, and not tls")
+        }
+        self.name = name
+        let port = name.map(Self.port(ofGroup:)) ?? Self.usualPort
         var plan: [Region] = []
         var hosts: Set<String> = []
         for text in regions {
@@ -54,14 +75,15 @@ public struct GroupPlan: Hashable, Sendable {
                 let parts =
                     host.contains("://") ? [String(host)] : host.split(separator: "/", maxSplits: 1).map(String.init)
                 guard !parts.isEmpty else { throw .usage("\(text): a host is missing") }
-                let address = try Self.address(parts[parts.count - 1])
+                let address = try Self.address(parts[parts.count - 1], usualPort: port)
+                let isPortGiven = try Self.address(parts[parts.count - 1], usualPort: port + 1) == address
                 guard hosts.insert(address.host.lowercased()).inserted else {
                     throw .usage("\(address.host) is there twice: each peer needs a machine of its own")
                 }
                 machines.append(
                     Machine(
                         region: name, id: index + 1, address: address, site: parts.count > 1 ? parts[0] : nil,
-                        isWitness: witnesses.contains(address.host)))
+                        isWitness: witnesses.contains(address.host), isPortGiven: isPortGiven))
             }
             plan.append(Region(name: name, machines: machines))
         }
@@ -71,8 +93,29 @@ public struct GroupPlan: Hashable, Sendable {
         self.regions = plan
     }
 
+    /// Each name has ports of its own, from 20000 to 25999, below those that Linux gives to outgoing connections.
+    private static func port(ofGroup name: String) -> Int { 20000 + name.utf8.reduce(0) { ($0 * 131 + Int($1)) % 997 } }
+
+    /// Moves the peers' ports away from those that nodeos uses. Throws if the operator has chosen one of those.
+    mutating func avoid(ports used: Set<Int>) throws(CommandError) {
+        for region in regions.indices {
+            for index in regions[region].machines.indices where !regions[region].machines[index].isWitness {
+                var machine = regions[region].machines[index]
+                while let port = machine.ports.first(where: used.contains) {
+                    guard !machine.isPortGiven else {
+                        throw .badConfiguration(
+                            "peer \(machine.address) needs the ports \(machine.ports), and nodeos's configuration uses "
+                                + "\(port); choose another port, or leave it out")
+                    }
+                    machine.address.port += 1
+                }
+                regions[region].machines[index] = machine
+            }
+        }
+    }
+
     /// The port may be left out.
-    public static func address(_ text: String) throws(CommandError) -> HostPort {
+    public static func address(_ text: String, usualPort: Int = usualPort) throws(CommandError) -> HostPort {
         let colons = text.count { $0 == ":" }
         let full: String
         switch (text.hasPrefix("["), colons) {
@@ -92,7 +135,7 @@ public struct GroupPlan: Hashable, Sendable {
     // MARK: - Files
 
     /// `group.yaml` of one machine.
-    public func configuration(of machine: Machine, beside nodeos: GuardedNodeos? = nil) -> String {
+    func configuration(of machine: Machine, beside nodeos: GuardedNodeos? = nil) -> String {
         guard let region = regions.first(where: { $0.name == machine.region }) else {
             preconditionFailure("\(machine.name) is in no region of the plan")
         }
@@ -107,6 +150,7 @@ public struct GroupPlan: Hashable, Sendable {
         } else {
             lines.append("is_active_raft_cluster: \(region == regions[0])")
         }
+        if let name { lines.append("data_dir: /var/lib/prodha/\(name)-\(machine.name)") }
         lines += ["leader_election_quorum_size: \(region.quorum)", "", "peers:"]
         lines += region.machines.map { machine in
             let site = machine.site.map { ", site: \(quoted($0))" } ?? ""
@@ -123,8 +167,8 @@ public struct GroupPlan: Hashable, Sendable {
             }
         }
         lines += [
-            "", "require_tls: true", "enable_ssl: true", "server_cert_file: \(UsualFile.folder)/tls/peer.pem",
-            "server_key_file: \(UsualFile.folder)/tls/peer.key", "root_cert_file: \(UsualFile.folder)/tls/ca.pem",
+            "", "require_tls: true", "enable_ssl: true", "server_cert_file: \(folder)/tls/peer.pem",
+            "server_key_file: \(folder)/tls/peer.key", "root_cert_file: \(folder)/tls/ca.pem",
             "allowed_ssl_subject_names: [\(region.machines.map { quoted($0.name) }.joined(separator: ", "))]",
             "", "api:",
         ]
@@ -132,17 +176,17 @@ public struct GroupPlan: Hashable, Sendable {
             let everywhere = HostPort(host: "0.0.0.0", port: Self.api(machine).port)
             lines += [
                 "  listen: \(quoted("\(everywhere)"))          # the other regions ask here",
-                "  tls:", "    cert_file: \(UsualFile.folder)/tls/peer.pem",
-                "    key_file: \(UsualFile.folder)/tls/peer.key",
-                "    ca_file: \(UsualFile.folder)/tls/ca.pem",
+                "  tls:", "    cert_file: \(folder)/tls/peer.pem",
+                "    key_file: \(folder)/tls/peer.key",
+                "    ca_file: \(folder)/tls/ca.pem",
             ]
         }
-        lines.append("  token_file: \(UsualFile.folder)/operator.token")
-        if let nodeos { lines += ["", "nodeos:"] + nodeos.block(for: machine, in: self) }
+        lines.append("  token_file: \(folder)/operator.token")
+        if let nodeos { lines += ["", "nodeos:"] + nodeos.block(in: folder) }
         return lines.joinedLines
     }
 
     private static func api(_ machine: Machine) -> HostPort {
-        HostPort(host: machine.address.host, port: machine.address.port + 1000)
+        HostPort(host: machine.address.host, port: machine.address.port + Machine.apiOffset)
     }
 }

@@ -1,12 +1,14 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import API
 import Configuration
 import Keys
 import Vocabulary
 
-/// Rewrites nodeos's `config.ini` to work behind the gates, and derives the `nodeos` section of prodha's file from it.
-public struct GuardedNodeos: Hashable, Sendable {
+/// Rewrites one machine's `config.ini` to work behind the gates, and derives the `nodeos` section of prodha's file from
+/// it. Every line stays in effect, or a note explains what becomes of it.
+///
+/// This file has signing and production; GuardedHTTP.swift and GuardedLinks.swift have the rest.
+struct GuardedNodeos: Sendable {
     /// A block signing key, and where its private key is kept.
     struct Key: Hashable, Sendable {
         enum Place: Hashable, Sendable {
@@ -15,143 +17,200 @@ public struct GuardedNodeos: Hashable, Sendable {
             case keosd(String)
         }
 
-        var publicKey: String
+        var publicKey: PublicKey
+        /// As the old file spells it.
+        var text: String
         var place: Place
     }
 
-    /// The new `config.ini`.
-    private(set) var text = ""
-    /// Removed lines, with `-` in front, and new ones, with `+`. Without private keys.
-    private(set) var changes: [String] = []
-    private(set) var keys: [Key] = []
+    /// In milliseconds: how long nodeos must wait for a signature.
+    private static let signingTimeout = 300
+
+    var ini: EditedINI
+    var addresses: MachineAddresses
+    var http = NodeosHTTPServer.usual
+    var producerHTTP: HostPort?
+    var links = GateLinks()
     let secret = SigningSecret()
-    /// The values of each option.
-    private var values: [String: [String]] = [:]
-    private var http: HostPort
-    /// The address that the network connects to: before the change nodeos's, afterwards the gate's.
-    private var outside: HostPort
-    private var seeds: [String]
+    private var keys: [Key] = []
+    /// Nil if the group makes all blocks.
+    private var producers: [String]?
 
-    private static let options = [
-        "pause-on-startup": "true", "max-clients": "0", "p2p-max-nodes-per-host": "100",
-        "keosd-provider-timeout": "300",
-    ]
-    private static let plugins = ["chain_api_plugin", "producer_api_plugin"]
-    /// With these options, nodeos would bypass the gate or reject it.
-    private static let dropped: Set = [
-        "p2p-peer-address", "p2p-auto-bp-peer", "p2p-bp-gossip-endpoint", "allowed-connection", "peer-key",
-        "p2p-listen-endpoint", "p2p-server-address",
-    ]
+    var text: String { ini.text }
 
-    /// - Parameters:
-    ///   - config: a `config.ini`.
-    ///   - signerPort: the port of prodha's signature gate.
-    ///   - keepsFinalizers: whether this machine keeps the finalizer keys. Each nodeos must vote with a key of its own.
-    init(config: String, signerPort: Int, keepsFinalizers: Bool) throws(CommandError) {
-        var kept: [String] = []
-        // Split by bytes, because Swift treats CR LF as one character.
-        for raw in config.utf8.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false) {
-            let line = String(decoding: raw.last == UInt8(ascii: "\r") ? raw.dropLast() : raw, as: UTF8.self)
-            guard let (name, value) = Self.option(line) else {
-                kept.append(line)
-                continue
-            }
-            values[name, default: []].append(value)
-            if name == "signature-provider" {
-                let key = value.prefix { $0 != "=" }
-                guard let provider = NodeosSignatureProvider(value), ["KEY", "KEOSD"].contains(provider.type) else {
-                    throw .badConfiguration("signature-provider = \(key)=...: this is neither KEY nor KEOSD")
-                }
-                if provider.isFinalizer {
-                    if keepsFinalizers { kept.append(line) } else { changes.append("- \(name) = \(key)=...") }
-                } else {
-                    let place = provider.type == "KEY" ? Key.Place.file(provider.data) : .keosd(provider.data)
-                    keys.append(Key(publicKey: provider.publicKey, place: place))
-                    changes.append("- \(name) = \(key)=...")
-                }
-            } else if Self.dropped.contains(name) || Self.options[name].map({ $0 != value }) == true {
-                changes.append("- \(name) = \(value)")
-            } else {
-                kept.append(line)
-            }
-        }
-        guard !keys.isEmpty else {
-            throw .badConfiguration(
-                "nodeos's configuration has no signature-provider with the key that signs blocks: add it as it was on the "
-                    + "machine that produces")
-        }
-        outside = try Self.address(values["p2p-listen-endpoint"]?.first ?? "0.0.0.0:9876", of: "p2p-listen-endpoint")
-        http = try Self.address(values["http-server-address"]?.last ?? "127.0.0.1:8888", of: "http-server-address")
-        if http.isWildcard { http.host = "127.0.0.1" }
-        seeds = try (values["p2p-peer-address"] ?? []).map { value throws(CommandError) in
-            "\(try Self.address(value, of: "p2p-peer-address"))"
-        }
-
-        var added = Self.plugins.map { "eosio::\($0)" }.filter { values["plugin"]?.contains($0) != true }
-            .map { "plugin = \($0)" }
-        added.append("p2p-listen-endpoint = \(HostPort(host: "127.0.0.1", port: outside.port + 1))")
-        for (name, value) in Self.options.sorted(by: { $0.key < $1.key }) where values[name]?.last != value {
-            added.append("\(name) = \(value)")
-        }
-        added += keys.map {
-            "signature-provider = \($0.publicKey)=KEOSD:http://127.0.0.1:\(signerPort)\(secret.path)"
-        }
-        while kept.last?.isEmpty == true { kept.removeLast() }
-        text = (kept + ["", "# Behind prodha's gates:"] + added).joinedLines
-        changes += added.map { "+ \(Scrubber().scrubbed($0))" }
+    init(_ ini: EditedINI, addresses: MachineAddresses, plan: GroupPlan, choices: Setup.Choices) throws(CommandError) {
+        self.ini = ini
+        self.addresses = addresses
+        try refuseGuardedFile()
+        self.ini.addComment(EditedINI.heading)
+        try guardHTTP(choices)
+        try guardLinks(isNamed: plan.name != nil)
+        try guardProduction(choices)
+        try guardSigning()
     }
 
-    /// The files with private keys, by name.
+    func problem(at entry: EditedINI.Entry?, _ text: String) -> CommandError {
+        .badConfiguration("\(ini.place(of: entry)): error: \(text)")
+    }
+
+    /// A guarded file has neither the keys nor the peers any more, and its keosd is a signature gate.
+    private func refuseGuardedFile() throws(CommandError) {
+        let gate = ini.options["signature-provider"].first { entry in
+            guard let data = NodeosSignatureProvider(entry.value)?.data, let url = try? ServiceURL(parsing: data)
+            else { return false }
+            let listeners = ini.options["p2p-listen-endpoint"].compactMap(NodeosConfigFile.address)
+            let isBehindAGate =
+                ini.options.flag("pause-on-startup") && ini.options["p2p-peer-address"].isEmpty && !listeners.isEmpty
+                && listeners.allSatisfy(\.isLoopback)
+            let isUsualGate = url.endpoint.port == GroupPlan.usualPort + GroupPlan.Machine.signerOffset
+            return url.path.hasPrefix("\(SigningSecret.route)/") || ini.hasHeading
+                || url.endpoint.isLoopback && (isUsualGate || isBehindAGate)
+        }
+        guard let gate else { return }
+        throw problem(
+            at: gate,
+            "this nodeos is already behind prodha's gates, so the file has neither its keys nor its peers; give the "
+                + "config.ini from before prodha")
+    }
+
+    // MARK: - Production
+
+    private mutating func guardProduction(_ choices: Setup.Choices) throws(CommandError) {
+        let entries = ini.options["producer-name"]
+        let names = Set(entries.map(\.value))
+        guard !names.isEmpty else {
+            throw problem(at: nil, "there is no producer-name; if it is on nodeos's command line, give --nodeos-script")
+        }
+        let others = choices.running.map { $0.producers.subtracting(names).sorted() }
+        if choices.isSoleProducer, let other = others?.first {
+            throw problem(at: nil, "--sole-producer is wrong: the running nodeos has \(other) in its schedule")
+        }
+        if !ini.options.flag("pause-on-startup") { ini.set("pause-on-startup", "true") }
+        guard choices.isSoleProducer || others == [] && choices.running?.producers.isEmpty == false else {
+            producers = names.sorted()
+            if others == nil {
+                ini.note(
+                    at: entries.first,
+                    "setup assumes that the chain has other producers; if this group makes all blocks, give "
+                        + "--sole-producer, or --nodeos-url to ask the running nodeos")
+            }
+            return
+        }
+        // Nobody else makes the block that would let a nodeos begin after a standstill.
+        if !ini.options.flag("enable-stale-production") { ini.set("enable-stale-production", "true") }
+        ini.note(
+            at: entries.first,
+            "the group is set up to make all blocks of the chain; add nodeos.producers before other producers join")
+    }
+
+    // MARK: - Signing
+
+    private mutating func guardSigning() throws(CommandError) {
+        for entry in ini.options["signature-provider"] {
+            guard let provider = NodeosSignatureProvider(entry.verbatim), ["KEY", "KEOSD"].contains(provider.type)
+            else {
+                throw problem(at: entry, "this signature-provider is neither PUBLIC=KEY:PRIVATE nor PUBLIC=KEOSD:URL")
+            }
+            if provider.isFinalizer {
+                guard !addresses.ownsFile else { continue }
+                ini.note(
+                    at: entry,
+                    "the finalizer key stays on this file's machine; give each other nodeos a finalizer key of its own")
+            } else {
+                let key = try readKey(of: provider, entry)
+                // As in nodeos, the last provider of a key counts.
+                keys = keys.filter { $0.publicKey != key.publicKey } + [key]
+            }
+            ini.remove([entry])
+        }
+        guard !keys.isEmpty else {
+            throw problem(
+                at: nil,
+                "there is no signature-provider with the key that signs blocks; if it is on nodeos's command line, give "
+                    + "--nodeos-script")
+        }
+        let url = "http://127.0.0.1:\(addresses.machine.signerPort)\(secret.path)"
+        for key in keys { ini.add("signature-provider", "\(key.text)=KEOSD:\(url)") }
+        let timeout = ini.options.number("keosd-provider-timeout", default: 0) ?? 0
+        // A negative value is no limit.
+        if (0..<Self.signingTimeout).contains(timeout) { ini.set("keosd-provider-timeout", "\(Self.signingTimeout)") }
+    }
+
+    private mutating func readKey(of provider: NodeosSignatureProvider, _ entry: EditedINI.Entry) throws(CommandError)
+        -> Key
+    {
+        let publicKey: PublicKey
+        do { publicKey = try PublicKey(text: provider.publicKey) } catch {
+            throw problem(at: entry, "this signature-provider does not begin with a public key: \(error)")
+        }
+        if provider.type == "KEY" {
+            guard (try? PrivateKey(text: provider.data))?.publicKey == publicKey else {
+                throw problem(at: entry, "what follows KEY: is not the private key of \(provider.publicKey)")
+            }
+            return Key(publicKey: publicKey, text: provider.publicKey, place: .file(provider.data))
+        }
+        guard let url = try? ServiceURL(parsing: provider.data) else {
+            throw problem(
+                at: entry,
+                "prodha reaches a keosd by http:// only; write its http-server-address here, or KEY: and the private key"
+            )
+        }
+        ini.note(
+            at: entry, "prodha on every machine asks the keosd at \(url.endpoint), which must have the key unlocked")
+        return Key(publicKey: publicKey, text: provider.publicKey, place: .keosd(provider.data))
+    }
+
+    // MARK: - prodha's files
+
+    /// The private keys that sign blocks, by the name of their file.
     var keyFiles: [(name: String, key: String)] {
         keys.enumerated().compactMap { index, key in
             if case .file(let secret) = key.place { (Self.keyFile(index), secret) } else { nil }
         }
     }
 
+    /// The content of every file that only prodha may read, by name.
+    var secretFiles: [(name: String, key: String)] {
+        var files = keyFiles
+        files.append((Self.secretFile, secret.text))
+        if let key = links.key { files.append((Self.linkKeyFile, key.privateText)) }
+        return files
+    }
+
+    private static let secretFile = "signer.secret"
+    private static let linkKeyFile = "p2p.key"
     private static func keyFile(_ index: Int) -> String { index == 0 ? "bp.key" : "bp-\(index + 1).key" }
 
-    /// The lines below `nodeos:` in prodha's file.
-    func block(for machine: GroupPlan.Machine, in plan: GroupPlan) -> [String] {
+    /// The lines below `nodeos:` in prodha's file, which is in `folder`.
+    func block(in folder: String) -> [String] {
+        func list(_ items: [some CustomStringConvertible]) -> String {
+            "[\(items.map { quoted($0.description) }.joined(separator: ", "))]"
+        }
         var lines = ["  http: \(quoted("http://\(http)"))"]
-        if values["enable-stale-production"]?.last != "true" {
-            let producers = values["producer-name"] ?? []
-            lines.append("  producers: [\(producers.map(quoted).joined(separator: ", "))]")
+        if let producerHTTP { lines.append("  producer_http: \(quoted("http://\(producerHTTP)"))") }
+        if let producers { lines.append("  producers: \(list(producers))") }
+        lines += ["  p2p:", "    node: \(quoted("\(links.node)"))"]
+        if let first = links.listeners.first {
+            let value = links.listeners.count == 1 ? quoted("\(first)") : list(links.listeners)
+            lines += [
+                "    listen: \(value)          # where the network connects; until now nodeos's",
+                "    max_links: \(links.maxLinks)", "    max_links_per_address: \(links.maxLinksPerAddress)",
+            ]
         }
-        lines += [
-            "  p2p:", "    node: \(quoted("127.0.0.1:\(outside.port + 1)"))",
-            "    listen: \(quoted("\(outside)"))          # where the network connects; until now nodeos's",
-            "    peers:",
-        ]
-        let gates = plan.machines.filter { $0 != machine && !$0.isWitness }.map {
-            "\(HostPort(host: $0.address.host, port: outside.port))"
-        }
-        lines += (gates + seeds.filter { !gates.contains($0) }).map { "      - \(quoted($0))" }
-        lines += ["  signer:", "    secret_file: \(UsualFile.folder)/signer.secret"]
+        if let address = links.groupListen { lines.append("    group_listen: \(quoted("\(address)"))") }
+        if links.key != nil { lines.append("    key_file: \(folder)/\(Self.linkKeyFile)") }
+        lines +=
+            [links.peers.isEmpty ? "    peers: []" : "    peers:"] + links.peers.map { "      - \(quoted("\($0)"))" }
+        lines += ["  signer:", "    secret_file: \(folder)/\(Self.secretFile)"]
         for (index, key) in keys.enumerated() {
             if index == 1 { lines.append("    keys:") }
             let indent = index == 0 ? "    " : "        "
-            lines.append((index == 0 ? indent : "      - ") + "public_key: \(key.publicKey)")
+            lines.append((index == 0 ? indent : "      - ") + "public_key: \(key.text)")
             switch key.place {
-            case .file: lines.append(indent + "key_file: \(UsualFile.folder)/\(Self.keyFile(index))")
+            case .file: lines.append(indent + "key_file: \(folder)/\(Self.keyFile(index))")
             case .keosd(let url): lines.append(indent + "keosd_url: \(quoted(url))")
             }
         }
         return lines
-    }
-
-    // MARK: - Reading
-
-    /// Parses a line as nodeos does: `#` starts a comment.
-    private static func option(_ line: String) -> (name: String, value: String)? {
-        let text = line.prefix { $0 != "#" }
-        guard let equals = text.firstIndex(of: "=") else { return nil }
-        return (text[..<equals].trimmed, text[text.index(after: equals)...].trimmed)
-    }
-
-    private static func address(_ text: String, of option: String) throws(CommandError) -> HostPort {
-        guard let address = NodeosP2PAddress(text) else {
-            throw .badConfiguration("\(option) = \(text): expected host:port")
-        }
-        return address.endpoint
     }
 }

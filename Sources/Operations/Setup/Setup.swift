@@ -1,52 +1,120 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Configuration
-import FoundationEssentials
+import Keys
 
 /// The files that `prodha setup` will write, with the findings of `prodha validate`.
 public struct Setup: Sendable {
-    public let plan: GroupPlan
+    /// What the operator says about nodeos, beyond its `config.ini`.
+    public struct Choices: Sendable {
+        /// A start script or systemd unit, and the arguments alone. At most one of them is given.
+        public var script: String?
+        public var arguments: String?
+        public var isSoleProducer = false
+        public var version: NodeosVersion?
+        public var running: RunningNodeos?
+        public var accepted: Set<SetupConsent> = []
+
+        public init() {}
+    }
+
+    /// With ports that nodeos does not use.
+    public private(set) var plan: GroupPlan
     /// Empty without `--nodeos-config`.
     private(set) var nodeos: [GroupPlan.Machine: GuardedNodeos] = [:]
+    /// The machine that the first `config.ini` is from, which is taken to be the one that produces now.
+    private var producer: GroupPlan.Machine?
     public private(set) var findings: [Diagnostic] = []
+    public private(set) var notes: [SetupNote] = []
     /// False if a peer would not run with its files.
     public private(set) var isUsable = true
 
     /// - Parameter nodeosFiles: none, one for all machines, or one for each machine that is not a witness.
-    public init(_ plan: GroupPlan, nodeosFiles: [String]) {
+    public init(_ plan: GroupPlan, nodeosFiles: [String], choices: Choices = Choices()) throws(CommandError) {
         self.plan = plan
-        for (index, machine) in plan.guarded.enumerated() where !nodeosFiles.isEmpty {
-            let file = nodeosFiles.count == 1 ? nodeosFiles[0] : nodeosFiles[index]
-            do throws(CommandError) {
-                guard let data = try? Data(contentsOf: URL(filePath: file)) else {
-                    throw .badConfiguration("cannot read this file")
-                }
-                nodeos[machine] = try GuardedNodeos(
-                    config: String(decoding: data, as: UTF8.self), signerPort: machine.address.port + 2000,
-                    keepsFinalizers: index == 0 || nodeosFiles.count > 1)
-            } catch {
-                findings.append(Diagnostic(file: file, error: "\(error)"))
-                isUsable = false
-                return
-            }
+        let files = try Self.read(nodeosFiles, choices)
+        if !files.isEmpty { try guardNodeos(files, choices) }
+        var check = NodeosConfigCheck()
+        check.reportsExposure = !choices.accepted.contains(.openAPI)
+        for machine in self.plan.machines { validate(machine, with: &check) }
+        var seen: Set<SetupNote> = []
+        notes = self.plan.guarded.flatMap { nodeos[$0]?.ini.notes ?? [] }.filter { seen.insert($0).inserted }
+        if isUsable, let error = findings.first(where: { $0.severity == .error }) {
+            notes.append(
+                SetupNote(
+                    place: SourcePlace(file: error.file),
+                    text:
+                        "unless the errors above are corrected, nodeos may not start or may be unsafe with the new file",
+                    consent: .nodeosErrors))
         }
-        for machine in plan.machines { check(machine, nodeos[machine]) }
     }
 
-    /// Errors in nodeos's file are reported but do not prevent the setup: they were there before.
-    private mutating func check(_ machine: GroupPlan.Machine, _ nodeos: GuardedNodeos?) {
-        let text = plan.configuration(of: machine, beside: nodeos)
+    private static func read(_ files: [String], _ choices: Choices) throws(CommandError) -> [EditedINI] {
+        func text(of file: String) throws(CommandError) -> String {
+            do { return try NodeosConfigFile.text(of: file) } catch { throw .badConfiguration("\(error)") }
+        }
+        var commandLine: NodeosCommandLine?
+        if let script = choices.script {
+            commandLine = try NodeosCommandLine(script: try text(of: script), file: script)
+        }
+        if let arguments = choices.arguments { commandLine = try NodeosCommandLine(arguments: arguments) }
+        return try files.map { file throws(CommandError) in
+            var ini = EditedINI(try text(of: file), file: file)
+            commandLine?.merge(into: &ini)
+            if commandLine == nil {
+                ini.note(
+                    at: nil,
+                    "options on nodeos's command line override this file, and peers or keys there would bypass the gates; "
+                        + "give --nodeos-script or --nodeos-arguments to learn which must be removed")
+            }
+            return ini
+        }
+    }
+
+    private mutating func guardNodeos(_ files: [EditedINI], _ choices: Choices) throws(CommandError) {
+        let used = files.map { $0.options.usedPorts(in: plan) }
+        try plan.avoid(ports: Set(used.joined()))
+        let hosts = Set(files[0].options.listeningAddresses.map(\.inUsualSpelling.host))
+        producer = plan.guarded.first { hosts.contains($0.address.inUsualSpelling.host) && !$0.address.isLoopback }
+        if files.count > 1 || producer == nil { producer = plan.guarded.first }
+        var all: [GuardedNodeos] = []
+        for (index, machine) in plan.guarded.enumerated() {
+            let file = files.count == 1 ? 0 : index
+            let addresses = MachineAddresses(
+                of: machine, in: plan, ownsFile: files.count > 1 || machine == producer, taken: used[file])
+            all.append(try GuardedNodeos(files[file], addresses: addresses, plan: plan, choices: choices))
+        }
+        let lists = all.map { NodeosAllowList($0.ini.options) }
+        let key = lists.contains { $0.mode != .anybody } ? NewKey() : nil
+        for (index, machine) in plan.guarded.enumerated() {
+            var own = all[index]
+            own.link(with: all.filter { $0.addresses.machine != machine })
+            if let key { own.admitGroup(key: key, members: lists.flatMap(\.ownKeys)) }
+            nodeos[machine] = own
+        }
+    }
+
+    private mutating func validate(_ machine: GroupPlan.Machine, with check: inout NodeosConfigCheck) {
+        let text = plan.configuration(of: machine, beside: nodeos[machine])
         let result = ConfigurationLoader.load(
             bytes: Array(text.utf8), file: "\(machine.name)/group.yaml", environment: [:], purpose: .tool)
         var new = result.diagnostics.filter { $0.severity == .error }
         if !new.isEmpty { isUsable = false }
-        if let nodeos, let peer = result.configuration {
-            new += NodeosConfigCheck.findings(
-                in: Array(nodeos.text.utf8), file: "\(machine.name)/nodeos.ini", beside: peer)
+        if let ini = nodeos[machine]?.ini, var peer = result.configuration {
+            // These files do not exist yet, and those of an earlier setup must not be taken for them.
+            peer.nodeos.signer?.secretFile = nil
+            if peer.nodeos.p2p?.keyFile != nil { peer.nodeos.p2p?.keyFile = "" }
+            new += check.findings(in: Array(ini.text.utf8), file: "\(machine.name)/nodeos.ini", beside: peer).map {
+                // The operator corrects the old file.
+                var finding = $0
+                let place = ini.place(ofLine: finding.line)
+                (finding.file, finding.line) = (place.file, place.line ?? 1)
+                return finding
+            }
         }
         // The files of the machines are similar: report the same error once.
-        let known = Set(findings.map(\.message))
-        findings += new.filter { !known.contains($0.message) }
+        let known = Set(findings.map { [$0.key, $0.message] })
+        findings += new.filter { !known.contains([$0.key, $0.message]) }
     }
 
     // MARK: - Output
@@ -66,27 +134,34 @@ public struct Setup: Sendable {
         )
         .dropLast().map { $0.isEmpty ? "" : "  \($0)" }
         if let own = nodeos[first] {
-            lines += ["", "nodeos.ini, changed lines only:"] + own.changes.map { "  \($0)" }
+            lines += ["", "nodeos.ini, changed lines only:"] + own.ini.changes.map { "  \($0)" }
         }
         return lines.joinedLines
     }
 
     public func nextSteps(in folder: String) -> String {
         let first = plan.guarded.first ?? plan.machines[0]
+        let unit = plan.name.map { "prodha@\($0)" } ?? "prodha@ID"
         var lines = [
-            "Copy each archive to its machine, install the package there, and run as root:",
-            "  tar -xkf \(first.name).tar -C \(UsualFile.folder)",
+            "Copy each archive to its machine, install the package there, and run as root"
+                + (plan.name == nil ? ", with the ID of the archive:" : ":"),
+            "  tar -xkf REGION-ID.tar -C \(UsualFile.folder)",
         ]
         if !nodeos.isEmpty {
-            lines.append(
-                "  copy \(UsualFile.folder)/nodeos.ini over nodeos's config.ini, readable for nodeos's user only, and restart nodeos"
-            )
-        }
-        lines += ["  systemctl enable --now prodha@\(first.id)", "  prodha status"]
-        if !nodeos.isEmpty {
             lines += [
+                "  keep a copy of nodeos's config.ini, and put \(plan.folder)/nodeos.ini in its place",
+                "  make that file readable for nodeos's user only, and restart nodeos",
+            ]
+        }
+        lines += [
+            "  systemctl enable --now \(unit)",
+            "  prodha status" + (plan.name == nil ? "" : " --config \(plan.folder)/group.yaml"),
+        ]
+        if let producer {
+            lines += [
+                "If \(producer.address.host) produces now, do this there last, because it stops production.",
                 "When every nodeos of \(first.region) follows the chain and no other one produces, activate the region: write",
-                "is_active_raft_cluster: true in each group.yaml, and run `systemctl reload prodha@\(first.id)`.",
+                "is_active_raft_cluster: true in each group.yaml, and run `systemctl reload \(unit)`.",
             ]
         }
         lines.append("Keep \(folder) where nobody else can read it: it has the group's keys.")

@@ -9,8 +9,15 @@ import POSIX
 public struct SetupFolder: Sendable {
     public static let usualPath = "prodha-setup"
 
+    /// Has the group's name, if there is one.
+    private static let nameFile = "name"
+
     private let authority: CertificateAuthority
     public var path: String { authority.folder }
+    private var groupName: String? {
+        (try? authority.read(Self.nameFile)).map { String(decoding: $0, as: UTF8.self) }
+            .flatMap { UsualFile.isGroupName($0) ? $0 : nil }
+    }
 
     public init(_ path: String) { authority = CertificateAuthority(folder: path) }
 
@@ -23,6 +30,7 @@ public struct SetupFolder: Sendable {
             throw .cannotWrite("cannot make the folder \(path): \(why)")
         }
         try authority.create()
+        if let name = setup.plan.name { try NewFile.write(authority.file(Self.nameFile), Array(name.utf8)) }
         var random = SystemRandomNumberGenerator()
         let secret = Data((0..<24).map { _ in random.next() as UInt8 }).base64EncodedString()
         let root = try authority.read("ca.pem")
@@ -42,9 +50,9 @@ public struct SetupFolder: Sendable {
             if let nodeos {
                 // It has the signature gate's secret.
                 items.append(.init(name: "nodeos.ini", bytes: Array(nodeos.text.utf8), access: .unpacker))
-                items.append(
-                    .init(name: "signer.secret", bytes: Array("\(nodeos.secret.text)\n".utf8), access: .daemon))
-                items += nodeos.keyFiles.map { .init(name: $0.name, bytes: Array("\($0.key)\n".utf8), access: .daemon) }
+                items += nodeos.secretFiles.map {
+                    .init(name: $0.name, bytes: Array("\($0.key)\n".utf8), access: .daemon)
+                }
             }
             try pack(items, "\(machine.name).tar")
         }
@@ -59,19 +67,24 @@ public struct SetupFolder: Sendable {
         return "\(path)/\(archive)"
     }
 
-    public static func renewalSteps(_ peer: String, _ archive: String) -> String {
+    public func renewalSteps(_ peer: String, _ archive: String) -> String {
         let name = archive.split(separator: "/").last ?? ""
-        let id = peer.split(separator: "-").last ?? ""
+        let instance = groupName ?? String(peer.split(separator: "-").last ?? "")
         return """
             made \(archive)
             Copy it to the machine of \(peer), and run there as root:
               tar -xf \(name) -C \(UsualFile.folder)
-              systemctl reload prodha@\(id)
+              systemctl reload prodha@\(instance)
 
             """
     }
 
     private func pack(_ entries: [Tar.Entry], _ name: String) throws(CommandError) {
+        var entries = entries
+        if let groupName {
+            entries = [Tar.Entry(name: "", bytes: [], access: .folder)] + entries
+            for index in entries.indices { entries[index].name = "\(groupName)/\(entries[index].name)" }
+        }
         try NewFile.write("\(path)/\(name)", Tar.archive(entries, modified: Int64(Date().timeIntervalSince1970)))
     }
 }

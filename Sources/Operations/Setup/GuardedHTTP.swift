@@ -1,0 +1,176 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Configuration
+import Vocabulary
+
+// Gives prodha the APIs that it needs on loopback, without serving anything new to the network.
+
+extension GuardedNodeos {
+    private typealias Server = NodeosHTTPServer
+    private static let neededPlugins = ["chain_api_plugin", "producer_api_plugin"]
+
+    mutating func guardHTTP(_ choices: Setup.Choices) throws(CommandError) {
+        useOwnAddresses()
+        let loaded = ini.options.plugins
+        if ini.options.usesHTTPCategories {
+            guardCategories()
+        } else if let server = ini.options.httpServer, server.isOnTheNetwork {
+            guardServerOnTheNetwork(server, choices)
+        } else {
+            try guardLocalServer()
+        }
+        if !loaded.contains("chain_api_plugin"), let open = ini.options.httpCategories.first(where: \.isOnTheNetwork) {
+            ini.note(
+                at: open.entry,
+                "prodha needs chain_api_plugin, with which nodeos answers /v1/chain/get_info at \(open.address), too",
+                needs: .publicInfo)
+        }
+        for plugin in Self.neededPlugins where !loaded.contains(plugin) { ini.load(plugin: plugin) }
+        for plugin in ini.options.httpCategories.compactMap({ $0.category.flatMap(Server.plugin) })
+        where loaded.contains(plugin) {
+            ini.load(plugin: plugin)
+        }
+    }
+
+    /// Replaces the addresses of another machine.
+    private mutating func useOwnAddresses() {
+        for entry in (NodeosConfigFile.serverOptions + ["http-alias"]).flatMap({ ini.options[$0] }) {
+            guard let old = NodeosConfigFile.address(in: entry), !old.isLoopback, !old.isWildcard else { continue }
+            let own = addresses.listener(for: old)
+            guard own != old, own != nil || entry.name != "http-alias" else { continue }
+            if own == nil {
+                ini.note(
+                    at: entry,
+                    "\(old.host) is not one of the group's hosts, so the other machines listen on 127.0.0.1 in its place; "
+                        + "give each machine a --nodeos-config of its own to change that")
+            }
+            let category = entry.value.firstIndex(of: ",").map { entry.value[...$0] } ?? ""
+            ini.replace(entry, with: "\(category)\(own ?? HostPort(host: "127.0.0.1", port: old.port))")
+        }
+    }
+
+    private mutating func newLoopbackAddress() -> HostPort {
+        HostPort(host: "127.0.0.1", port: addresses.takePort(from: addresses.machine.nodeosHTTPPort))
+    }
+
+    /// nodeos refuses requests for a name that `http-alias` lacks, but not for its own address.
+    private static func byAddress(_ endpoint: HostPort) -> HostPort {
+        endpoint.isWildcard || endpoint.host.lowercased().hasPrefix("localhost")
+            ? HostPort(host: "127.0.0.1", port: endpoint.port) : endpoint
+    }
+
+    // MARK: - One address for everything
+
+    private mutating func guardLocalServer() throws(CommandError) {
+        guard let entry = ini.options.last(Server.option) else { return noteProxy(at: nil) }
+        if let endpoint = ini.options.httpServer?.endpoint {
+            http = Self.byAddress(endpoint)
+            return noteProxy(at: entry)
+        }
+        if let server = ini.options.httpServer {
+            guard server.isUnixSocket, ini.options.last(Server.socketOption) == nil else {
+                throw problem(at: entry, "\(Server.option) is not host:port")
+            }
+            ini.add(Server.socketOption, server.address, from: ini.place(of: entry))
+        }
+        http = newLoopbackAddress()
+        ini.note(at: entry, "prodha reaches nodeos by TCP, so nodeos now serves HTTP at \(http)")
+        ini.set(Server.option, "\(http)")
+    }
+
+    /// These options suggest that a proxy publishes the loopback address.
+    private mutating func noteProxy(at entry: EditedINI.Entry?) {
+        let options = ini.options
+        let hasSigns =
+            !options.flag("http-validate-host", missing: true) || options.last("http-alias") != nil
+            || options.last("access-control-allow-origin") != nil
+        guard hasSigns, !options.plugins.contains("producer_api_plugin") else { return }
+        ini.note(
+            at: entry,
+            "nodeos now serves its producer API at \(http), so a proxy in front of it must refuse /v1/producer")
+    }
+
+    private mutating func guardServerOnTheNetwork(_ server: Server, _ choices: Setup.Choices) {
+        guard let endpoint = server.endpoint else { return }
+        if choices.accepted.contains(.openAPI) {
+            http = Self.byAddress(endpoint)
+            if !endpoint.isWildcard, ini.options.flag("http-validate-host", missing: true) {
+                ini.add("http-alias", "\(http)")
+            }
+            return ini.note(
+                at: server.entry,
+                "whoever reaches \(server.address) can pause and resume nodeos through its producer API",
+                needs: .openAPI)
+        }
+        let version = choices.version ?? choices.running?.version
+        let oldOption = ini.options.entries.first { NodeosOptions.isOfLeap4Only($0.name) }
+        if version?.hasHTTPCategories ?? (oldOption == nil) {
+            return splitIntoCategories(server, isVersionKnown: version != nil)
+        }
+        http = HostPort(host: "127.0.0.1", port: endpoint.port)
+        let evidence = version == nil ? oldOption.map { ", which \($0.name) suggests (see --nodeos-version)," } : nil
+        ini.note(
+            at: server.entry,
+            "Leap 4.0\(evidence ?? "") serves all APIs at one address, so \(Server.option) becomes \(http) to keep the "
+                + "producer API private, and other machines lose nodeos's HTTP (--accept open-api would publish both)",
+            needs: .closedHTTP)
+        ini.set(Server.option, "\(http)")
+    }
+
+    // MARK: - An address for each category
+
+    private mutating func splitIntoCategories(_ server: Server, isVersionKnown: Bool) {
+        let loaded = ini.options.plugins
+        let served = Server.categories.filter { loaded.contains($0.plugin) }.map(\.name)
+        let place = ini.place(of: server.entry)
+        ini.set(Server.option, Server.categoryOption)
+        for category in served { ini.add(Server.categoryOption, "\(category),\(server.address)", from: place) }
+        // nodeos takes no unix-socket-path beside categories.
+        if let socket = ini.options.last(Server.socketOption) {
+            ini.remove(ini.options[Server.socketOption])
+            let path = socket.value.hasPrefix("/") ? socket.value : "./\(socket.value)"
+            for category in served where !socket.value.isEmpty { ini.add(Server.categoryOption, "\(category),\(path)") }
+        }
+        guardCategories()
+        let condition = isVersionKnown ? "" : "; Leap 4.0 lacks that option, so for it give --nodeos-version 4.0"
+        ini.note(
+            at: place,
+            "\(server.address) keeps its public APIs, and the producer API is only at \(producerHTTP ?? http), by "
+                + "\(Server.categoryOption)\(condition)")
+    }
+
+    private mutating func guardCategories() {
+        let exposed = ini.options.httpCategories.filter { server in
+            server.isOnTheNetwork
+                && Self.controlAPI(of: server) != nil
+        }
+        if exposed.isEmpty, let chain = loopbackAddress(of: "chain"), let producer = loopbackAddress(of: "producer") {
+            http = chain
+            producerHTTP = producer == chain ? nil : producer
+            return
+        }
+        http = newLoopbackAddress()
+        ini.remove(exposed.map(\.entry))
+        for server in exposed {
+            let api = Self.controlAPI(of: server) ?? ""
+            ini.note(at: server.entry, "the \(api) was open to whoever reaches \(server.address), and moves to \(http)")
+        }
+        let wanted = Set(Server.neededCategories + exposed.compactMap(\.category))
+        for category in Server.categories.map(\.name) where wanted.contains(category) {
+            ini.add(Server.categoryOption, "\(category),\(http)")
+        }
+    }
+
+    private static func controlAPI(of server: Server) -> String? {
+        server.category.flatMap(Server.plugin).flatMap { Server.controlPlugins[$0] }
+    }
+
+    /// An address on this machine that serves both `API_ro` and `API_rw`.
+    private func loopbackAddress(of api: String) -> HostPort? {
+        func addresses(_ category: String) -> [HostPort] {
+            ini.options.httpCategories.filter { $0.category == category }.compactMap(\.endpoint)
+                .filter { $0.isLoopback || $0.host == "0.0.0.0" }.map(Self.byAddress)
+        }
+        return addresses("\(api)_ro").first { addresses("\(api)_rw").contains($0) }
+    }
+}

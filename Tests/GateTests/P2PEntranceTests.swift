@@ -1,0 +1,116 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import Keys
+import NIOCore
+import Testing
+
+@testable import Configuration
+@testable import Gate
+
+/// Who gets a link, and what it carries.
+@Suite struct P2PEntranceTests {
+    /// A handshake in nodeos's layout, with this address.
+    private func handshake(_ address: String, node: UInt8 = 1) -> [UInt8] {
+        let count = address.utf8.count
+        let length: [UInt8] = count < 128 ? [UInt8(count)] : [UInt8(count % 128 + 128), UInt8(count / 128)]
+        let fixed: [UInt8] = [0xbc, 4] + [UInt8](repeating: node, count: 64) + [UInt8](repeating: 0, count: 140)
+        return Frames.frame(0, fixed + length + Array(address.utf8) + [UInt8](repeating: 9, count: 80))
+    }
+
+    private let transaction = Frames.frame(8, [1, 2, 3])
+
+    @Test func strangersCannotTakeThePlacesOfTheGroup() {
+        var settings = NodeosSettings.P2P()
+        (settings.maxLinks, settings.maxLinksPerAddress) = (3, 2)
+        let admission = P2PAdmission(settings, knownHosts: ["10.0.0.2", "2001:DB8:0::3", "seed.example.org"])
+        func admits(_ host: String, after linked: [String], strangers: Bool = true) -> Bool {
+            admission.refusal(of: host, linked: linked, admitsStrangers: strangers) == nil
+        }
+        let full = ["a", "a", "b"]
+        #expect(!admits("c", after: full) && !admits("a", after: ["a", "a"]))
+        #expect(admits("10.0.0.2", after: full) && admits("2001:db8::3", after: full))
+        #expect(admits("10.0.0.2", after: full + ["10.0.0.2"]))
+        #expect(!admits("10.0.0.2", after: full + ["10.0.0.2", "10.0.0.2"]))
+        // Nor does the group take those of strangers.
+        #expect(admits("b", after: ["a", "a", "10.0.0.2", "10.0.0.2"]))
+        #expect(admits("10.0.0.2", after: [], strangers: false) && !admits("a", after: [], strangers: false))
+    }
+
+    @Test(arguments: [true, false]) func theListenerOfTheGroupRefusesStrangers(isMember: Bool) async throws {
+        let node = try await FakeNode.start()
+        try await TestGate.run(node: node.port, members: [isMember ? "127.0.0.1" : "192.0.2.2"]) { gate in
+            let wire = try await Wire.dial(gate.groupPort)
+            try? await wire.send(Frames.handshake(1))
+            try await eventually("it is decided") { wire.isClosed || node.count == 1 }
+            #expect(wire.isClosed == !isMember)
+        }
+        await node.stop()
+    }
+
+    @Test(arguments: [P2PEndpoint.Traffic.blocks, .transactions])
+    func aListenerTellsBothNodesItsKindAndCarriesNothingElse(_ traffic: P2PEndpoint.Traffic) async throws {
+        let node = try await FakeNode.start()
+        let long = String(repeating: "h", count: 118)
+        let both = Frames.block(1) + transaction + Frames.time(1)
+        let wanted = (traffic == .blocks ? Frames.block(1) : transaction) + Frames.time(1)
+        try await TestGate.run(node: node.port, traffic: traffic) { gate in
+            let outside = try await Wire.dial(gate.port)
+            try await outside.send(Frames.time(2) + handshake("\(long):1 - abc"))
+            let local = try await node.wire(0)
+            try await local.send(handshake("[::1]:9876:1MB/s - def") + both)
+            let answer = handshake("[::1]:9876\(traffic.rawValue):1MB/s - def") + wanted
+            try await outside.receives(answer)
+            try await outside.send(both)
+            try await local.receives(Frames.time(2) + handshake("\(long):1\(traffic.rawValue) - abc") + wanted)
+            try await gate.release(0)
+            try await local.send(Frames.time(3))
+            try await outside.receives(answer + (traffic == .blocks ? Frames.block(0) : []) + Frames.time(3))
+        }
+        await node.stop()
+    }
+
+    @Test func aPeerForBlocksIsToldSoAndItsTransactionsStayOut() async throws {
+        let (node, peer) = (try await FakeNode.start(), try await FakeNode.start())
+        try await TestGate.run(node: node.port, peers: [peer.port], traffic: .blocks) { _ in
+            let (local, outside) = (try await node.wire(0), try await peer.wire(0))
+            try await eventually("the gate opens the session") { Frames.split(local.bytes).count == 1 }
+            let opening = local.bytes
+            #expect(String(decoding: opening, as: UTF8.self).contains(":blk - prodha"))
+            try await local.send(handshake("bp:9876 - abc"))
+            try await outside.receives(handshake("bp:9876:blk - abc"))
+            try await outside.send(handshake("seed:9876:blk - def") + transaction + Frames.time(1))
+            try await local.receives(opening + handshake("seed:9876:blk - def") + Frames.time(1))
+        }
+        await node.stop()
+        await peer.stop()
+    }
+
+    @Test(arguments: [true, false]) func aSecondLinkOfOneNodeIsNoFailure(isSaid: Bool) async throws {
+        let node = try await FakeNode.start()
+        try await TestGate.run(node: node.port) { gate in
+            _ = try await gate.link(node, 1)
+            for (index, mark) in [(1, UInt8(isSaid ? 5 : 1)), (2, 7)] {
+                let outside = try await Wire.dial(gate.port)
+                try await outside.send(Frames.handshake(mark))
+                let local = try await node.wire(index)
+                try await local.receives(Frames.handshake(mark))
+                if isSaid, index == 1 { try await local.send(Frames.frame(2, [2] + [UInt8](repeating: 0, count: 35))) }
+                await local.close()
+                try await outside.closes()
+                // Only the other node's failure is counted, and logged.
+                #expect(try await gate.on(\.turnedAway) == UInt64(index - 1))
+            }
+        }
+        await node.stop()
+    }
+
+    @Test func theGatesHandshakeProvesItsKey() throws {
+        let key = try PrivateKey(text: NewKey().privateText)
+        let frame = P2PSessionOpening.handshake(chainID: .zero, unixMilliseconds: 7, traffic: .all, key: key)
+        let content = Array(try P2PFrame(frame).content.readableBytesView)
+        let token = Checksum256.sha256(Array(content[100..<108]))
+        #expect(Array(content[66..<100]) == key.publicKey.packed)
+        #expect(Array(content[108..<P2PSessionOpening.addressOffset]) == token.bytes + (try key.sign(token).packed))
+    }
+}
