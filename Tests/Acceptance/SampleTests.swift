@@ -62,7 +62,10 @@ extension Acceptance {
             }
             let key = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2"]
             let authority = ["-subj", "/CN=authority", "-keyout", "authority.key", "-out", "authority.pem"]
-            let peer = ["-CA", "authority.pem", "-CAkey", "authority.key", "-subj", "/CN=bp1"]
+            // One certificate stands for those of all machines, so it has all their names.
+            let machines = ["bp", "east", "west"].flatMap { site in (1...3).map { "DNS:\(site)\($0)" } }
+            let alternatives = "subjectAltName=DNS:*.example.net," + machines.joined(separator: ",")
+            let peer = ["-CA", "authority.pem", "-CAkey", "authority.key", "-subj", "/CN=bp1", "-addext", alternatives]
             for arguments in [authority, peer + ["-keyout", "peer.key", "-out", "peer.pem"]] {
                 let made = try await Finished.running(
                     ["/usr/bin/env", "openssl", "req", "-x509"] + key + arguments, in: folder)
