@@ -39,7 +39,11 @@ class Chain:
         self.layout = layout
         self.network = Network(workspace)
         self.schedule = Schedule(layout.producers)
-        self.first_snapshot = genesis.first_snapshot(workspace, self.schedule.producers)
+        others = [producer for producer in self.schedule.producers if producer not in (GUARDED, PLAIN)]
+        self.producers_at = {'before': others[0::2], 'after': others[1::2], 'plain': [PLAIN]}
+        # A node votes once, with the weight of all its producers: two cores cannot verify 21 votes at each of 7 nodes.
+        finalizers = {GUARDED: 1} | {producers[0]: len(producers) for producers in self.producers_at.values()}
+        self.first_snapshot = genesis.first_snapshot(workspace, self.schedule.producers, finalizers)
         self.outside, self.after, self.before, self.plain = (
             Nodeos(workspace, title) for title in ('outside', 'after', 'before', 'plain'))
         self.start_other_nodes()
@@ -61,10 +65,11 @@ class Chain:
         return [f'p2p-peer-address = {written(address)}' for address in addresses]
 
     def start_other_nodes(self) -> None:
-        others = [producer for producer in self.schedule.producers if producer not in (GUARDED, PLAIN)]
-        for index, producer in enumerate(others):
-            (self.after if index % 2 else self.before).produce_as(producer)
-        self.plain.produce_as(PLAIN)
+        for node in (self.before, self.after, self.plain):
+            producers = self.producers_at[node.title]
+            node.vote_as(producers[0])
+            for producer in producers:
+                node.produce_as(producer)
         self.before.produce_as_eosio()
         self.outside.lines.append('read-only-threads = 0')
         self.after.lines += self.links('after', self.outside)

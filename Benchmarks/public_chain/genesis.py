@@ -40,12 +40,12 @@ def vote(producers: list[str]) -> Action:
     return 'voteproducer', name('voter') + name('') + ballot, 'eosio', 'voter'
 
 
-def first_snapshot(workspace: Workspace, producers: list[str]) -> Path:
-    """Nobody has voted yet, so `eosio` still makes all blocks."""
+def first_snapshot(workspace: Workspace, producers: list[str], finalizers: dict[str, int]) -> Path:
+    """Nobody has voted yet, so `eosio` still makes all blocks. `finalizers` has the weight of each finalizer."""
     node = Nodeos(workspace, 'genesis')
     node.produce_as_eosio()
-    for producer in producers:
-        node.produce_as(producer)
+    for finalizer in finalizers:
+        node.vote_as(finalizer)
     node.start('--genesis-json', GENESIS)
     until('the chain has begun', lambda: node.head() > 3)
     activate_features(node)
@@ -55,7 +55,7 @@ def first_snapshot(workspace: Workspace, producers: list[str]) -> Path:
         ('regproducer', name(producer) + b'\0' + SigningKey(producer).public + b'\0\0\0', 'eosio', producer)
         for producer in producers])
     if workspace.programs.has_savanna:
-        begin_savanna(node, producers)
+        begin_savanna(node, finalizers)
     wait_for_block(node)
     snapshot = node.snapshot()
     stop(node.process)
@@ -92,10 +92,11 @@ def install_contracts(node: Nodeos, folder: Path) -> None:
         ('delegatebw', 2 * name('voter') + 2 * tokens(10**8) + b'\0', 'eosio', 'voter')])
 
 
-def begin_savanna(node: Nodeos, producers: list[str]) -> None:
-    """Each producer has one finalizer, and more than two thirds of them make a block final."""
-    policy = struct.pack('<QB', len(producers) * 2 // 3 + 1, len(producers)) + b''.join(
-        sized(producer.encode()) + struct.pack('<Q', 1) + sized(FinalizerKey(producer).public) for producer in producers)
+def begin_savanna(node: Nodeos, finalizers: dict[str, int]) -> None:
+    """More than two thirds of the weight make a block final."""
+    policy = struct.pack('<QB', sum(finalizers.values()) * 2 // 3 + 1, len(finalizers)) + b''.join(
+        sized(finalizer.encode()) + struct.pack('<Q', weight) + sized(FinalizerKey(finalizer).public)
+        for finalizer, weight in finalizers.items())
     arguments = [antelope.ZERO, antelope.ADDRESS, antelope.SIZE]
     node.push('finalizers can be set', [antelope.contract('set_finalizers', arguments, account=POLICY_ACCOUNT)])
     node.push('the finalizers are set', [('', policy, POLICY_ACCOUNT, POLICY_ACCOUNT)])

@@ -49,8 +49,9 @@ class GuardedGroup(Peers):
         self.gates = {peer: (host, public_port) for peer, host in HOSTS.items()}
         self.nodeos = {peer: Nodeos(workspace, f'{REGION}-{peer}', gate) for peer, gate in self.gates.items()}
         for peer, node in self.nodeos.items():
+            node.produce_as(GUARDED)
             # The first machine has the finalizer key that the chain counts.
-            node.produce_as(GUARDED, finalizer=None if peer == 1 else node.title)
+            node.vote_as(GUARDED if peer == 1 else node.title)
             node.lines += peer_lines
         self.unguarded_lines = {peer: node.lines for peer, node in self.nodeos.items()}
         self.run_setup()

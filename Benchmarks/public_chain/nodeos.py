@@ -50,11 +50,12 @@ class Nodeos:
         if workspace.programs.has_savanna:
             self.lines += ['vote-threads = 2', f'finalizers-dir = {self.folder}/finalizers']
 
-    def produce_as(self, producer: str, finalizer: str | None = None) -> None:
-        """`finalizer` is the label of a finalizer key other than the producer's active one."""
+    def produce_as(self, producer: str) -> None:
         self.lines += [f'producer-name = {producer}', f'signature-provider = {SigningKey(producer).provider}']
+
+    def vote_as(self, finalizer: str) -> None:
         if self.workspace.programs.has_savanna:
-            self.lines.append(f'signature-provider = {FinalizerKey(finalizer or producer).provider}')
+            self.lines.append(f'signature-provider = {FinalizerKey(finalizer).provider}')
 
     def produce_as_eosio(self) -> None:
         self.lines += [

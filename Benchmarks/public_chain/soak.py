@@ -1,6 +1,5 @@
 # Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 """The group among 21 producers while its peers fail, one at a time. The plain producer is left alone."""
-import contextlib
 import enum
 import itertools
 import math
@@ -39,8 +38,11 @@ class Soak:
     def renew_snapshot(self) -> None:
         """A snapshot takes up to three minutes, so a fault uses the last one that is ready."""
         while not self.done.is_set():
-            with contextlib.suppress(*NO_ANSWER):
+            try:
                 self.snapshot = self.chain.outside.snapshot()
+            except NO_ANSWER as error:
+                if not self.done.is_set():
+                    say(f'faults go on with an older snapshot, because a new one failed: {error}')
             self.done.wait(SNAPSHOT_PAUSE_SECONDS)
 
     def inflict(self, fault: Fault, at_leader: bool, when: str) -> None:
