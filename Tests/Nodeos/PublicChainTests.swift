@@ -12,13 +12,11 @@ extension Guarded {
         private static let both = [RivalChain.name, "eosio"]
 
         /// No nodeos can show the group's last block any more, and no peer remembers an earlier answer.
-        @Test func aProducerReturnsToTheScheduleAfterSnapshotsAndWithoutBlockLogs() async throws {
+        @Test(arguments: [true, false])
+        func aProducerReturnsToTheScheduleAfterSnapshotsOrWithoutBlockLogs(usesSnapshot: Bool) async throws {
             try await RivalChain.run { chain in
-                try await chain.elect([RivalChain.name])
+                try await chain.voteOut()
                 let leader = try await chain.group.producer()
-                try await eventually("the status says that the producer is outside the schedule") {
-                    try await leader.status()["scheduled"]?.bool == false
-                }
                 let (term, logged) = (try await leader.peer.status()["raft.term"], leader.peer.log.count)
                 let last = try await leader.peer.committedHeight()
                 try await eventually("the group's last block is long irreversible", within: RivalChain.patience) {
@@ -32,9 +30,13 @@ extension Guarded {
                     try #require(try await machine.peer.terminate() == .exit(0))
                     try await machine.nodeos.terminate()
                     try machine.nodeos.wipe()
-                    try machine.nodeos.configure("block-log-retain-blocks = 0")
-                    try await machine.nodeos.startAndServe(.from(snapshot: snapshot))
+                    // Leap 4.1 ends if it has neither a block log nor the chain's first block.
+                    if !usesSnapshot { try machine.nodeos.configure("block-log-retain-blocks = 0") }
+                    try await machine.nodeos.startAndServe(usesSnapshot ? .from(snapshot: snapshot) : .usual)
                     try await machine.peer.startAndServe()
+                    try await eventually("nodeos catches up") {
+                        try await machine.nodeos.info()["last_irreversible_block_num"]?.int ?? 0 > last + 12
+                    }
                     #expect(try await machine.nodeos.id(at: last) == nil)
                 }
                 try await chain.elect(Self.both)
@@ -75,7 +77,7 @@ extension Guarded {
         @Test func aLeaderWhoseNodeosLagsHandsOverAndStaysWhenAllLag() async throws {
             try await RivalChain.run { chain in
                 // Without turns of the group, only the lag can move leadership.
-                try await chain.elect([RivalChain.name])
+                try await chain.voteOut()
                 let first = try await chain.group.producer()
                 chain.cutOff([first])
                 let second = try await chain.group.producer(among: chain.group.others(than: first))

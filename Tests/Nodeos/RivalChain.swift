@@ -84,6 +84,16 @@ struct RivalChain {
         }
     }
 
+    /// Makes the rival the only producer, and waits until every peer says so.
+    func voteOut() async throws {
+        try await elect([Self.name])
+        for machine in machines {
+            try await eventually("peer \(machine.peer.id) knows that it is outside the schedule") {
+                try await machine.status()["scheduled"]?.bool == false
+            }
+        }
+    }
+
     private func schedule(_ stage: String) async throws -> [String] {
         let producers = try await rival.ask("/v1/chain/get_producer_schedule")["\(stage).producers"]?.array ?? []
         return producers.compactMap { $0["producer_name"]?.string }

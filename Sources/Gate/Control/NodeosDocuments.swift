@@ -24,6 +24,8 @@ public struct ActiveSchedule: Hashable, Sendable {
     /// The block signing keys of each producer, as nodeos writes them. This includes the pending and the proposed
     /// schedule: with Savanna, the next block may already follow one of those.
     public var keys: [Name: Set<String>]
+    /// Another schedule is proposed or pending.
+    public var isAboutToChange = false
 
     public init(turns: ProducerSchedule, keys: [Name: Set<String>]) {
         self.turns = turns
@@ -129,18 +131,21 @@ package enum NodeosDocuments {
         var scanner = JSONScanner(json)
         var producers: [Name] = []
         var keys: [Name: Set<String>] = [:]
+        var isAboutToChange = false
         try scanner.object { scanner, stage throws(InvalidJSON) in
             guard ["active", "pending", "proposed"].contains(stage) else { return try scanner.skip() }
             guard !scanner.null() else { return }
             try scanner.visit(["producers", "*"]) { scanner throws(InvalidJSON) in
                 let producer = try scheduledProducer(&scanner)
-                if stage == "active" { producers.append(producer.name) }
+                if stage == "active" { producers.append(producer.name) } else { isAboutToChange = true }
                 keys[producer.name, default: []].formUnion(producer.keys)
             }
         }
         try scanner.end()
         guard !producers.isEmpty else { throw scanner.invalid("an active schedule") }
-        return ActiveSchedule(turns: ProducerSchedule(producers), keys: keys)
+        var schedule = ActiveSchedule(turns: ProducerSchedule(producers), keys: keys)
+        schedule.isAboutToChange = isAboutToChange
+        return schedule
     }
 
     private static func scheduledProducer(

@@ -11,6 +11,8 @@ struct OwnTurns {
     static let margin: Int64 = 4_000
     /// How long the schedule is cached: much less than a turn, so that a new producer is known before its turn ends.
     static let validity = Duration.seconds(2)
+    /// The same while a change is announced. With an outdated schedule, another producer's slot looks like a missed one.
+    static let validityBeforeChange = Duration.milliseconds(200)
 
     fileprivate(set) var active: ActiveSchedule?
     /// When a guarded producer entered the schedule; nil unless this peer saw it outside before.
@@ -32,7 +34,8 @@ extension NodeosAttachment {
     /// Reads the producer schedule from nodeos, unless the cached one is recent.
     func readSchedule() {
         let now = Clock.now()
-        guard driver.status.isReachable, turns.askedAt.map({ now - $0 > OwnTurns.validity }) ?? true else { return }
+        let validity = turns.active?.isAboutToChange == true ? OwnTurns.validityBeforeChange : OwnTurns.validity
+        guard driver.status.isReachable, turns.askedAt.map({ now - $0 > validity }) ?? true else { return }
         turns.askedAt = now
         client.schedule().assumeIsolated().whenSuccess { [weak self] schedule in
             guard let self, schedule != turns.active else { return }
