@@ -82,7 +82,7 @@ groups:
           summary: "region {{ $labels.region }} may produce and has committed no block for three minutes"
           action: "look at the nodeos of the peer that leads"
       - alert: ProdhaKeyUsedElsewhere
-        expr: max by (region) (increase(prodha_blocks_signed_elsewhere_total[10m])) > 0
+        expr: max by (region) (increase(prodha_nodeos_signed_elsewhere_total[10m])) > 0
         labels: {severity: critical}
         annotations:
           summary: "the chain has blocks of region {{ $labels.region }}'s producer that the group did not commit"

@@ -103,7 +103,7 @@ tests:
   - name: another nodeos has the key
     interval: 15s
     input_series:
-      - {series: 'prodha_blocks_signed_elsewhere_total{region="east",peer="1"}', values: '0x20 12x20'}
+      - {series: 'prodha_nodeos_signed_elsewhere_total{region="east",peer="1"}', values: '0x20 12x20'}
     alert_rule_test:
       - {alertname: ProdhaKeyUsedElsewhere, eval_time: 4m}
       - alertname: ProdhaKeyUsedElsewhere

@@ -80,7 +80,7 @@ extension Node {
                 $0.driver.status.distance ?? 0
             },
             Metric("prodha_nodeos_scheduled", "1 if one of nodeos.producers is in the schedule.") { $0.isScheduled },
-            Metric("prodha_blocks_signed_elsewhere_total", "The producer's blocks that the group did not commit.") {
+            Metric("prodha_nodeos_signed_elsewhere_total", "The producer's blocks that the group did not commit.") {
                 $0.signedElsewhere.count
             },
             Metric("prodha_signatures_given_total", "Signatures given to nodeos.") { $0.signatures?.counters.signed },
