@@ -39,6 +39,10 @@ public final class AMQPConsumer {
     /// Deliveries that are neither acknowledged nor rejected.
     private var outstanding: Set<UInt64> = []
     private var acknowledgements = HeldAcknowledgements()
+    /// Replies that wait until the acknowledgement of their message is written.
+    private var deferred: [(tag: UInt64, reply: BrokerLink.Publication)] = []
+    /// Replies that wait until the broker has read that acknowledgement, with one round trip each.
+    private var awaitingBroker: [BrokerLink.Publication] = []
     /// The time limit for connecting or closing.
     private var deadline: Scheduled<Void>?
     private var watchdog: Scheduled<Void>?
@@ -101,13 +105,25 @@ public final class AMQPConsumer {
     /// Writes the acknowledgements that need not wait any more, also while the session is closing.
     private func releaseAcknowledgements() {
         for tag in acknowledgements.release() where phase != .closed { submit(.acknowledge(tag), to: link) }
-        if phase == .closing, acknowledgements.isEmpty { link.requestClose() }
+        // Acknowledgements are released in order.
+        while phase != .closed, let next = deferred.first, !acknowledgements.holds(next.tag) {
+            awaitingBroker.append(deferred.removeFirst().reply)
+            submit(.roundTrip, to: link)
+        }
+        if awaitingBroker.count > settings.maxWaitingCalls {
+            end(.lost("the broker delivers messages, but answers no calls"))
+        }
+        if phase == .closing, acknowledgements.isEmpty, awaitingBroker.isEmpty { link.requestClose() }
     }
 
     private func handleConsumerEvent(_ event: BrokerThread.Event) {
         switch (event, phase) {
         case (.closed(let reason), _): end(phase == .closing ? .asked : reason)
-        case (_, .closing), (_, .closed), (.settled, _): break
+        case (.roundTripEnded, .open), (.roundTripEnded, .closing):
+            guard !awaitingBroker.isEmpty else { return }
+            send(awaitingBroker.removeFirst())
+            releaseAcknowledgements()
+        case (_, .closing), (_, .closed), (.settled, _), (.roundTripEnded, _): break
         case (.opened, _):
             phase = .open
             deadline.take()?.cancel()
@@ -125,8 +141,11 @@ public final class AMQPConsumer {
     ///
     /// At most one or two for each delivery: the session ends if more than three calls for each message of the prefetch
     /// wait to be written.
+    /// - Parameter tag: an acknowledged delivery. The message is published when the broker has read that
+    ///   acknowledgement, and never if the session ends before.
     public func publish(
-        to queue: String, correlationID: String?, contentType: String, body: [UInt8]
+        to queue: String, correlationID: String?, contentType: String, body: [UInt8],
+        afterAcknowledgementOf tag: UInt64? = nil
     ) throws(PlainError) {
         eventLoop.preconditionInEventLoop()
         guard [queue, correlationID ?? "", contentType].allSatisfy({ $0.utf8.count <= 255 }) else {
@@ -136,11 +155,17 @@ public final class AMQPConsumer {
             throw PlainError("the body has \(body.count) bytes, more than \(Self.maxBodyBytes)")
         }
         guard phase == .open else { return }
+        let reply = BrokerLink.Publication(
+            queue: queue, correlationID: correlationID, contentType: contentType, body: body)
+        guard let tag else { return send(reply) }
+        deferred.append((tag, reply))
+        releaseAcknowledgements()
+    }
+
+    private func send(_ publication: BrokerLink.Publication) {
         let publisher = publisher ?? startPublisher()
-        acknowledgements.notePublication(to: queue, at: .now())
-        submit(
-            .publish(.init(queue: queue, correlationID: correlationID, contentType: contentType, body: body)),
-            to: publisher)
+        acknowledgements.notePublication(to: publication.queue, at: .now())
+        submit(.publish(publication), to: publisher)
     }
 
     private func startPublisher() -> BrokerLink {
@@ -159,7 +184,7 @@ public final class AMQPConsumer {
                 // The next publication starts a new connection.
                 publisher = nil
                 reportLostReplies(acknowledgements.settle(acknowledgements.published, isMultiple: true), "\(reason)")
-            case .opened, .delivered: break
+            case .opened, .delivered, .roundTripEnded: break
             }
         }
         return link
@@ -172,8 +197,8 @@ public final class AMQPConsumer {
 
     // MARK: - Ending
 
-    /// Writes pending calls, closes the connection, and reports `.closed(.asked)` within `closeTimeout`. No other event
-    /// follows. A connection that is being established is closed at once.
+    /// Writes pending calls, closes the connection, and reports `.closed(.asked)` within `closeTimeout`. Only `.repliesLost`
+    /// may precede it. A connection that is being established is closed at once.
     public func close() {
         eventLoop.preconditionInEventLoop()
         let wasOpen = phase == .open
@@ -199,6 +224,11 @@ public final class AMQPConsumer {
         if let publisher = publisher.take() {
             publisher.requestClose()
             eventLoop.scheduleTask(in: Self.closeTimeout) { publisher.shut() }
+        }
+        if !awaitingBroker.isEmpty {
+            handler?(
+                .repliesLost(
+                    awaitingBroker.map(\.queue), why: "the session ended after their messages were acknowledged"))
         }
         handler.take()?(.closed(reason))
     }

@@ -247,6 +247,13 @@ final class BrokerConnection {
 
     func reject(_ tag: UInt64) throws(AMQPCloseReason) { try check(amqp_basic_reject(state, Self.channel, tag, 0)) }
 
+    /// AMQP does not confirm acknowledgements, but a broker handles a channel's methods in order. So this repeats the
+    /// prefetch, which changes nothing and is answered.
+    func beginRoundTrip() throws(AMQPCloseReason) {
+        var method = amqp_basic_qos_t(prefetch_size: 0, prefetch_count: UInt16(settings.queueSize), global: 0)
+        try check(amqp_send_method(state, Self.channel, crabbitmq_basic_qos, &method))
+    }
+
     func publish(_ publication: BrokerLink.Publication) throws(AMQPCloseReason) {
         var properties = amqp_basic_properties_t()
         properties._flags = amqp_flags_t(

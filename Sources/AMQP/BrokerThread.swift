@@ -19,6 +19,8 @@ struct BrokerThread: Sendable {
         case delivered(OrderedQueue.Delivery)
         /// The broker has stored or refused this publication, or all up to it.
         case settled(UInt64, isMultiple: Bool, isRefused: Bool)
+        /// The broker has answered the oldest `roundTrip`.
+        case roundTripEnded
         case closed(AMQPCloseReason)
     }
 
@@ -87,6 +89,7 @@ struct BrokerThread: Sendable {
                 case .acknowledge(let tag): try connection.acknowledge(tag)
                 case .reject(let tag): try connection.reject(tag)
                 case .publish(let publication): try connection.publish(publication)
+                case .roundTrip: try connection.beginRoundTrip()
                 case .close: return
                 }
             }
@@ -113,6 +116,7 @@ struct BrokerThread: Sendable {
             guard let decoded = frame.payload.method.decoded else { break }
             let refusal = decoded.assumingMemoryBound(to: amqp_basic_nack_t.self).pointee
             return .settled(refusal.delivery_tag, isMultiple: refusal.multiple != 0, isRefused: true)
+        case (BrokerConnection.channel, crabbitmq_basic_qos_ok): return .roundTripEnded
         case (BrokerConnection.channel, crabbitmq_channel_close):
             throw .lost("the broker closed the channel: \(BrokerReply(closing: frame.payload.method))")
         case (BrokerConnection.channel, _): return try assembly.add(frame).map { .delivered($0) }

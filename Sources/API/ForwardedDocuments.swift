@@ -13,6 +13,8 @@ public struct ForwardedCall: Document {
     public var permission: Permission
     /// The caller's address and means of authentication.
     public var from: String
+    /// The caller proved nothing: the forwarding peer permits everything to everybody. Older peers leave this out.
+    public var anonymous: Bool?
 
     public init(
         method: String, path: String, query: [QueryItem], accept: String?, permission: Permission, from: String

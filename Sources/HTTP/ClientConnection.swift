@@ -157,7 +157,7 @@ final class ClientConnection: ChannelInboundHandler {
             exchange.connection = nil
             let answer = HTTPAnswer(status: head.status, headers: head.headers, body: body)
             body = ByteBuffer()
-            if head.isKeepAlive, exchange.call.repetition == .harmless, context.channel.isActive, pool.keep(self) {
+            if head.isKeepAlive, exchange.call.repetition != .harmful, context.channel.isActive, pool.keep(self) {
                 idleTimer = context.eventLoop.assumeIsolated().scheduleTask(in: HTTPClient.idleTime) { [weak self] in
                     self?.close()
                 }
@@ -196,7 +196,7 @@ final class ClientConnection: ChannelInboundHandler {
         guard !isInHandshake else {
             return fail(.cannotConnect("\(url.place): it hung up while TLS was being set up"))
         }
-        if isReused, head == nil, let again = exchange.connectAgain {
+        if isReused, head == nil, exchange.call.repetition == .harmless, let again = exchange.connectAgain {
             // The server closed the connection while it was idle. The next connection is a new one, so this happens
             // only once.
             self.exchange = nil

@@ -11,6 +11,8 @@ public struct HTTPCall: Sendable {
         case harmless
         /// The call gets a connection of its own and is sent once.
         case harmful
+        /// The call may use an open connection, but is sent once: the caller must know of every repetition.
+        case leftToCaller
     }
 
     public var method: HTTPMethod

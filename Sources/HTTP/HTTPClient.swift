@@ -81,7 +81,7 @@ public final class HTTPClient: Sendable {
         let exchange = Exchange(call, eventLoop: eventLoop)
         exchange.connectAgain = { self.connect(for: exchange) }
         cancellation?.assumeIsolated().whenComplete { _ in exchange.fail(.cancelled) }
-        if call.repetition == .harmless, let connection = pool.value.take(call.url) {
+        if call.repetition != .harmful, let connection = pool.value.take(call.url) {
             connection.start(exchange, isReused: true)
         } else {
             connect(for: exchange)

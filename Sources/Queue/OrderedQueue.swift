@@ -17,6 +17,8 @@ import Vocabulary
 ///   time, in the queue's order, and blocks contain them in that order. `OvertakingWatch` covers discarded blocks.
 /// - nodeos refuses duplicates. A message that is delivered again after its transaction was committed is recognized by
 ///   its id.
+/// - Between its turns nodeos undoes what it executes. So among other producers, messages are given to it only within
+///   the group's turn: see `ProducerSchedule.isOpenToQueue`.
 ///
 /// Any irregularity ends the session. The queue then delivers everything again, in order.
 public struct OrderedQueue: Sendable {
@@ -44,10 +46,26 @@ public struct OrderedQueue: Sendable {
         case delivered(Delivery)
         /// The result of the latest `execute`.
         case outcome(TransactionTracker.Outcome)
-        /// In the order of the log.
+        /// The next block of the chain: committed, or among other producers irreversible.
         case committed(CommittedBlock)
-        /// The state came from a snapshot, so blocks before the next one may be missing.
+        /// Blocks before the next one may be missing.
         case gap
+        /// The facts may have changed.
+        case tick
+    }
+
+    /// What the peer knows about the chain at the time of an event.
+    public struct Facts {
+        /// Looks up a transaction in the committed blocks.
+        public var known: (TransactionID) -> CommittedTransaction?
+        /// Whether `known` finds every transaction that has this expiration and is in a block.
+        public var covers: (UInt32) -> Bool = { _ in false }
+        /// What nodeos executes now goes into a block of the group.
+        public var mayExecute = true
+        /// The slot of the group's last block.
+        public var lastOwnSlot: BlockTimestamp?
+
+        public init(known: @escaping (TransactionID) -> CommittedTransaction?) { self.known = known }
     }
 
     public enum Action: Hashable, Sendable {
@@ -55,7 +73,11 @@ public struct OrderedQueue: Sendable {
         /// transaction in it.
         case execute(body: [UInt8], packed: Checksum256, id: TransactionID)
         case publish(QueueReply)
+        /// Publish the reply only when the broker has received this message's acknowledgement.
+        case publishAfterAcknowledgement(QueueReply, tag: UInt64)
         case acknowledge(UInt64)
+        /// nodeos did not keep the transaction that it was given last.
+        case notExecuted(TransactionID)
         /// Drop the message instead of returning it to the queue.
         case reject(UInt64, why: String)
         /// End the session for this reason. Later events are ignored.
@@ -64,9 +86,9 @@ public struct OrderedQueue: Sendable {
         case done(TransactionID, Ending, after: Duration)
     }
 
-    public enum Ending: Hashable, Sendable { case committed, failed }
+    public enum Ending: Hashable, Sendable { case committed, failed, unknown }
 
-    private enum Phase: Hashable {
+    enum Phase: Hashable {
         case queued
         case sending
         /// In nodeos's current block, or in one that is being committed. `blocks`: how many blocks were committed since
@@ -74,21 +96,33 @@ public struct OrderedQueue: Sendable {
         case executed(NodeosReply?, blocks: Int)
         /// nodeos reports a duplicate.
         case duplicate(blocks: Int)
+        /// nodeos refused it. That counts only if the earlier messages stay where nodeos executed them.
+        case refused(NodeosReply)
+        /// nodeos refused it, but another attempt may bring it into a block until it expires.
+        case doubtful(NodeosReply)
     }
 
-    private struct Item {
+    struct Item {
         /// Kept without its body.
         let delivery: Delivery
         /// The request for nodeos. Empty once nodeos has executed it.
         var body: [UInt8]
         let packed: Checksum256
         let since: Instant
+        /// In seconds since 1970.
+        let expiration: UInt32
+        /// A nodeos may hold the transaction from another attempt, or a block may contain it.
+        var mayBeElsewhere: Bool
+        /// The latest slot whose block should contain it. Nil until nodeos has it.
+        var slot: BlockTimestamp?
         var phase = Phase.queued
         /// The mode permits acknowledging it before it is done.
         var mayAcknowledge = false
         var isAcknowledged = false
         /// nodeos reported a duplicate once, but none of the following blocks contained it.
         var wasDuplicate = false
+        /// It exceeded nodeos's time limit once.
+        var wasTooSlow = false
         /// The block was committed before nodeos's response arrived.
         var place: CommittedTransaction?
         /// The id as nodeos computes it, because nodeos makes the block.
@@ -108,11 +142,11 @@ public struct OrderedQueue: Sendable {
     /// The number of such messages.
     private var earlyAcknowledgements = 0
     /// Only the counters are set. The node adds the other members for the status.
-    public private(set) var counters: StatusDocument.Queue
+    public internal(set) var counters: StatusDocument.Queue
     public private(set) var isOver = false
-    private var items: Deque<Item> = []
+    var items: Deque<Item> = []
     private var replyBytes = 0
-    private var actions: [Action] = []
+    var actions: [Action] = []
     /// Queues that were told about this block, so that each is told once.
     private var notified: (block: BlockID, queues: Set<String>)?
 
@@ -124,18 +158,17 @@ public struct OrderedQueue: Sendable {
 
     public var waiting: Int { items.count }
 
-    /// - Parameter known: looks up a transaction in the committed blocks.
-    public mutating func step(
-        _ event: Event, at now: Instant, known: (TransactionID) -> CommittedTransaction?
-    ) -> [Action] {
+    public mutating func step(_ event: Event, at now: Instant, facts: Facts) -> [Action] {
         guard !isOver else { return [] }
         switch event {
         case .delivered(let delivery): accept(delivery, now)
-        case .outcome(let outcome): executionEnded(outcome, now, known)
-        case .committed(let block): committed(block, now)
+        case .outcome(let outcome): executionEnded(outcome, now, facts)
+        case .committed(let block): committed(block, now, facts)
         case .gap: end(why: "blocks are missing here")
+        case .tick: break
         }
-        sendNext(now, known)
+        sendNext(now, facts)
+        settleRefusals(now)
         if mode != .inBlock { acknowledgeEarly() }
         defer { actions = [] }
         return actions
@@ -157,10 +190,16 @@ public struct OrderedQueue: Sendable {
         do {
             var delivery = delivery
             let message = try QueueMessage(delivery.body.take())
+            let id = message.transaction.id
+            // Two messages with one transaction, perhaps with other signatures, share its fate.
+            let twins = items.indices.filter { items[$0].id == id }
+            for twin in twins { items[twin].mayBeElsewhere = true }
             items.append(
                 Item(
                     delivery: delivery, body: message.body, packed: message.packed, since: now,
-                    mayAcknowledge: mode == .received, id: message.transaction.id))
+                    expiration: message.transaction.expiration,
+                    mayBeElsewhere: delivery.isRedelivered || !twins.isEmpty,
+                    mayAcknowledge: mode == .received, id: id))
         } catch {
             counters.rejected += 1
             actions.append(.reject(delivery.tag, why: "\(error)"))
@@ -188,49 +227,52 @@ public struct OrderedQueue: Sendable {
 
     // MARK: - nodeos
 
-    private mutating func sendNext(_ now: Instant, _ known: (TransactionID) -> CommittedTransaction?) {
+    private mutating func sendNext(_ now: Instant, _ facts: Facts) {
         while !isOver, !items.contains(where: { $0.phase == .sending }),
             let index = items.firstIndex(where: { $0.phase == .queued })
         {
-            if let place = known(items[index].id) {
+            if let place = facts.known(items[index].id) {
                 commit(index, place, now)
                 continue
             }
+            guard facts.mayExecute else { return }
             items[index].phase = .sending
             actions.append(.execute(body: items[index].body, packed: items[index].packed, id: items[index].id))
         }
     }
 
-    private mutating func executionEnded(
-        _ outcome: TransactionTracker.Outcome, _ now: Instant, _ known: (TransactionID) -> CommittedTransaction?
-    ) {
+    private mutating func executionEnded(_ outcome: TransactionTracker.Outcome, _ now: Instant, _ facts: Facts) {
         guard let index = items.firstIndex(where: { $0.phase == .sending }) else { return }
         switch outcome {
         case .notTaken(let why), .unknown(let why): return end(why: why)
         case .answered(let reply) where reply.isBusy: return end(why: "nodeos is too busy: HTTP \(reply.status)")
-        case .answered(let reply): answered(index, reply, now, known)
+        case .answered(let reply): answered(index, reply, now, facts)
         }
     }
 
-    private mutating func answered(
-        _ index: Int, _ reply: NodeosReply, _ now: Instant, _ known: (TransactionID) -> CommittedTransaction?
-    ) {
+    private mutating func answered(_ index: Int, _ reply: NodeosReply, _ now: Instant, _ facts: Facts) {
+        // One block may be on its way to the commit, and nodeos works on the next.
+        let latestSlot = facts.lastOwnSlot.map { BlockTimestamp(slot: $0.slot &+ 2) }
         switch NodeosVerdict(reply) {
         case .executed(let id):
             items[index].id = id
             items[index].body = []
+            items[index].slot = reply.slot ?? latestSlot
             if mode == .executed { items[index].mayAcknowledge = true }
             keep(reply, for: index)
-            if let place = items[index].place ?? known(id) { commit(index, place, now) }
+            if let place = items[index].place ?? facts.known(id) { commit(index, place, now) }
         case .duplicate:
-            if let place = items[index].place ?? known(items[index].id) { return commit(index, place, now) }
+            if let place = items[index].place ?? facts.known(items[index].id) { return commit(index, place, now) }
             // It is in a block that this peer does not know, or nodeos has another idea of what a duplicate is.
             if items[index].wasDuplicate { return fail(index, reply, now) }
             if mode == .executed { items[index].mayAcknowledge = true }
             items[index].phase = .duplicate(blocks: 0)
+            items[index].slot = latestSlot
+            items[index].mayBeElsewhere = true
         case .expired, .refused:
             if let place = items[index].place { return commit(index, place, now) }
-            fail(index, reply, now)
+            refused(index, reply, now)
+        case .unclear: end(why: "nodeos's answer does not show whether it has the transaction: HTTP \(reply.status)")
         }
     }
 
@@ -241,45 +283,48 @@ public struct OrderedQueue: Sendable {
         if fits { replyBytes += reply.body.count }
     }
 
-    private mutating func fail(_ index: Int, _ reply: NodeosReply, _ now: Instant) {
-        counters.failed += 1
-        finish(index, .failed, QueueReply.failed(items[index].id, reply), now)
-    }
-
     // MARK: - Blocks
 
-    private mutating func committed(_ block: CommittedBlock, _ now: Instant) {
+    private mutating func committed(_ block: CommittedBlock, _ now: Instant, _ facts: Facts) {
         guard block.isWhole else { return end(why: "block \(block.reference.number) cannot be read") }
         let places = Dictionary(block.transactions.map { ($0.receipt.id, $0) }) { first, _ in first }
         var index = 0
         while index < items.count {
+            let count = items.count
             if let place = places[items[index].id] {
                 // nodeos's response with the trace will follow.
-                if items[index].phase != .sending {
-                    commit(index, place, now)
-                    continue
-                }
-                items[index].place = place
+                if items[index].phase == .sending { items[index].place = place } else { commit(index, place, now) }
+            } else {
+                isMissing(index, from: block.reference, now, facts)
             }
-            switch items[index].phase {
-            case .queued, .sending: break
-            case .executed(let reply, let blocks):
-                guard blocks + 1 < Self.maxBlocksLate else {
-                    let id = items[index].id
-                    return end(why: "transaction \(id) was executed, and none of \(Self.maxBlocksLate) blocks has it")
-                }
-                items[index].phase = .executed(reply, blocks: blocks + 1)
-            case .duplicate(let blocks):
-                let isEnough = blocks + 1 >= Self.maxBlocksLate
-                items[index].phase = isEnough ? .queued : .duplicate(blocks: blocks + 1)
-                items[index].wasDuplicate = isEnough
-            }
-            index += 1
+            if items.count == count { index += 1 }
         }
     }
 
-    private mutating func commit(_ index: Int, _ place: CommittedTransaction, _ now: Instant) {
+    private mutating func isMissing(_ index: Int, from block: CommittedBlock.Reference, _ now: Instant, _ facts: Facts)
+    {
+        // Irreversible blocks lag behind the one that nodeos works on.
+        let isDue = items[index].slot.map { block.slot.slot >= $0.slot } ?? true
+        switch items[index].phase {
+        case .executed(let reply, let blocks) where isDue:
+            guard blocks + 1 < Self.maxBlocksLate else {
+                let id = items[index].id
+                return end(why: "transaction \(id) was executed, and none of \(Self.maxBlocksLate) blocks has it")
+            }
+            items[index].phase = .executed(reply, blocks: blocks + 1)
+        case .duplicate(let blocks) where isDue:
+            let isEnough = blocks + 1 >= Self.maxBlocksLate
+            items[index].phase = isEnough ? .queued : .duplicate(blocks: blocks + 1)
+            items[index].wasDuplicate = isEnough
+        case .doubtful(let refusal): endDoubt(index, refusal, at: block, now, facts)
+        case .queued where !facts.mayExecute && block.isAfter(items[index].expiration): expire(index, now, facts)
+        case .queued, .sending, .executed, .duplicate, .refused: break
+        }
+    }
+
+    mutating func commit(_ index: Int, _ place: CommittedTransaction, _ now: Instant) {
         counters.committed += 1
+        if let slot = items[index].slot, place.block.slot.slot > slot.slot { retryRefusals(after: index) }
         var reply: NodeosReply?
         if case .executed(let answer, _) = items[index].phase { reply = answer }
         if let queue = items[index].delivery.blockQueue {
@@ -292,13 +337,16 @@ public struct OrderedQueue: Sendable {
         finish(index, .committed, QueueReply.committed(place, reply), now)
     }
 
-    /// The reply is sent first. If this peer fails in between, it is sent twice instead of never.
-    private mutating func finish(_ index: Int, _ ending: Ending, _ body: [UInt8], _ now: Instant) {
+    /// The reply is sent first: if this peer fails in between, it is sent twice instead of never.
+    /// - Parameter needsDeletion: the reply is true only if the message is never delivered again, so it is sent last.
+    mutating func finish(_ index: Int, _ ending: Ending, _ body: [UInt8], needsDeletion: Bool = false, _ now: Instant) {
         let item = items[index]
-        if let queue = item.delivery.replyTo {
-            actions.append(.publish(QueueReply(queue: queue, correlationID: item.delivery.correlationID, body: body)))
+        let reply = item.delivery.replyTo.map {
+            QueueReply(queue: $0, correlationID: item.delivery.correlationID, body: body)
         }
+        if let reply, !needsDeletion { actions.append(.publish(reply)) }
         if item.isAcknowledged { earlyAcknowledgements -= 1 } else { acknowledge(index) }
+        if let reply, needsDeletion { actions.append(.publishAfterAcknowledgement(reply, tag: item.delivery.tag)) }
         if case .executed(let reply?, _) = item.phase { replyBytes -= reply.body.count }
         items.remove(at: index)
         actions.append(.done(item.id, ending, after: now - item.since))

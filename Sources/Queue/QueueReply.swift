@@ -21,7 +21,8 @@ public struct QueueReply: Hashable, Sendable {
     /// The reply for a committed transaction: nodeos's response, or else its receipt, together with the block.
     static func committed(_ place: CommittedTransaction, _ reply: NodeosReply?) -> [UInt8] {
         let known = NodeosReply(status: 202, body: Array(place.inNodeosForm.utf8))
-        let answer = reply?.adding(place.block) ?? known
+        let trace = reply?.mayDescribe(place.block) == true ? reply : nil
+        let answer = trace?.adding(place.block) ?? known
         return (answer.adding(#""block_uuid":"\#(uuid(of: place.block.id))""#) ?? answer).body
     }
 
@@ -30,6 +31,18 @@ public struct QueueReply: Hashable, Sendable {
         // A response with a failed trace already contains the id.
         if (200..<300).contains(reply.status) { return reply.body }
         return (reply.adding(#""transaction_id":"\#(id)""#) ?? reply).body
+    }
+
+    /// The outcome cannot be determined. Unlike an error of nodeos, this one has no number in `error.code`.
+    static func unknown(_ id: TransactionID, refusal: NodeosReply?) -> [UInt8] {
+        let text = "a block may contain transaction \(id), now or until it expires; look it up"
+        // `adding` accepts only an object.
+        let detail = refusal?.adding("") == nil ? nil : refusal?.body
+        let head = """
+            {"code":408,"message":"\(text)","error":{"name":"transaction_unknown","what":"\(text)"},\
+            "transaction_id":"\(id)","refusal":
+            """
+        return Array(head.utf8) + (detail ?? Array("null".utf8)) + Array("}".utf8)
     }
 
     static func block(_ block: CommittedBlock.Reference) -> [UInt8] {

@@ -9,6 +9,9 @@ public struct CommittedBlock: Hashable, Sendable {
         public var number: UInt32
         public var id: BlockID
         public var slot: BlockTimestamp
+
+        /// Neither this block nor a later one can contain a transaction with this expiration, in seconds since 1970.
+        public func isAfter(_ expiration: UInt32) -> Bool { slot.unixMilliseconds > Int64(expiration) * 1000 }
     }
 
     public struct Receipt: Hashable, Sendable {
@@ -101,6 +104,14 @@ public struct CommittedTransactions: Sendable {
         guard let place = places[id] else { return nil }
         let block = blocks[place.block - firstPlace]
         return CommittedTransaction(block: block.reference, receipt: block.receipts[place.receipt])
+    }
+
+    /// Whether the blocks before `first` cannot contain a transaction with this expiration, because they are empty or
+    /// too old.
+    /// - Parameter maxLifetime: the longest time until expiration that the chain accepts, in seconds.
+    public func covers(_ expiration: UInt32, maxLifetime: UInt32) -> Bool {
+        guard let first else { return false }
+        return first.number <= 2 || first.slot.unixMilliseconds <= (Int64(expiration) - Int64(maxLifetime)) * 1000
     }
 
     /// Adds the block that was committed after `last`.

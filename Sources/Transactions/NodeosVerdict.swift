@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import API
 import Antelope
 
 /// A response of nodeos, byte for byte.
@@ -22,12 +23,17 @@ public enum NodeosVerdict: Hashable, Sendable {
     case duplicate
     /// It expires before nodeos's current block (3040005).
     case expired
-    /// Anything else, including failures with a trace (202 with `processed.except`).
+    /// nodeos did not keep it. Includes failures with a trace (202 with `processed.except`).
     case refused
+    /// The response does not show whether nodeos has it.
+    case unclear
 
     public init(_ reply: NodeosReply) {
         let isSuccess = (200..<300).contains(reply.status)
-        self = (try? isSuccess ? Self.success(reply.body) : Self.failure(reply.body)) ?? .refused
+        // These statuses mean that a request was not processed, whoever sends them.
+        let wasTurnedAway = (400..<500).contains(reply.status) || reply.status == 503
+        let verdict = isSuccess ? try? Self.success(reply.body) : Self.failure(reply)
+        self = verdict ?? (wasTurnedAway ? .refused : .unclear)
     }
 
     private static func success(_ body: [UInt8]) throws(InvalidJSON) -> NodeosVerdict {
@@ -48,25 +54,58 @@ public enum NodeosVerdict: Hashable, Sendable {
             }
         }
         try scanner.end()
-        guard let id, !hasFailed else { return .refused }
-        return .executed(id)
+        if hasFailed { return .refused }
+        return id.map { .executed($0) } ?? .unclear
     }
 
-    private static func failure(_ body: [UInt8]) throws(InvalidJSON) -> NodeosVerdict {
-        var code: UInt64 = 0
-        var scanner = JSONScanner(body)
-        try scanner.member("error") { scanner throws(InvalidJSON) in
-            try scanner.member("code") { scanner throws(InvalidJSON) in code = try scanner.integer() }
-        }
-        switch code {
+    private static func failure(_ reply: NodeosReply) -> NodeosVerdict? {
+        switch reply.errorCode {
         case 3_040_008: return .duplicate
         case 3_040_005: return .expired
+        // `timeout_exception` and `abi_serialization_deadline_exception` can occur while the trace is written.
+        case 2, 3_015_010: return .unclear
+        // `tx_resource_exhaustion` is thrown after the transaction was queued (`unapplied_transaction_queue.hpp`).
+        case 3_040_018: return .unclear
+        case nil: return nil
         default: return .refused
         }
     }
 }
 
 extension NodeosReply {
+    /// The member `error.code`.
+    public var errorCode: UInt64? {
+        var code: UInt64?
+        var scanner = JSONScanner(body)
+        try? scanner.member("error") { scanner throws(InvalidJSON) in
+            try scanner.member("code") { scanner throws(InvalidJSON) in code = try scanner.integer() }
+        }
+        return code
+    }
+
+    /// The slot of the block into which nodeos executed the transaction. Nil if the response has no trace.
+    public var slot: BlockTimestamp? {
+        // The member precedes the actions, so a long trace need not be read.
+        let start = body.prefix(512)
+        guard let name = start.firstRange(of: #""block_time":""#.utf8) else { return nil }
+        let time = start[name.upperBound...].prefix { $0 != UInt8(ascii: "\"") }
+        return BlockTimestamp(String(decoding: time, as: UTF8.self))
+    }
+
+    /// False if the trace comes from another block than this one, which the chain does not contain.
+    public func mayDescribe(_ block: CommittedBlock.Reference) -> Bool { slot.map { $0 == block.slot } ?? true }
+
+    /// The error of nodeos for an expired transaction, with `prodha` as its source.
+    public static func expired(_ id: TransactionID, expiration: UInt32, because reason: String) -> NodeosReply {
+        let text = """
+            {"code":500,"message":"Internal Service Error","error":{"code":3040005,"name":"expired_tx_exception",\
+            "what":"Expired Transaction","details":[{"message":"expired transaction \(id), expiration \
+            \(UTCInstant(seconds: expiration).description.dropLast(5)), \(reason)","file":"prodha","line_number":0,\
+            "method":"transaction"}]}}
+            """
+        return NodeosReply(status: 500, body: Array(text.utf8))
+    }
+
     /// The response with the block's number and id as its last members; everything else is unchanged. Nil unless it is
     /// an object.
     public func adding(_ block: CommittedBlock.Reference) -> NodeosReply? {

@@ -26,8 +26,6 @@ extension TransactionTracker {
             if case .sending = entries[key]?.phase { entries[key]?.mayBeHandedIn = true }
             entries[key]?.phase = .queued
             entries[key]?.resendDelay = bounds.resendDelay
-            // A refusal by an earlier leader's nodeos says nothing about the new one.
-            entries[key]?.refusal = nil
         }
         let resent = entries.values.count(where: \.mayBeHandedIn)
         if resent > 0 { actions.append(.resent(resent, new)) }
@@ -93,11 +91,13 @@ extension TransactionTracker {
         keep(reply, for: key)
     }
 
-    private mutating func keep(_ reply: NodeosReply, for key: Key) {
-        let old = entries[key]?.reply?.body.count ?? 0
-        guard replyBytes - old + reply.body.count <= bounds.replyBytes else { return }
-        replyBytes += reply.body.count - old
-        entries[key]?.reply = reply
+    private mutating func keep(
+        _ reply: NodeosReply?, for key: Key, as place: WritableKeyPath<Entry, NodeosReply?> = \.reply
+    ) {
+        let growth = (reply?.body.count ?? 0) - (entries[key]?[keyPath: place]?.body.count ?? 0)
+        guard replyBytes + growth <= bounds.replyBytes else { return }
+        replyBytes += growth
+        entries[key]?[keyPath: place] = reply
     }
 
     private mutating func answered(_ key: Key, _ reply: NodeosReply, _ now: Instant) {
@@ -110,25 +110,42 @@ extension TransactionTracker {
             keep(reply, for: key)
             entries[key]?.mayBeHandedIn = true
             entries[key]?.wasNew = true
-            entries[key]?.refusal = nil
+            keep(nil, for: key, as: \.refusal)
             answerClients(of: key, .nodeos(reply), waitingFor: .executed)
-            if let place = index[id] {
-                return finish(key, .committed, .committed(place, reply: entries[key]?.reply), now)
-            }
+            if let place = index[id] { return finish(key, in: place, now) }
             dropIfAbandoned(key)
             scheduleResend(key, now)
         case .duplicate:
-            // Without an id there is nothing to wait for.
-            guard entry.id != nil else { return finish(key, .rejected, .nodeos(reply), now) }
             entries[key]?.mayBeHandedIn = true
+            if entry.id == nil { return finishWithoutID(key, reply, now) }
             scheduleResend(key, now)
-        case .expired where entry.mayBeHandedIn && entry.id != nil: scheduleResend(key, now)
-        case .refused where entry.mayBeHandedIn:
-            // An earlier attempt may still bring it into the next block.
-            entries[key]?.refusal = (reply, bounds.blocksAfterRefusal)
+        case .unclear:
+            entries[key]?.mayBeHandedIn = true
+            keep(reply, for: key, as: \.refusal)
             scheduleResend(key, now)
-        case .expired, .refused: finish(key, .rejected, .nodeos(reply), now)
+        case .expired, .refused: refused(key, reply, now)
         }
+    }
+
+    /// nodeos has a transaction whose id is unknown here, so no block can decide about it.
+    private mutating func finishWithoutID(_ key: Key, _ reply: NodeosReply, _ now: Instant) {
+        keep(reply, for: key, as: \.refusal)
+        guard let entry = entries[key] else { return }
+        counters.unknown += UInt64(entry.clients.count)
+        finish(key, .unknown, .unknown(facts(about: entry)), now)
+    }
+
+    /// A refusal is final only if every body of the transaction was refused, and none can be at a nodeos.
+    private mutating func refused(_ key: Key, _ reply: NodeosReply, _ now: Instant) {
+        guard let entry = entries[key] else { return }
+        let others = entry.id.flatMap { keys[$0] }?.filter { $0 != key } ?? []
+        let othersAreRefused = others.allSatisfy { entries[$0]?.refusal != nil && entries[$0]?.mayBeAtNodeos == false }
+        guard !entry.mayBeHandedIn, othersAreRefused else {
+            keep(reply, for: key, as: \.refusal)
+            return scheduleResend(key, now)
+        }
+        finish(key, .rejected, .nodeos(reply), now)
+        for other in others { finish(other, .rejected, entries[other]?.refusal.map { .nodeos($0) }, now) }
     }
 
     private mutating func scheduleResend(_ key: Key, for time: Duration? = nil, _ now: Instant) {

@@ -4,24 +4,25 @@ import API
 import Antelope
 import Raft
 
-/// Decides from committed blocks which waiting transactions are committed, rejected or expired.
+/// Decides from committed blocks which waiting transactions are committed or expired.
 extension TransactionTracker {
     mutating func committed(_ block: CommittedBlock, _ now: Instant) {
         index.append(block)
         for place in block.transactions {
-            for key in keys[place.receipt.id] ?? [] {
-                finish(key, .committed, .committed(place, reply: entries[key]?.reply), now)
-            }
+            for key in keys[place.receipt.id] ?? [] { finish(key, in: place, now) }
         }
         if !block.isWhole { noteMissedBlocks() }
         for (key, entry) in entries {
-            if let refusal = entry.refusal {
-                entries[key]?.refusal?.blocks -= 1
-                if refusal.blocks <= 1 { finish(key, .rejected, .nodeos(refusal.reply), now) }
-            } else if let id = entry.id, let expiration = entry.expiration, isPast(expiration) {
-                expire(key, entry, id, expiration, now)
-            }
+            guard let id = entry.id, let expiration = entry.expiration, isPast(expiration) else { continue }
+            expire(key, entry, id, expiration, now)
         }
+    }
+
+    /// A trace from an abandoned block is left out. Among other producers a trace is speculative anyway.
+    mutating func finish(_ key: Key, in place: CommittedTransaction, _ now: Instant) {
+        var reply = entries[key]?.reply
+        if source == .wholeLog, reply?.mayDescribe(place.block) == false { reply = nil }
+        finish(key, .committed, .committed(place, reply: reply), now)
     }
 
     mutating func resetIndex() {
@@ -34,15 +35,17 @@ extension TransactionTracker {
         for key in entries.keys { entries[key]?.wasNew = false }
     }
 
-    func isPast(_ expiration: UInt32) -> Bool {
-        guard let last = index.last else { return false }
-        return last.slot.unixMilliseconds > Int64(expiration) * 1000
+    func isPast(_ expiration: UInt32) -> Bool { index.last?.isAfter(expiration) ?? false }
+
+    /// Whether the index reaches back far enough to show that no block contains a transaction with this expiration.
+    public func covers(_ expiration: UInt32) -> Bool {
+        source != .ownBlocks && index.covers(expiration, maxLifetime: bounds.maxLifetime)
     }
 
     /// Reports a transaction as expired only if no block that this peer has not seen can contain it.
     private mutating func expire(_ key: Key, _ entry: Entry, _ id: TransactionID, _ expiration: UInt32, _ now: Instant)
     {
-        guard let first = index.first, let last = index.last, isSole, entry.wasNew || covers(expiration, from: first)
+        guard let first = index.first, let last = index.last, source != .ownBlocks, entry.wasNew || covers(expiration)
         else {
             if entry.clients.isEmpty { finish(key, .unknown, nil, now) }
             return
@@ -51,13 +54,6 @@ extension TransactionTracker {
         if expired.updateValue(fate, forKey: id) == nil { expiredInOrder.append(id) }
         if expiredInOrder.count > bounds.expired { expired[expiredInOrder.removeFirst()] = nil }
         finish(key, .expired, .expired(fate), now)
-    }
-
-    /// Whether the blocks before `first` cannot contain a transaction with this expiration, because they are empty or
-    /// too old.
-    private func covers(_ expiration: UInt32, from first: CommittedBlock.Reference) -> Bool {
-        first.number <= 2
-            || first.slot.unixMilliseconds <= (Int64(expiration) - Int64(bounds.maxLifetime)) * 1000
     }
 
     /// The committed blocks whose transactions are known.
@@ -77,7 +73,7 @@ extension TransactionTracker {
             document.receiptStatus = place.receipt.status.jsonName
         } else if let entry = keys[id]?.lazy.compactMap({ entries[$0] }).first {
             document.state = .waiting
-            document.handedIn = entry.mayBeHandedIn
+            document.handedIn = mayBeAtNodeos(id)
             document.expiration = entry.expiration.map { UTCInstant(seconds: $0) }
             document.notInBlocks = blocks
         } else if let end = expired[id] {

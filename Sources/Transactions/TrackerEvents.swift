@@ -11,6 +11,16 @@ extension TransactionTracker {
     /// Numbers the attempts to give a transaction to a nodeos.
     public typealias Attempt = UInt64
 
+    /// Which blocks the tracker is given as `committed`.
+    public enum Source: Hashable, Sendable {
+        /// The group's blocks, which are all blocks of the chain.
+        case wholeLog
+        /// The group's blocks only. Another producer's block may contain a transaction without this peer's knowledge.
+        case ownBlocks
+        /// The irreversible blocks of all producers.
+        case irreversibleBlocks
+    }
+
     /// What a client waits for.
     public enum Wait: Hashable, Sendable {
         /// A nodeos has executed the transaction into its current block.
@@ -64,7 +74,7 @@ extension TransactionTracker {
         case outcome(Attempt, Outcome)
         /// Nil: the leader is unknown.
         case leader(Leader?)
-        /// In the order of the log, on every peer, even if no client waits.
+        /// The next block of the `Source`, on every peer, even if no client waits.
         case committed(CommittedBlock)
         /// The state came from a snapshot, so blocks before the next one may be missing.
         case gap
@@ -122,6 +132,8 @@ extension TransactionTracker {
         public var mayBeHandedIn: Bool
         /// Why the last attempt failed.
         public var trouble: String?
+        /// nodeos's latest error. It is not final, because a nodeos may hold the transaction from another attempt.
+        public var refusal: NodeosReply?
         /// None of the committed blocks in this range contains it; nil: no block is known.
         public var blocks: BlockRange?
         /// This peer is shutting down.
@@ -146,9 +158,9 @@ extension TransactionTracker {
         public var maxResendDelay = Duration.seconds(24)
         /// The time before a transaction is sent again if it is unknown whether a nodeos received it.
         public var resendDelayIfUnknown = Duration.milliseconds(250)
-        /// After an earlier attempt, a refusal is final only after this many committed blocks: the one that a peer may
-        /// lack, and the next.
-        public var blocksAfterRefusal = 2
+        /// How long a transaction is kept if no block decides about it: `maxLifetime`, and ten minutes for a block to
+        /// become irreversible.
+        public var longestWait = Duration.seconds(4200)
         /// Remembered expired transactions.
         public var expired = 20_000
         /// The longest time until expiration that the chain accepts, in seconds (`max_transaction_lifetime`).

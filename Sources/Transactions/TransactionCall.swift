@@ -4,7 +4,7 @@
 // leader changes, they are given to the new one again; the chain refuses duplicates.
 //
 // Read in this order: TransactionCall, NodeosVerdict, CommittedTransactions, TrackerEvents, TransactionTracker,
-// TrackerAttempts, TrackerCommits, PeerCall.
+// TrackerAttempts, TrackerCommits, IrreversibleBlocks, PeerCall.
 
 import Antelope
 

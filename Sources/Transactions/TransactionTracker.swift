@@ -14,6 +14,8 @@ import Raft
 ///   be sent any number of times, to any nodeos.
 /// - A block never contains a transaction that expired before the block's time, and the times of blocks only grow.
 /// - A paused nodeos answers nothing, and may execute a transaction much later.
+/// - A nodeos keeps the transactions of an abandoned block, and executes them again when it next produces. So once any
+///   nodeos may hold a transaction, only a block decides about it: no refusal is final until it has expired.
 public struct TransactionTracker: Sendable {
     typealias Key = UInt64
 
@@ -41,16 +43,21 @@ public struct TransactionTracker: Sendable {
         /// A nodeos at the group's head did not have it before, and no block was missed since.
         var wasNew = false
         var reply: NodeosReply?
-        /// The refusal of a repeated attempt. A block of an earlier leader may still contain the transaction, until
-        /// this many more blocks are committed.
-        var refusal: (reply: NodeosReply, blocks: Int)?
+        /// nodeos's latest error, as long as it is not final.
+        var refusal: NodeosReply?
         var trouble: String?
+        /// It has waited for `Bounds.longestWait`.
+        var isOverdue = false
+
+        /// A nodeos may have it, or may be receiving it now.
+        var mayBeAtNodeos: Bool { if case .sending = phase { true } else { mayBeHandedIn } }
     }
 
     struct Alarm: Comparable {
         enum Target {
             case client(Ticket)
             case entry(Key)
+            case overdue(Key)
         }
 
         let at: Instant
@@ -61,10 +68,8 @@ public struct TransactionTracker: Sendable {
     }
 
     public let bounds: Bounds
-    /// The group produces all blocks of the chain. Otherwise a block may contain a transaction without the group's
-    /// knowledge.
-    public var isSole = true
-    public internal(set) var index = CommittedTransactions()
+    public let source: Source
+    public internal(set) var index: CommittedTransactions
     var counters = StatusDocument.Transactions()
     public private(set) var waitingBytes = 0
 
@@ -84,7 +89,12 @@ public struct TransactionTracker: Sendable {
     private var isShutDown = false
     var actions: [Action] = []
 
-    public init(bounds: Bounds = Bounds()) { self.bounds = bounds }
+    public init(source: Source = .wholeLog, bounds: Bounds = Bounds()) {
+        self.source = source
+        self.bounds = bounds
+        // Other producers' transactions would always fill the index, so it is kept at about 6 MB.
+        index = source == .irreversibleBlocks ? CommittedTransactions(limit: 50_000) : CommittedTransactions()
+    }
 
     public var waiting: Int { entries.count }
 
@@ -158,6 +168,7 @@ public struct TransactionTracker: Sendable {
         waitingBytes += handIn.body.count
         counters.handedIn += 1
         attach(handIn, to: key)
+        setAlarm(Alarm(at: now + bounds.longestWait, target: .overdue(key)))
         queue.append(key)
         // Drop the keys of entries that finished before they were sent.
         if queue.count > 2 * entries.count + 64 { queue.removeAll { entries[$0] == nil } }
@@ -190,7 +201,7 @@ public struct TransactionTracker: Sendable {
     /// An entry without clients is kept only while its result can still be determined.
     mutating func dropIfAbandoned(_ key: Key) {
         guard let entry = entries[key], entry.clients.isEmpty else { return }
-        if let expiration = entry.expiration, !isPast(expiration) { return }
+        if let expiration = entry.expiration, !isPast(expiration), !entry.isOverdue { return }
         remove(key)
     }
 
@@ -203,11 +214,20 @@ public struct TransactionTracker: Sendable {
     private mutating func timeOut(_ ticket: Ticket) {
         guard let key = tickets[ticket], let entry = entries[key] else { return }
         counters.unknown += 1
-        let unknown = Unknown(
-            id: entry.id, expiration: entry.expiration, mayBeHandedIn: entry.mayBeHandedIn, trouble: entry.trouble,
-            blocks: blocks, isShuttingDown: isShutDown)
-        answer(ticket, .unknown(unknown))
+        answer(ticket, .unknown(facts(about: entry)))
         detach(ticket)
+    }
+
+    func facts(about entry: Entry) -> Unknown {
+        Unknown(
+            id: entry.id, expiration: entry.expiration,
+            mayBeHandedIn: entry.mayBeAtNodeos || entry.id.map(mayBeAtNodeos) == true, trouble: entry.trouble,
+            refusal: entry.refusal, blocks: blocks, isShuttingDown: isShutDown)
+    }
+
+    /// Whether a nodeos may have this transaction, from any body.
+    func mayBeAtNodeos(_ id: TransactionID) -> Bool {
+        keys[id, default: []].contains { entries[$0]?.mayBeAtNodeos == true }
     }
 
     // MARK: - Entries
@@ -228,7 +248,7 @@ public struct TransactionTracker: Sendable {
         for ticket in entry.clients.keys { tickets[ticket] = nil }
         if case .sending(let attempt) = entry.phase { attempts[attempt] = nil }
         waitingBytes -= entry.body.count
-        replyBytes -= entry.reply?.body.count ?? 0
+        replyBytes -= (entry.reply?.body.count ?? 0) + (entry.refusal?.body.count ?? 0)
     }
 
     mutating func finish(_ key: Key, _ ending: Ending, _ result: Answer?, _ now: Instant) {
@@ -257,6 +277,7 @@ public struct TransactionTracker: Sendable {
         switch alarm.target {
         case .client(let ticket): tickets[ticket] != nil
         case .entry(let key): entries[key]?.phase == .awaitingCommit(until: alarm.at)
+        case .overdue(let key): entries[key] != nil
         }
     }
 
@@ -269,6 +290,9 @@ public struct TransactionTracker: Sendable {
             case .entry(let key):
                 entries[key]?.phase = .queued
                 queue.append(key)
+            case .overdue(let key):
+                entries[key]?.isOverdue = true
+                dropIfAbandoned(key)
             }
         }
     }

@@ -44,6 +44,32 @@ extension BrokerTests {
             try await session.close()
         }
 
+        /// A refusal is true only if its message is never delivered again.
+        @Test(arguments: [true, false]) func aDeferredReplyWaitsUntilTheBrokerHasTheAcknowledgement(isCut: Bool)
+            async throws
+        {
+            let broker = try await Broker.shared()
+            let (queue, replies) = (newQueue(), newQueue())
+            for name in [queue, replies] { try await broker.declare(name) }
+            try await broker.publish(numbers(0..<1), to: queue)
+            let relay = try Relay(to: broker.port)
+            let session = try TestSession(port: relay.port, queue: queue, heartbeat: 60)
+            try await session.delivered(1)
+            if isCut { relay.holdAfter(method: [60, 80]) }
+            try await session.onLoop { consumer in
+                consumer.acknowledge(1)
+                try consumer.publish(
+                    to: replies, correlationID: nil, contentType: "text/plain", body: [1], afterAcknowledgementOf: 1)
+            }
+            if !isCut { try await eventually("the reply arrives") { try await broker.depth(replies) == 1 } }
+            try await session.close()
+            let isReportedLost = session.events.contains {
+                if case .repliesLost([replies], _) = $0 { true } else { false }
+            }
+            #expect(isReportedLost == isCut)
+            #expect(try await broker.depth(replies) == (isCut ? 0 : 1))
+        }
+
         @Test func noMoreAreDeliveredThanThePrefetchAllows() async throws {
             let broker = try await Broker.shared()
             let queue = newQueue()

@@ -24,6 +24,14 @@ import Vocabulary
         #expect(!result.diagnostics.contains { $0.key?.hasPrefix("amqp") == true }, "\(result.diagnostics)")
     }
 
+    @Test func amongOtherProducersTheWaitForTheTurnIsExplained() {
+        let result = ConfigurationTests.load(
+            Samples.extended(
+                #""nodeos": {"http": "http://127.0.0.1:8888", "producers": ["bp1"]}, "amqp": {"address": "amqp://127.0.0.1"}"#
+            ))
+        #expect(result.has(.warning, "amqp.address", "they wait for its turn"), "\(result.diagnostics)")
+    }
+
     @Test func everythingIsRead() throws {
         let result = load(
             """

@@ -1,18 +1,93 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import API
+import Antelope
+import HTTP
+import NIOCore
+import NIOEmbedded
 import ProducerHA
 import Raft
 import Testing
 
 @testable import Node
 
-@Test func chainReadsPreferAHealthyNodeosAndNeverGoToAWitness() {
-    let members = GroupMembers((1...4).map { .init(id: PeerID($0), isWitness: $0 == 4) }, quorum: 3)
-    func servers(among followers: [Int], healthy: [Int]) -> [Int] {
-        ChainReads.servers(among: followers.map { PeerID($0) }, members, healthy: Set(healthy.map { PeerID($0) }))
-            .map(\.value)
+@Suite struct ChainReadTests {
+    @Test func readsPreferAHealthyNodeosAndNeverGoToAWitness() {
+        let members = GroupMembers((1...4).map { .init(id: PeerID($0), isWitness: $0 == 4) }, quorum: 3)
+        func servers(among followers: [Int], healthy: [Int]) -> [Int] {
+            ChainReads.servers(among: followers.map { PeerID($0) }, members, healthy: Set(healthy.map { PeerID($0) }))
+                .map(\.value)
+        }
+        #expect(servers(among: [2, 3, 4], healthy: [1, 3]) == [3, 2])
+        #expect(servers(among: [2, 3, 4], healthy: [1]) == [2, 3])
+        #expect(servers(among: [4], healthy: [1]) == [])
     }
-    #expect(servers(among: [2, 3, 4], healthy: [1, 3]) == [3])
-    #expect(servers(among: [2, 3, 4], healthy: [1]) == [2, 3])
-    #expect(servers(among: [4], healthy: [1]) == [])
+
+    @Test func onlyPlainNamesReachNodeos() {
+        for name in ["get_info", "get_table_rows", "abi_json_to_bin", "get_block2"] {
+            #expect(ChainReads.isRead("/v1/chain/" + name), "\(name)")
+        }
+        let others = [
+            "get_/../../producer/pause", "get_%2e%2e", "get_info/", "get_info?x", "get_info#", "get_\\..", "get_info;x",
+            "get_info ", "get_info\r\n", "get_ınfo", "get_.", "push_block", "",
+        ]
+        for name in others { #expect(!ChainReads.isRead("/v1/chain/" + name), "\(name)") }
+    }
+
+    @Test func aBlockIDIsFoundHoweverTheBodyIsWritten() {
+        func subject(_ body: String, _ call: String = "get_block") -> ChainReads.Subject {
+            ChainReads.subject(of: "/v1/chain/" + call, body: body.utf8)
+        }
+        let id = BlockID(number: 0xabc, digest: .sha256([1]))
+        for call in ["get_block", "get_raw_block", "get_block_header", "get_block_header_state"] {
+            for body in [
+                #"{"block_num_or_id":"\#(id.hex)"}"#, "[\"\(id.hex.uppercased())\"]", "{block_num_or_id:\(id.hex)}",
+            ] {
+                #expect(subject(body, call) == .block(id), "\(call) \(body)")
+            }
+        }
+        #expect(subject(#"{"block_num_or_id":4294967295}"#) == .chain && subject("") == .chain)
+        #expect(subject(id.hex, "get_transaction_status") == .chain)
+        for text in [String(id.hex.dropLast(2)), id.hex + "00", "\(id.hex),\(id.hex)", #"\u0030"#] {
+            #expect(subject(#"{"block_num_or_id":"\#(text)"}"#) == .unreadable, "\(text)")
+        }
+    }
+
+    @Test func onlyCommittedAndPublicBlocksAreShown() {
+        #expect(ShownBlock(isCommitted: true).mayBeShown && ShownBlock(isPublic: true).mayBeShown)
+        #expect(ShownBlock(isStandby: true, isBeyondOwnBlocks: true).mayBeShown)
+        #expect(!ShownBlock().mayBeShown && !ShownBlock(isStandby: true).mayBeShown)
+        #expect(!ShownBlock(isBeyondOwnBlocks: true).mayBeShown)
+    }
+}
+
+@Suite struct RoutesTests {
+    @Test func aForwardedCallNeedsAtLeastWhatItsRouteNeeds() {
+        let loop = EmbeddedEventLoop()
+        var routes = Routes(eventLoop: loop) { Response.plainError($0) }
+        for need in Permission.allCases {
+            routes.on([.POST], "/\(need)", Route(need: need) { _ in loop.makeSucceededFuture(.text(.ok, "")) })
+        }
+        let paths = ["/nothing", "/reading", "/inspecting", "/operating", "/v1/chain/get_info", "/of_a_later_version"]
+        #expect(
+            paths.map(routes.needForForwarding) == [.reading, .reading, .inspecting, .operating, .reading, .operating])
+    }
+
+    @Test func onlyPlainPathsAreForwarded() {
+        #expect(Routes.isPlain("/v1/prodha/region/switch/begin") && Routes.isPlain("/metrics"))
+        for path in ["", "/", "metrics", "/v1//status", "/v1/../metrics", "/v1/%61", "/metrics?", "/metrics/", "/a b"] {
+            #expect(!Routes.isPlain(path), "\(path)")
+        }
+    }
+
+    @Test func aPeerWithoutAccessControlIsNoWayAroundAnothers() {
+        var request = Request(method: .GET, path: "/")
+        request.voucher = Access.Voucher(permission: .operating, from: "127.0.0.1", isAnonymous: true)
+        let closed = Access(hasOtherAuthentication: true)
+        #expect(
+            closed.verdict(.operating, request) == .tokenMissing
+                && closed.verdict(.inspecting, request) == .tokenMissing)
+        #expect(closed.verdict(.reading, request) == .permitted(.vouched))
+        #expect(Access().verdict(.operating, request) == .permitted(.vouched))
+    }
 }

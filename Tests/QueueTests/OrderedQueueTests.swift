@@ -67,21 +67,20 @@ import Vocabulary
         #expect(stage.acknowledged.sorted() == [1, 2, 3, 4, 5] && stage.queue.waiting == 0)
     }
 
-    @Test func aFailedOneIsAcknowledgedAtOnceWithItsErrorAndTheOthersGoOn() throws {
+    @Test func aRefusalIsToldWhenTheEarlierOnesAreCommittedAndTheOthersGoOn() throws {
         let stage = Stage()
         for tag in 0..<3 { stage.deliver(UInt64(tag + 1), samples[tag], replyTo: "r") }
         stage.step(.outcome(samples[0].executed))
         stage.step(.outcome(Sample.refused))
-        #expect(stage.order == ["reply r", "ack 2"])
+        #expect(stage.order == [] && stage.executed.last == samples[2].body)
+        stage.step(.outcome(Sample.expired))
+        #expect(stage.order == ["reply r", "ack 3"])
+        stage.step(.committed(try block(10, [samples[0]])))
+        #expect(stage.order.dropFirst(2) == ["reply r", "ack 1", "ack 2", "reply r after 2"])
         #expect(
-            stage.replies[0].text == """
+            stage.replies.last?.text == """
                 {"code":500,"error":{"code":3050003,"what":"x"},"transaction_id":"\(samples[1].id)"}
                 """)
-        #expect(stage.executed.last == samples[2].body)
-        stage.step(.outcome(Sample.expired))
-        #expect(stage.acknowledged == [2, 3])
-        stage.step(.committed(try block(10, [samples[0]])))
-        #expect(stage.acknowledged == [2, 3, 1])
         #expect(stage.queue.counters.failed == 2 && stage.queue.counters.committed == 1)
     }
 
@@ -159,6 +158,7 @@ import Vocabulary
     @Test(arguments: [
         TransactionTracker.Outcome.notTaken("does not produce"), .unknown("no answer"),
         .answered(NodeosReply(status: 503, body: [])), .answered(NodeosReply(status: 429, body: [])),
+        .answered(NodeosReply(status: 504, body: [])),
     ])
     func whatIsNotKnownGoesBackToTheQueue(_ outcome: TransactionTracker.Outcome) {
         let stage = Stage()
@@ -200,9 +200,9 @@ import Vocabulary
         for tag in 0..<3 {
             _ = queue.step(
                 .delivered(.init(tag: UInt64(tag), body: samples[tag].message)), at: Instant(nanoseconds: 0),
-                known: { _ in nil })
+                facts: .init { _ in nil })
         }
-        _ = queue.step(.outcome(samples[0].executed), at: Instant(nanoseconds: 0), known: { _ in nil })
+        _ = queue.step(.outcome(samples[0].executed), at: Instant(nanoseconds: 0), facts: .init { _ in nil })
         queue.close()
         queue.close()
         #expect(queue.counters.requeued == 2 && queue.waiting == 0)

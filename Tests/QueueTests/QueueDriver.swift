@@ -13,6 +13,9 @@ struct Sample {
 
     init(_ number: UInt16) { self.number = number }
 
+    /// The first slot after the expiration of every sample.
+    static let lateSlot = UInt32((0x7000_0000 - BlockTimestamp.epochUnixMilliseconds / 1000) * 2 + 1)
+
     /// Packed.
     var packed: [UInt8] {
         [0, 0, 0, 0x70, UInt8(truncatingIfNeeded: number), UInt8(number >> 8), 1, 2, 3, 4, 0, 0, 0, 0, 0, 0]
@@ -32,6 +35,12 @@ struct Sample {
     var executed: TransactionTracker.Outcome {
         .answered(
             NodeosReply(status: 202, body: Array(#"{"transaction_id":"\#(id)","processed":{"id":"\#(id)"}}"#.utf8)))
+    }
+
+    func executed(in slot: UInt32) -> TransactionTracker.Outcome {
+        let time = BlockTimestamp(slot: slot).description.dropLast()
+        let text = #"{"transaction_id":"\#(id)","processed":{"id":"\#(id)","block_time":"\#(time)"}}"#
+        return .answered(NodeosReply(status: 202, body: Array(text.utf8)))
     }
 
     static func error(_ code: Int) -> NodeosReply {
@@ -74,6 +83,8 @@ final class Stage {
     private(set) var order: [String] = []
     private(set) var ended: String?
     var known: [TransactionID: CommittedTransaction] = [:]
+    var (mayExecute, covers) = (true, false)
+    var now = Instant(nanoseconds: 0)
 
     init(_ mode: AckMode = .inBlock, limit: Int = 1000) { queue = OrderedQueue(mode: mode, limit: limit) }
 
@@ -81,18 +92,24 @@ final class Stage {
         if case .committed(let block) = event {
             for receipt in block.receipts { known[receipt.id] = .init(block: block.reference, receipt: receipt) }
         }
-        for action in queue.step(event, at: Instant(nanoseconds: 0), known: { self.known[$0] }) {
+        var facts = OrderedQueue.Facts { self.known[$0] }
+        facts.mayExecute = mayExecute
+        facts.covers = { _ in self.covers }
+        for action in queue.step(event, at: now, facts: facts) {
             switch action {
             case .execute(let body, _, _): executed.append(body)
             case .publish(let reply):
                 replies.append(reply)
                 order.append("reply \(reply.queue)")
+            case .publishAfterAcknowledgement(let reply, let tag):
+                replies.append(reply)
+                order.append("reply \(reply.queue) after \(tag)")
             case .acknowledge(let tag):
                 acknowledged.append(tag)
                 order.append("ack \(tag)")
             case .reject(let tag, _): rejected.append(tag)
             case .end(let why): ended = why
-            case .done: break
+            case .done, .notExecuted: break
             }
         }
     }

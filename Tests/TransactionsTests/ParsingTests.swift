@@ -147,7 +147,7 @@ private let recorded = (
             """#
         #expect(verdict(202, good) == .executed(id))
         #expect(verdict(200, good) == .executed(id))
-        #expect(verdict(500, good) == .refused)
+        #expect(verdict(500, good) == .unclear)
         let failed = good.replacing(#""except":null"#, with: #""except":{"code":3050001,"name":"x"}"#)
         #expect(verdict(202, failed) == .refused)
         #expect(
@@ -162,8 +162,12 @@ private let recorded = (
             ) == .expired)
         #expect(verdict(500, #"{"code":500,"error":{"code":3050001,"name":"n"}}"#) == .refused)
         for text in ["", "{}", "[]", "ok", #"{"transaction_id":"12"}"#, good + "x", #"{"error":{"code":"x"}}"#] {
-            #expect(verdict(202, text) == .refused, "\(text)")
-            #expect(verdict(500, text) == .refused, "\(text)")
+            #expect(verdict(202, text) == .unclear, "\(text)")
+            #expect(verdict(500, text) == .unclear && verdict(504, text) == .unclear, "\(text)")
+            #expect(verdict(400, text) == .refused && verdict(503, text) == .refused, "\(text)")
+        }
+        for code in [2, 3_015_010, 3_040_018] {
+            #expect(verdict(500, #"{"code":500,"error":{"code":\#(code)}}"#) == .unclear, "\(code)")
         }
     }
 

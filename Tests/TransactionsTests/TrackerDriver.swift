@@ -11,8 +11,9 @@ final class Stage {
     var tracker: TransactionTracker
     var now = Instant(nanoseconds: 1)
 
-    init(leader: Int? = nil, bounds: TransactionTracker.Bounds = .init()) {
-        tracker = TransactionTracker(bounds: bounds)
+    init(leader: Int? = nil, source: TransactionTracker.Source = .wholeLog, bounds: TransactionTracker.Bounds = .init())
+    {
+        tracker = TransactionTracker(source: source, bounds: bounds)
         if let leader { step(.leader(self.leader(leader))) }
     }
 

@@ -79,12 +79,15 @@ import Testing
         let stage = Stage(leader: 2)
         #expect(stage.sends(stage.handIn(1, trx(1))) == [1])
         #expect(stage.sends(stage.handIn(2, trx(1))) == [])
-        // Other signatures: nodeos may say no to these.
+        // nodeos may refuse other signatures, but the transaction is the same.
         #expect(stage.sends(stage.handIn(3, trx(1), body: [9])) == [1])
-        #expect(stage.answers(stage.step(.outcome(2, .answered(refusal(500))))) == [3: .nodeos(refusal(500))])
+        #expect(stage.answers(stage.step(.outcome(2, .answered(refusal(500))))) == [:])
         stage.step(.outcome(1, executed(1)))
         let answer = TransactionTracker.Answer.committed(stage.place(10, 1), reply: executedReply(1))
-        #expect(stage.answers(stage.commit(10, [1])) == [1: answer, 2: answer])
+        #expect(
+            stage.answers(stage.commit(10, [1])) == [
+                1: answer, 2: answer, 3: .committed(stage.place(10, 1), reply: nil),
+            ])
     }
 
     @Test func anIDThatOnlyNodeosKnowsIsLearnt() {
@@ -103,7 +106,8 @@ import Testing
 
         // Without an id there is nothing to wait for.
         stage.handIn(3, nil, body: [9])
-        #expect(stage.answers(stage.step(.outcome(3, .answered(duplicate)))) == [3: .nodeos(duplicate)])
+        let facts = stage.answers(stage.step(.outcome(3, .answered(duplicate))))[3]?.unknown
+        #expect(facts?.refusal == duplicate && facts?.mayBeHandedIn == true && stage.tracker.waiting == 0)
     }
 
     @Test func nodeossIDIsBelievedAgainstTheBodys() {
@@ -219,17 +223,6 @@ import Testing
         #expect(stage.sends(stage.step(.leader(stage.leader(3)))) == [1, 2])
     }
 
-    /// The earlier leader's block may still be committed.
-    @Test func aRefusalByTheNewLeaderIsFinalOnlyAfterTwoBlocks() {
-        let stage = Stage(leader: 2)
-        stage.handIn(1, trx(1))
-        stage.step(.outcome(1, executed(1)))
-        stage.step(.leader(stage.leader(3)))
-        #expect(stage.step(.outcome(2, .answered(refusal(500)))) == [])
-        #expect(stage.commit(10, []) == [])
-        #expect(stage.answers(stage.commit(11, [])) == [1: .nodeos(refusal(500))])
-    }
-
     @Test func aBlockThatHoldsItBeatsARefusal() {
         for last: UInt32 in 10...11 {
             let stage = Stage(leader: 2)
@@ -243,7 +236,7 @@ import Testing
         }
     }
 
-    @Test func aRefusalIsForgottenWhenAnotherLeads() {
+    @Test func aRefusedTransactionStillWaitsWhenAnotherLeads() {
         let stage = Stage(leader: 2)
         stage.handIn(1, trx(1))
         stage.step(.outcome(1, executed(1)))
@@ -374,9 +367,8 @@ import Testing
         }
     }
 
-    @Test func whereOthersMakeBlocksTooNobodyKnows() {
-        let stage = Stage(leader: 2)
-        stage.tracker.isSole = false
+    @Test func withoutTheOtherProducersBlocksNothingExpires() {
+        let stage = Stage(leader: 2, source: .ownBlocks)
         stage.commit(2, [])
         stage.handIn(1, trx(1, expires: stage.time(10)))
         stage.step(.outcome(1, executed(1)))

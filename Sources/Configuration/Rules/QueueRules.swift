@@ -16,6 +16,13 @@ extension ConfigurationRules {
                 "with \(amqp.ackMode.rawValue), transactions on their way are lost when the leader dies",
                 "leave it out for in_block")
         }
+        if case .only = configuration.nodeos.producers {
+            findings.warn(
+                "amqp.address",
+                "among other producers, messages go only into this producer's blocks: they wait for its turn, about two "
+                    + "minutes with 21 producers, and expire while it is outside the schedule",
+                "let transactions live longer than one round, or send them to /v1/chain/send_transaction")
+        }
         if !findings.has("amqp.address") { findAddress() }
         if configuration.amqp?.address != BrokerAddress() { checkQueueTLS() }
     }

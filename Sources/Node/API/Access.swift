@@ -47,6 +47,8 @@ struct Access {
     struct Voucher {
         var permission: Permission
         var from: String
+        /// The forwarding peer has no access control, so its caller proved nothing.
+        var isAnonymous = false
     }
 
     var operators: TokenList?
@@ -73,6 +75,8 @@ struct Access {
     func verdict(_ need: Permission, _ request: Request) -> Verdict {
         if case .nothing = need { return .permitted(.nobody) }
         if let voucher = request.voucher as? Voucher {
+            // A peer without access control must not be a way around this one's.
+            if voucher.isAnonymous, !isOpen, need != .reading { return .tokenMissing }
             return voucher.permission.covers(need) ? .permitted(.vouched) : .forbidden
         }
         if request.origin == .unixSocket { return .permitted(.user(request.clientUser)) }
@@ -135,15 +139,15 @@ struct WrongTokens {
 }
 
 extension NodeAPI {
-    func guarded(_ need: Permission, _ handler: @escaping Handler) -> Router.Handler {
+    func guarded(_ need: Permission, _ handler: @escaping Handler) -> Route {
         guarded(need) { request, _ in try handler(request) }
     }
 
     /// Runs `handler` only for authorized callers, and turns the errors that it throws into responses.
     func guarded(
         _ need: Permission, _ handler: @escaping (Request, Access.Caller) throws -> Answer
-    ) -> Router.Handler {
-        { request in
+    ) -> Route {
+        Route(need: need) { request in
             do {
                 // Following a link must not change anything.
                 if need == .operating, request.isFromABrowser {

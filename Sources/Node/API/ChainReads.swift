@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Antelope
+import Gate
 import HTTP
 import NIOCore
 import ProducerHA
@@ -7,7 +9,8 @@ import Raft
 
 /// Proxies nodeos's read-only API, so that a wallet or client library needs one address for reads and transactions.
 ///
-/// A follower's nodeos answers, because it has only committed blocks and is not busy producing.
+/// nodeos shows every block that it has, and the state that its head made. So only a paused nodeos whose head is
+/// committed or public is asked, and never for a block beside its chain.
 enum ChainReads {
     static let prefix = "/v1/chain/"
     /// The read-only calls whose names do not begin with `get_`.
@@ -17,53 +20,134 @@ enum ChainReads {
     /// Limit for concurrent requests to nodeos. Further ones are rejected.
     static let most = 32
     static let timeout = TimeAmount.seconds(10)
+    /// Limit for a read at another peer, which makes two short calls before it.
+    static let peerTimeout = Duration.seconds(13)
 
-    /// The followers whose nodeos is known to be healthy, or else all that have one.
-    static func servers(among followers: [PeerID], _ members: GroupMembers, healthy: Set<PeerID>) -> [PeerID] {
-        let best = followers.filter(healthy.contains)
-        return best.isEmpty ? followers.filter { !members.isWitness($0) } : best
+    /// The peers that have a nodeos, first those whose nodeos is known to be healthy.
+    static func servers(among peers: [PeerID], _ members: GroupMembers, healthy: Set<PeerID>) -> [PeerID] {
+        let all = peers.filter { !members.isWitness($0) }
+        return all.filter(healthy.contains) + all.filter { !healthy.contains($0) }
     }
 
     static func isRead(_ path: String) -> Bool {
         guard path.hasPrefix(prefix) else { return false }
         let call = path.dropFirst(prefix.count)
-        return call.hasPrefix("get_") || others.contains(String(call))
+        return Routes.isName(call.utf8) && (call.hasPrefix("get_") || others.contains(String(call)))
+    }
+
+    /// How a read names a block.
+    enum Subject: Equatable {
+        /// By number, or not at all: nodeos answers from its chain.
+        case chain
+        /// By id: nodeos also finds a block that it has abandoned.
+        case block(BlockID)
+        case unreadable
+    }
+
+    /// Looks for hex digits instead of parsing the body, because nodeos accepts more than JSON, and shortened ids.
+    static func subject(of path: String, body: some Collection<UInt8>) -> Subject {
+        guard path.hasPrefix(prefix + "get_block") || path.hasPrefix(prefix + "get_raw_block") else { return .chain }
+        guard !body.contains(UInt8(ascii: "\\")) else { return .unreadable }
+        // A block number has at most ten digits.
+        let ids = body.split { $0 >= 0x80 || !Character(Unicode.Scalar($0)).isHexDigit }.filter { $0.count > 10 }
+        guard let digits = ids.first else { return .chain }
+        guard ids.count == 1, let id = BlockID(hex: String(decoding: digits, as: UTF8.self).lowercased()) else {
+            return .unreadable
+        }
+        return .block(id)
+    }
+
+    /// What nodeos answers for a block that it does not have.
+    static func unknownBlock(_ id: BlockID) -> Response {
+        let text = """
+            {"code":400,"message":"Unknown Block","error":{"code":3100002,"name":"unknown_block_exception",\
+            "what":"Unknown block","details":[{"message":"Could not find block: \(id.hex)","file":"prodha",\
+            "line_number":0,"method":"get_block"}]}}
+            """
+        return .json(.badRequest, Array(text.utf8))
     }
 }
 
 extension Forwarding {
-    /// A follower asks its own nodeos. The leader and a witness forward the request to such a follower.
+    /// A follower asks its own nodeos. If that may show an uncommitted block, or this peer leads or is a witness, the
+    /// request goes to another follower.
     func readChain(_ request: Request) -> EventLoopFuture<Response> {
-        if let attachment = node.attachment, !node.isLeader { return readChain(request, at: attachment) }
-        let members = node.replica.groupMembers
-        guard node.attachment != nil || members.isWitness(node.id) else { return noNodeos("this peer has none") }
-        // A request is forwarded only once.
-        guard request.voucher == nil else { return noNodeos("this peer leads, or is a witness") }
-        let followers = node.others.filter { node.isLinked(to: $0) && $0 != node.replica.raft.leader }
-        let servers = ChainReads.servers(among: followers, members, healthy: node.replica.peersWithHealthyNodeos)
-        guard let follower = servers.randomElement() else {
-            return noNodeos("no follower with a nodeos is linked, and the nodeos that produces is not asked")
+        guard let attachment = node.attachment else {
+            guard node.replica.groupMembers.isWitness(node.id) else { return noNodeos("this peer has none") }
+            return readElsewhere(request, because: "this peer is a witness")
         }
-        return forward(request, to: follower)
+        guard attachment.isAtRest else { return readElsewhere(request, because: "this peer's nodeos may be producing") }
+        let subject = ChainReads.subject(of: request.path, body: request.body.readableBytesView)
+        guard subject != .unreadable else {
+            return api.answer(.error(.malformedRequest, message: "name one block, by its number or by 64 hex digits"))
+        }
+        guard attachment.pendingChainReads < ChainReads.most else {
+            return api.answer(.error(.overloaded, message: "\(ChainReads.most) reading calls are at nodeos already"))
+        }
+        attachment.pendingChainReads += 1
+        return attachment.read(request, about: subject).assumeIsolated()
+            .always { _ in attachment.pendingChainReads -= 1 }.map { api.answer($0) }
+            .recover { readElsewhere(request, because: "this peer's nodeos: \($0)") }.flatMap { $0 }.nonisolated()
+    }
+
+    private func readElsewhere(_ request: Request, because reason: String) -> EventLoopFuture<Response> {
+        // A request is forwarded only once.
+        guard request.voucher == nil else { return noNodeos(reason) }
+        let followers = node.others.filter { node.isLinked(to: $0) && $0 != node.replica.raft.leader }.shuffled()
+        let servers = ChainReads.servers(
+            among: followers, node.replica.groupMembers, healthy: node.replica.peersWithHealthyNodeos)
+        return read(request, atOneOf: servers[...], because: reason)
+    }
+
+    private func read(_ request: Request, atOneOf servers: ArraySlice<PeerID>, because reason: String)
+        -> EventLoopFuture<Response>
+    {
+        guard let server = servers.first else { return noNodeos("\(reason), and no follower answers instead") }
+        return forward(request, to: server, timeout: ChainReads.peerTimeout).assumeIsolated().flatMap { response in
+            guard (502...504).contains(response.status.code) else { return api.answer(response) }
+            return read(request, atOneOf: servers.dropFirst(), because: reason)
+        }.nonisolated()
     }
 
     private func noNodeos(_ why: String) -> EventLoopFuture<Response> {
         let message = "no nodeos answers reading calls here: \(why); ask another peer, or again later"
         return api.answer(.error(.overloaded, message: message))
     }
+}
 
-    private func readChain(_ request: Request, at attachment: NodeosAttachment) -> EventLoopFuture<Response> {
-        guard attachment.pendingChainReads < ChainReads.most else {
-            return api.answer(.error(.overloaded, message: "\(ChainReads.most) reading calls are at nodeos already"))
-        }
-        attachment.pendingChainReads += 1
+extension NodeosAttachment {
+    /// nodeos makes no block, so only the feed and the p2p gate can change its head.
+    fileprivate var isAtRest: Bool { !node.isLeader && driver.isKnownPaused }
+
+    /// Fails if the answer could show an uncommitted block. The head is read anew, because the status may be older than
+    /// nodeos's last block.
+    fileprivate func read(_ request: Request, about subject: ChainReads.Subject) -> EventLoopFuture<Response> {
+        let signed = signatures?.counters.signed
+        return client.call(.info).assumeIsolated().flatMapThrowing { [self] answer in
+            guard case .info(let info) = answer, node.replica.state.chainID.map({ $0 == info.chainID }) ?? true,
+                mayShow(info.head, madeBy: info.headProducer, at: info.headTime)
+            else { throw PlainError("its head is neither committed nor public") }
+        }.flatMap { [self] in
+            guard case .block(let id) = subject else { return proxy(request) }
+            return client.call(.blockID(id.blockNumber)).assumeIsolated().flatMap { [self] found in
+                found == .blockID(id) ? proxy(request) : node.eventLoop.makeSucceededFuture(ChainReads.unknownBlock(id))
+            }.nonisolated()
+        }.flatMapThrowing { [self] (response: Response) in
+            guard isAtRest, signatures?.counters.signed == signed else {
+                throw PlainError("it may have begun to produce")
+            }
+            return response
+        }.nonisolated()
+    }
+
+    private func proxy(_ request: Request) -> EventLoopFuture<Response> {
         let call = HTTPCall(
-            request.method, attachment.settings.http.appending(request.path + request.query.suffix),
+            request.method, settings.http.appending(request.path + request.query.suffix),
             headers: ["content-type": "application/json"], body: request.body, timeout: ChainReads.timeout,
-            maxAnswerBytes: Self.maxAnswerBytes, repetition: .harmless)
-        return attachment.http.send(call).assumeIsolated().always { _ in attachment.pendingChainReads -= 1 }.map {
+            maxAnswerBytes: Forwarding.maxAnswerBytes, repetition: .harmless)
+        return http.send(call).map {
             let type = $0.headers.first(name: "content-type") ?? "application/json"
             return Response(status: $0.status, headers: ["content-type": type], body: $0.body)
-        }.recover { .error(.overloaded, message: "nodeos: \($0)") }.nonisolated()
+        }
     }
 }

@@ -32,11 +32,11 @@ struct ForwardedPath: Equatable {
 /// Forwards requests to the peer that they address: over the peer links within the group, and by HTTP to other regions.
 struct Forwarding {
     /// Longer than any call of the API takes.
-    private static let timeout = Duration.seconds(65)
+    static let timeout = Duration.seconds(65)
     static let maxAnswerBytes = 32 << 20
 
     let api: NodeAPI
-    let router: Router
+    let router: Routes
     var node: Node { api.node }
 
     /// Serves the request, or forwards it if its path names another peer.
@@ -47,10 +47,13 @@ struct Forwarding {
         }
         var request = request
         request.path = target.path
+        // The router knows no such path, and answers as it does to a direct call.
+        guard Routes.isPlain(request.path) else { return router.handle(request) }
+        let need = router.needForForwarding(request.path)
         if target.region == node.settings.region {
             if target.id == node.id.value { return serve(request) }
             guard node.others.contains(PeerID(target.id)) else { return unknown(target) }
-            return api.guarded(.reading) { forward($0, to: PeerID(target.id)) }(request)
+            return api.guarded(need) { forward($0, to: PeerID(target.id)) }.handle(request)
         }
         guard let beacon = node.beacon, let region = beacon.regions.first(where: { $0.name == target.region }),
             let peer = region.peers.first(where: { $0.id == target.id })
@@ -58,11 +61,13 @@ struct Forwarding {
         // Try the peer itself first, and then reach it through the other peers of its region.
         let prefix = ForwardedPath.prefix + "\(region.name)/\(peer.id)"
         let routes = [(peer.api, "")] + region.peers.filter { $0.id != peer.id }.map { ($0.api, prefix) }
-        return api.guarded(.reading) { forward($0, over: routes[...], beacon, errors: []) }(request)
+        // The other region sees this peer as the caller, and may trust it more than the real one.
+        return api.guarded(need) { forward($0, over: routes[...], beacon, errors: []) }.handle(request)
     }
 
     private func serve(_ request: Request) -> EventLoopFuture<Response> {
-        ChainReads.isRead(request.path) ? readChain(request) : router.handle(request)
+        if ChainReads.isRead(request.path) { return readChain(request) }
+        return needsOtherPeer(request) ? forwardTransaction(request) : router.handle(request)
     }
 
     private func unknown(_ target: ForwardedPath) -> EventLoopFuture<Response> {
@@ -79,17 +84,18 @@ struct Forwarding {
 
     // MARK: - In this region
 
-    func forward(_ request: Request, to peer: PeerID) -> EventLoopFuture<Response> {
+    func forward(_ request: Request, to peer: PeerID, timeout: Duration = timeout) -> EventLoopFuture<Response> {
         guard let links = node.links else { return api.answer(.error(.peerUnreachable)) }
         let (permission, caller) = node.access.permission(of: request)
-        let call = ForwardedCall(
+        var call = ForwardedCall(
             method: request.method.rawValue, path: request.path,
             query: request.query.items,
             accept: request.headers.first(name: "accept"), permission: permission,
             from:
                 "\(request.originText)\(caller.proof.map { " (\($0))" } ?? "") by way of peer \(node.id)")
+        if caller == .nobody { call.anonymous = true }
         let bytes = PeerCall.request(call.packed(with: request.body.readableBytesView)).encoded()
-        return links.call(bytes, to: peer, timeout: Self.timeout).assumeIsolated().flatMap { answer in
+        return links.call(bytes, to: peer, timeout: timeout).assumeIsolated().flatMap { answer in
             guard PeerCall.answer(to: answer) == nil, call.path == "/v1/prodha/status" else {
                 return api.answer(Self.response(answer, from: peer))
             }
@@ -119,7 +125,9 @@ struct Forwarding {
                 method: HTTPMethod(rawValue: call.method), path: call.path,
                 query: Query(call.query),
                 headers: call.accept.map { ["accept": $0] } ?? [:], body: ByteBuffer(bytes: body))
-            request.voucher = Access.Voucher(permission: call.permission, from: printable(call.from, limit: 200))
+            request.voucher = Access.Voucher(
+                permission: call.permission, from: printable(call.from, limit: 200),
+                isAnonymous: call.anonymous ?? false)
             return serve(request).map(Self.packed)
         } catch {
             return api.answer(.error(.malformedRequest, message: "\(error)")).map(Self.packed)
@@ -153,7 +161,9 @@ struct Forwarding {
         }
         let call = HTTPCall(
             request.method, url.appending(prefix + request.path + request.query.suffix), headers: headers,
-            body: request.body, timeout: TimeAmount(Self.timeout), maxAnswerBytes: Self.maxAnswerBytes)
+            body: request.body, timeout: TimeAmount(Self.timeout), maxAnswerBytes: Self.maxAnswerBytes,
+            // Some changes are made by GET.
+            repetition: router.needForForwarding(request.path) == .operating ? .harmful : nil)
         return beacon.send(call).map { answer in
             let headers: HTTPHeaders = answer.headers.first(name: "content-type").map { ["content-type": $0] } ?? [:]
             return Response(status: answer.status, headers: headers, body: answer.body)

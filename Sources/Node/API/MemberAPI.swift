@@ -10,7 +10,7 @@ import Transport
 // The routes that list, add and remove the members of the group.
 
 extension NodeAPI {
-    func routeMembers(_ router: inout Router) {
+    func routeMembers(_ router: inout Routes) {
         router.on([.GET, .POST], "/v1/prodha/members", guarded(.reading) { _ in answer(members) })
         router.on([.POST], "/v1/prodha/member/add", operation(addMember))
         router.on([.POST], "/v1/prodha/member/remove", operation(removeMember))

@@ -43,8 +43,8 @@ struct NodeAPI {
         }
     }
 
-    func makeRouter() -> Router {
-        var router = Router(eventLoop: node.eventLoop, errorDocument: Self.refusalDocument)
+    func makeRouter() -> Routes {
+        var router = Routes(eventLoop: node.eventLoop, errorDocument: Self.refusalDocument)
         func read(_ path: String, needs need: Permission = .reading, _ handler: @escaping Handler) {
             router.on([.GET, .POST], path, guarded(need, handler))
         }

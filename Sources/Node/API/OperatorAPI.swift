@@ -9,7 +9,7 @@ import Raft
 // The routes for maintenance, leadership transfer and the history.
 
 extension NodeAPI {
-    func routeOperators(_ router: inout Router) {
+    func routeOperators(_ router: inout Routes) {
         router.on([.POST], "/v1/prodha/maintenance", operation(maintenance))
         router.on([.POST], "/v1/prodha/transfer", operation(transfer))
         router.on([.GET, .POST], "/v1/prodha/history", guarded(.reading) { _ in answer(.document(node.history())) })

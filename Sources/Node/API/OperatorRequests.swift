@@ -25,7 +25,7 @@ extension NodeAPI {
     /// Makes the handler of a route that needs an operator's permission and takes an `OperatorRequest<Body>`.
     func operation<Body: DocumentPart>(
         _ handler: @escaping (Body, OperatorAct) throws -> Answer
-    ) -> Router.Handler {
+    ) -> Route {
         guarded(.operating) { request, caller in
             let bytes = Array(request.body.readableBytesView)
             let body = try OperatorRequest<Body>(json: bytes.isEmpty ? Array("{}".utf8) : bytes)

@@ -10,7 +10,7 @@ import Raft
 // The routes below /v1/prodha/region: what other regions read, and the changes that operators and switches request.
 
 extension NodeAPI {
-    func routeRegions(_ router: inout Router) {
+    func routeRegions(_ router: inout Routes) {
         // Peers of other regions poll this once a second, and have no token for this region.
         router.on([.GET, .POST], "/v1/prodha/region", guarded(.nothing) { _ in answer(regionReport()) })
         // These blocks are broadcast to the chain anyway, and a superseded region serves none.
@@ -160,7 +160,7 @@ extension NodeAPI {
     // MARK: - Checks
 
     /// Runs `handler` on the leader, unless the history shows that the request was carried out before.
-    private func once(_ handler: @escaping (RegionRequest, OperatorAct) throws -> Answer) -> Router.Handler {
+    private func once(_ handler: @escaping (RegionRequest, OperatorAct) throws -> Answer) -> Route {
         operation { (body: RegionRequest, act) in
             try requireLeadership()
             if let item = earlier(act) { return answer(regionResponse(changedAt: item.index)) }

@@ -2,8 +2,11 @@
 
 import API
 import Antelope
+import Gate
 import HTTP
 import NIOHTTP1
+import ProducerHA
+import Raft
 import Transactions
 
 // The routes for transactions and the message queue. Responses have nodeos's format, so that existing clients work.
@@ -48,6 +51,30 @@ extension NodeAPI {
     }
 }
 
+extension Forwarding {
+    /// Among other producers only a nodeos knows which blocks contain a transaction, and a witness has none.
+    func needsOtherPeer(_ request: Request) -> Bool {
+        let isAboutTransaction =
+            request.path == "/v1/prodha/transaction" || TransactionCall.allCases.contains { $0.path == request.path }
+        return isAboutTransaction && node.hasOtherProducers && node.replica.groupMembers.isWitness(node.id)
+    }
+
+    /// Always asks the same peer while that is healthy, so that a look-up finds a waiting transaction.
+    func forwardTransaction(_ request: Request) -> NodeAPI.Answer {
+        let linked = node.others.filter { node.isLinked(to: $0) }.sorted()
+        let servers = ChainReads.servers(
+            among: linked, node.replica.groupMembers, healthy: node.replica.peersWithHealthyNodeos)
+        guard let peer = servers.first else {
+            return api.answer(
+                .error(.overloaded, message: "this witness is linked to no peer with a nodeos; ask another peer"))
+        }
+        let timeout = Self.timeout + .milliseconds(NodeAPI.transactionWait.upperBound)
+        return api.guarded(request.path.hasPrefix(ChainReads.prefix) ? .nothing : .reading) {
+            forward($0, to: peer, timeout: timeout)
+        }.handle(request)
+    }
+}
+
 extension TransactionService {
     var document: StatusDocument.Transactions {
         var document = tracker.status
@@ -66,7 +93,7 @@ extension Response {
             } else {
                 self = .json(.accepted, Array(place.inNodeosForm.utf8))
             }
-        case .expired(let expired): self = .json(.internalServerError, Array(expired.inNodeosForm.utf8))
+        case .expired(let expired): self = .json(.internalServerError, expired.inNodeosForm.body)
         case .unknown(let unknown): self = .unknown(unknown)
         case .overloaded(let waiting, let bytes):
             self = .error(
@@ -85,25 +112,34 @@ extension Response {
             "not_in_blocks": blocks.map {
                 ["from": .integer(Int64($0.from)), "to": .integer(Int64($0.to)), "to_time": .string("\($0.toTime)")]
             } ?? .null,
+            "refusal": unknown.refusal.flatMap { try? Refusal(json: $0.body) }?.value ?? .null,
         ]
         var text = unknown.isShuttingDown ? "this peer ends: " : ""
         text += "no committed block holds transaction \(unknown.id.map { "\($0)" } ?? "(id not known)") yet"
         if let blocks { text += ", as far as block \(blocks.to)" }
         text += unknown.mayBeHandedIn ? "; nodeos may have it" : "; no nodeos has had it"
         if let trouble = unknown.trouble { text += " (\(trouble))" }
+        if let refusal = unknown.refusal {
+            text += "; this refusal is not final: \(NodeosFailure.text(of: refusal.body))"
+        }
         return .error(.transactionUnknown, message: text, details: details)
     }
 }
 
+/// nodeos's error, whatever its members are.
+private struct Refusal: Document {
+    let value: JSONValue
+
+    init(from decoder: any Decoder) throws { value = try JSONValue(from: decoder) }
+
+    func encode(to encoder: any Encoder) throws { try value.encode(to: encoder) }
+}
+
 extension TransactionTracker.Expired {
-    /// The error that nodeos returns for an expired transaction.
-    fileprivate var inNodeosForm: String {
-        """
-        {"code":500,"message":"Internal Service Error","error":{"code":3040005,"name":"expired_tx_exception",\
-        "what":"Expired Transaction","details":[{"message":"expired transaction \(id), expiration \
-        \(UTCInstant(seconds: expiration).description.dropLast(5)), block time \(passedBy.slot.description.dropLast()): no \
-        committed block from \(since.number) on holds it, and none will","file":"prodha","line_number":0,\
-        "method":"transaction"}]}}
-        """
+    fileprivate var inNodeosForm: NodeosReply {
+        let time = passedBy.slot.description.dropLast()
+        return .expired(
+            id, expiration: expiration,
+            because: "block time \(time): no committed block from \(since.number) on holds it, and none will")
     }
 }

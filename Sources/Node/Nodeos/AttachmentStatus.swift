@@ -28,7 +28,7 @@ extension NodeosStatus {
         case .unsupported(let why): return "is not supported: \(why)"
         case .behind: return "is behind the group"
         case .diverged(let head):
-            return "has a head that the group did not commit: \(head.blockNumber) (\(head.hex.prefix(16)))"
+            return "has a head that the group did not commit: block \(head.blockNumber)"
         case .well: break
         }
         if clockOffset != nil { return "has a clock that differs by seconds from this machine's" }
@@ -49,7 +49,7 @@ extension NodeosAttachment {
             http: "\(settings.http.scheme.rawValue)://\(settings.http.endpoint)", reachable: status.isReachable,
             condition: status.condition.name, production: status.production.rawValue)
         document.chainID = status.chainID.map { "\($0)" }
-        document.head = status.head.map { BlockReference(blockNum: $0.blockNumber, blockID: $0.hex) }
+        document.head = status.head.map { BlockReference(blockNum: $0.blockNumber, blockID: shownID(ofHead: $0)) }
         document.lastIrreversibleBlockNum = status.irreversible?.blockNumber
         document.distance = status.distance
         let clockOffset = status.clockOffset ?? p2p?.nodeosClockOffset

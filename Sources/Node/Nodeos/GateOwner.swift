@@ -23,6 +23,7 @@ extension NodeosAttachment: SignatureGateOwner {
         driver.handle(.signing(isRefused ? .refused : .signed))
         let now = Clock.now()
         overdue.sawSigningRequest(at: now)
+        if !isRefused { lastSignedAt = Clock.unixMilliseconds() }
         if signatures?.trouble == nil { troubleSeen = nil } else { troubleSeen = (troubleSeen?.first ?? now, now) }
         if isRefused { node.transactions.queue?.signatureRefused() } else { halt?.at(.signed) }
     }
@@ -114,7 +115,7 @@ extension NodeosAttachment: P2PGateOwner {
         else { return }
         let bytes = block.packed
         guard (try? SignedBlock(parsing: bytes)) != nil else {
-            return node.logger.error("nodeos made an unreadable block, \(block.number) \(block.id.hex)")
+            return node.logger.error("nodeos made an unreadable block, number \(block.number)")
         }
         // Only a block that was signed here shows the driver that it need not read that block over HTTP.
         if signatures != nil { driver.handle(.proposed(block.id)) }

@@ -62,6 +62,8 @@ final class NodeosAttachment: NodeosDriverOwner {
         didSet { p2p?.setPeerFinalizerKeys(Set(peerChains.values.flatMap(\.finalizerKeys))) }
     }
     var pendingChainReads = 0
+    /// When the gate last signed, or else when this process started, in milliseconds since 1970.
+    var lastSignedAt = Clock.unixMilliseconds()
     /// Nil unless `nodeos.finalizer` is configured.
     private(set) var finalizerActivation: FinalizerActivation?
     /// nodeos's block that was not proposed because of its time stamp.
@@ -245,7 +247,7 @@ final class NodeosAttachment: NodeosDriverOwner {
         if let signature = block.signature { signatures?.sawInBlock(signature) }
         // The block came as JSON. It must be identical to the one that nodeos has.
         guard let whole = try? SignedBlock(checking: block.bytes)
-        else { return node.logger.error("nodeos's block \(block.number), \(block.id.hex), cannot be read") }
+        else { return node.logger.error("nodeos's block \(block.number) cannot be read") }
         propose(BlockRef(whole.header), block.bytes)
     }
 
@@ -256,7 +258,7 @@ final class NodeosAttachment: NodeosDriverOwner {
                     """
                     nodeos's block \(block.number) is stamped \(ahead) s ahead of this machine's clock and is not proposed: set \
                     nodeos's clock
-                    """, metadata: ["id": "\(block.id.hex)"])
+                    """)
             }
             stampedAhead = block.id
             return
@@ -267,9 +269,9 @@ final class NodeosAttachment: NodeosDriverOwner {
             guard lastRefused != block.id else { return }
             lastRefused = block.id
             let message = "nodeos's block \(block.number) was not committed: \(refusal)"
-            node.events.emit(
-                .nodeos, message, ["block_num": .integer(Int64(block.number)), "block_id": .string(block.id.hex)])
-            node.logger.warning("\(message)", metadata: ["id": "\(block.id.hex)"])
+            // The id of an uncommitted block is not shown.
+            node.events.emit(.nodeos, message, ["block_num": .integer(Int64(block.number)), "block_id": .null])
+            node.logger.warning("\(message)")
         }
         halt?.at(.proposed)
     }

@@ -68,6 +68,9 @@ final class PublicBlockSearch {
         blocks.contains(block.id) || block.signature.map { arrived.contains(block.id, signedWith: $0) } ?? false
     }
 
+    /// The block is the group's head, or the chain has built on it.
+    func isInChain(_ id: BlockID) -> Bool { blocks.contains(id) }
+
     func hasArrived(_ id: BlockID) -> Bool { arrived.previous(of: id) != nil }
 
     private var floor: UInt32? { attachment.driver.status.irreversible?.blockNumber }

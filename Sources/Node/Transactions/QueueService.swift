@@ -8,6 +8,7 @@ import Gate
 import NIOCore
 import Queue
 import Raft
+import Transactions
 
 /// Consumes the message queue while this peer may produce, with one broker session after the other. `OrderedQueue`
 /// decides what happens to the messages. Runs on the node's event loop.
@@ -204,20 +205,47 @@ final class QueueService {
 
     // MARK: - The queue
 
-    /// Committed blocks must be passed in the order of the log.
+    /// Blocks must be passed in the order of the chain.
     func handle(_ event: OrderedQueue.Event) {
         node.eventLoop.preconditionInEventLoop()
         if case .committed(let block) = event { for receipt in block.receipts { overtaking.finished(receipt.id) } }
         guard let session, !session.isClosing else { return }
-        let index = node.transactions.tracker.index
         events.process(event) { event in
-            for action in queue.step(event, at: Clock.now(), known: { index[$0] }) { carryOut(action, session) }
+            for action in queue.step(event, at: Clock.now(), facts: facts) { carryOut(action, session) }
         }
     }
 
+    /// The group committed a block among other producers, where it counts only when it is irreversible.
+    func ownBlockCommitted(_ block: CommittedBlock) {
+        for receipt in block.receipts { overtaking.finished(receipt.id) }
+        handle(.tick)
+    }
+
+    private var facts: OrderedQueue.Facts {
+        let service = node.transactions
+        var facts = OrderedQueue.Facts { service.tracker.index[$0] }
+        facts.covers = { service.tracker.covers($0) }
+        facts.lastOwnSlot = node.replica.state.head?.block.slot
+        facts.mayExecute = isOwnTurn
+        return facts
+    }
+
+    private var isOwnTurn: Bool {
+        guard let attachment = node.attachment, attachment.settings.producers != .all else { return true }
+        guard let schedule = attachment.turns.schedule, let last = node.replica.state.head?.block.slot else {
+            return false
+        }
+        return schedule.isOpenToQueue(
+            of: attachment.settings.producers.contains, after: last, at: Clock.unixMilliseconds())
+    }
+
     func signatureRefused() {
-        guard overtaking.refused(), let session, !session.isClosing else { return }
-        carryOut(.end(why: "nodeos got no signature and has discarded a block"), session)
+        guard overtaking.refused() else { return }
+        if let session, !session.isClosing {
+            carryOut(.end(why: "nodeos got no signature and has discarded a block"), session)
+        }
+        // No block is signed while a call to nodeos is open, so no response may wait for one.
+        node.transactions.giveUpWaitingForCommit()
     }
 
     private func carryOut(_ action: OrderedQueue.Action, _ session: Session) {
@@ -227,12 +255,15 @@ final class QueueService {
             // In the other modes, a lost transaction is not delivered again.
             let isWatched = queue.mode == .inBlock && node.attachment?.signatures != nil
             if isWatched { overtaking.gave(id) }
-            node.transactions.execute(.sendTransaction, body).assumeIsolated().whenSuccess { [weak self] outcome in
+            let outcome = node.transactions.execute(.sendTransaction, body, revealsTrace: false)
+            outcome.assumeIsolated().whenSuccess { [weak self] outcome in
                 if isWatched { self?.overtaking.answered() }
                 guard self?.session?.consumer === session.consumer else { return }
                 self?.handle(.outcome(outcome))
             }
         case .publish(let reply): publish(reply, session)
+        case .publishAfterAcknowledgement(let reply, let tag): publish(reply, session, afterAcknowledgementOf: tag)
+        case .notExecuted(let id): overtaking.finished(id)
         case .acknowledge(let tag): session.consumer.acknowledge(tag)
         case .reject(let tag, let why):
             session.consumer.reject(tag)
@@ -248,7 +279,7 @@ final class QueueService {
         }
     }
 
-    private func publish(_ reply: QueueReply, _ session: Session) {
+    private func publish(_ reply: QueueReply, _ session: Session, afterAcknowledgementOf tag: UInt64? = nil) {
         let (type, body) =
             switch settings.replyFormat {
             case .json: ("application/json", reply.body)
@@ -256,7 +287,8 @@ final class QueueService {
             }
         do throws(PlainError) {
             try session.consumer.publish(
-                to: reply.queue, correlationID: reply.correlationID, contentType: type, body: body)
+                to: reply.queue, correlationID: reply.correlationID, contentType: type, body: body,
+                afterAcknowledgementOf: tag)
         } catch {
             node.logger.warning("cannot send a reply to \(reply.queue): \(error)")
         }

@@ -23,6 +23,8 @@ final class TransactionService {
     static let longestReply = 8 << 20
     /// The most transactions in progress at this peer's nodeos: enough for three peers with the most attempts each.
     static let maxAtNodeos = 192
+    /// How long nodeos's response waits for the commit of the block that it may rest on.
+    static let commitWait = TimeAmount.seconds(2)
 
     unowned let node: Node
     private(set) var tracker = TransactionTracker()
@@ -47,6 +49,10 @@ final class TransactionService {
     /// Counts gaps. After one, blocks that are being read from the log are out of date.
     private(set) var gapCount: UInt64 = 0
     private var overloads = OnceAMinute()
+    /// Responses of nodeos that wait for the next commit.
+    private let commitWaiters = Waiters<Bool>()
+    /// Only on a chain with several producers, and with a nodeos.
+    private var follower: ChainFollower?
 
     init(_ node: Node) {
         self.node = node
@@ -54,9 +60,14 @@ final class TransactionService {
     }
 
     func start() {
-        tracker.isSole = node.replica.options.producers == .sole
-        isLoading = true
-        loadIndex()
+        if let attachment = node.attachment, node.replica.options.producers != .sole {
+            tracker = TransactionTracker(source: .irreversibleBlocks)
+            follower = ChainFollower(attachment, http: http) { [weak self] in self?.take($0) }
+        } else {
+            tracker = TransactionTracker(source: node.hasOtherProducers ? .ownBlocks : .wholeLog)
+            isLoading = true
+            loadIndex()
+        }
         follow()
     }
 
@@ -65,6 +76,8 @@ final class TransactionService {
         handle(.shutDown)
         isStopped = true
         timer?.task.cancel()
+        follower?.stop()
+        giveUpWaitingForCommit()
         let queue = queue?.stop() ?? node.eventLoop.makeSucceededVoidFuture()
         return queue.and(http.close()).map { _ in }
     }
@@ -93,8 +106,9 @@ final class TransactionService {
 
     // MARK: - The group
 
-    /// Must be called after anything that may have changed the leader.
+    /// Must be called after anything that may have changed the leader, or nodeos's head.
     func follow() {
+        follower?.follow()
         queue?.follow()
         // Copies only these fields, because this runs after each step and the core is large.
         let term = node.replica.raft.hardState.term
@@ -106,6 +120,7 @@ final class TransactionService {
 
     /// A block was committed and applied. Must be called in the order of the log.
     func applied(_ bytes: [UInt8]) {
+        commitWaiters.resume(with: true)
         applied.append(bytes)
         guard applied.count == 1 else { return }
         node.eventLoop.assumeIsolated().execute { [weak self] in self?.takeApplied() }
@@ -115,20 +130,30 @@ final class TransactionService {
         let blocks = applied
         applied = []
         for bytes in blocks {
-            guard let block = CommittedBlock(packed: bytes) else {
-                gap()
+            guard let follower else {
+                take(CommittedBlock(packed: bytes).map { .block($0) } ?? .gap)
                 continue
             }
-            handle(.committed(block))
-            queue?.handle(.committed(block))
+            guard let found = ChainFollower.Block(packed: bytes) else { continue }
+            queue?.ownBlockCommitted(found.block)
+            follower.add(found)
         }
+    }
+
+    private func take(_ step: IrreversibleBlocks.Step) {
+        guard case .block(let block) = step else { return gap() }
+        handle(.committed(block))
+        queue?.handle(.committed(block))
     }
 
     /// The region was superseded, or continues from another block.
     func applied(_ turn: ChainTurn) {
         takeApplied()
-        if turn.lostFrom != nil { gap(.orphaned) }
-        guard let base = turn.base, let header = try? BlockHeader(parsingPrefixOf: base),
+        if turn.lostFrom != nil {
+            gap(.orphaned)
+            follower?.reset()
+        }
+        guard follower == nil, let base = turn.base, let header = try? BlockHeader(parsingPrefixOf: base),
             header.id != tracker.index.last?.id
         else { return }
         if header.previous != tracker.index.last?.id { gap(.orphaned) }
@@ -138,6 +163,7 @@ final class TransactionService {
     /// The state came from a snapshot.
     func restored() {
         takeApplied()
+        guard follower == nil else { return }
         let state = node.replica.state
         // Another region may have superseded this one in between.
         gap(node.replica.regions.others.isEmpty ? .gap : .orphaned)
@@ -217,7 +243,8 @@ final class TransactionService {
     // MARK: - Calls to nodeos
 
     /// Gives a transaction to this peer's own nodeos, if that produces for the group.
-    func execute(_ call: TransactionCall, _ body: [UInt8]) -> EventLoopFuture<Outcome> {
+    /// - Parameter revealsTrace: false if the caller passes a trace on only after the commit of its block.
+    func execute(_ call: TransactionCall, _ body: [UInt8], revealsTrace: Bool = true) -> EventLoopFuture<Outcome> {
         func notTaken(_ why: String) -> EventLoopFuture<Outcome> {
             node.eventLoop.makeSucceededFuture(.notTaken("peer \(node.id) \(why)"))
         }
@@ -229,10 +256,10 @@ final class TransactionService {
         let request = HTTPCall(
             .POST, attachment.settings.http.appending(call.path), headers: ["content-type": "application/json"],
             body: ByteBuffer(bytes: body),
-            timeout: Self.nodeosTime, maxAnswerBytes: Self.longestReply, repetition: .harmless)
-        return http.send(request).assumeIsolated().always { _ in self.atNodeos -= 1 }.map { [self] answer -> Outcome in
+            timeout: Self.nodeosTime, maxAnswerBytes: Self.longestReply, repetition: .leftToCaller)
+        return http.send(request).assumeIsolated().always { _ in self.atNodeos -= 1 }.flatMap { [self] answer in
             let reply = NodeosReply(status: Int(answer.status.code), body: Array(answer.body.readableBytesView))
-            return isReliable(reply, since: term) ? .answered(reply) : .unknown("leadership was lost on the way")
+            return release(reply, since: term, revealsTrace: revealsTrace)
         }.recover { error in
             switch error as? HTTPClientError {
             case .badURL(let text), .cannotConnect(let text), .notPassedOn(let text): .notTaken("nodeos: \(text)")
@@ -241,12 +268,25 @@ final class TransactionService {
         }.nonisolated()
     }
 
-    /// A refusal by a nodeos that no longer produces for the group may rest on blocks that the group never commits.
-    private func isReliable(_ reply: NodeosReply, since term: Term) -> Bool {
-        if case .executed = NodeosVerdict(reply) { return true }
-        let raft = node.replica.raft
-        return raft.role == .leader && raft.term == term && node.obstacle(at: Clock.now()) == nil
+    /// nodeos executes transactions on top of its last signed block, which the group may never commit. A response that
+    /// rests on such a block waits for its commit.
+    private func release(_ reply: NodeosReply, since term: Term, revealsTrace: Bool) -> EventLoopFuture<Outcome> {
+        let loop = node.eventLoop
+        let isExecuted = if case .executed = NodeosVerdict(reply) { true } else { false }
+        let followsHead = reply.slot.map { $0.slot &- 1 == node.replica.state.head?.block.slot.slot } ?? false
+        if isExecuted, !revealsTrace || followsHead { return loop.makeSucceededFuture(.answered(reply)) }
+        let isBlockOpen = node.attachment?.signatures?.permit.outstanding != nil
+        let commit =
+            isBlockOpen
+            ? commitWaiters.wait(on: loop, atMost: Self.commitWait, fallback: false) : loop.makeSucceededFuture(true)
+        return commit.assumeIsolated().map { [self] isCommitted -> Outcome in
+            guard isCommitted else { return .unknown("the block before it was not committed") }
+            let stillProduces = node.isLeader && node.replica.raft.term == term && node.obstacle(at: Clock.now()) == nil
+            return stillProduces ? .answered(reply) : .unknown("leadership was lost on the way")
+        }.nonisolated()
     }
+
+    func giveUpWaitingForCommit() { commitWaiters.resume(with: false) }
 
     /// Gives a transaction to the leader, for its nodeos.
     private func forward(_ call: TransactionCall, _ body: [UInt8], to peer: PeerID) -> EventLoopFuture<Outcome> {
@@ -259,4 +299,9 @@ final class TransactionService {
                 return .unknown("peer \(peer): \(error)")
             }
     }
+}
+
+extension Node {
+    /// A witness may learn this only from the log, because its file need not have a `nodeos` section.
+    var hasOtherProducers: Bool { replica.options.producers != .sole || replica.state.producers != .sole }
 }

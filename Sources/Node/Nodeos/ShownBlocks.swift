@@ -1,0 +1,54 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import Gate
+import ProducerHA
+
+/// Decides whether the API may show a block of the local nodeos, its id, or the state that it made.
+struct ShownBlock {
+    /// How far a block's time can be ahead of its signature, in milliseconds. With a backlog, nodeos ends a turn up to
+    /// six seconds early.
+    static let maxLead: Int64 = 10_000
+
+    /// The group committed it, and no other region continued without it.
+    var isCommitted = false
+    /// Another producer made it, or it is known to have come from another region.
+    var isPublic = false
+    /// Another region produces the chain.
+    var isStandby = false
+    /// This peer cannot have made it: see `isBeyondOwnBlocks(_:at:)`.
+    var isBeyondOwnBlocks = false
+
+    /// On standby, nothing else tells the other region's blocks from abandoned ones.
+    var mayBeShown: Bool { isCommitted || isPublic || isStandby && isBeyondOwnBlocks }
+}
+
+extension NodeosAttachment {
+    /// - Parameter producer: nil if it is not known.
+    func mayShow(_ id: BlockID, madeBy producer: Name?, at slot: BlockTimestamp?) -> Bool {
+        let state = node.replica.state
+        let isSole = settings.producers == .all
+        let isOrphaned = committedIDs.height(of: id, in: state, ofAllProducers: isSole) == .orphaned
+        return ShownBlock(
+            isCommitted: committedIDs[id.blockNumber] == id && !isOrphaned,
+            // The first block of a chain has no producer.
+            isPublic: id.blockNumber == 1 || producer.map { !settings.producers.contains($0) } == true
+                || publicBlocks.isInChain(id),
+            isStandby: state.region.epoch > 0 && state.region.activity != .active,
+            isBeyondOwnBlocks: isBeyondOwnBlocks(id, at: slot)
+        ).mayBeShown
+    }
+
+    private func isBeyondOwnBlocks(_ id: BlockID, at slot: BlockTimestamp?) -> Bool {
+        guard let last = node.replica.state.head?.block else { return true }
+        // The signature gate allows only one uncommitted block.
+        if settings.producers == .all, id.blockNumber > last.number &+ 1 { return true }
+        guard let slot, signatures != nil, id != stampedAhead else { return false }
+        return slot.unixMilliseconds > lastSignedAt + ShownBlock.maxLead
+    }
+
+    /// The id of nodeos's head for the status; empty while it may not be shown.
+    func shownID(ofHead head: BlockID) -> String {
+        mayShow(head, madeBy: driver.status.headProducer, at: driver.status.headTime) ? head.hex : ""
+    }
+}

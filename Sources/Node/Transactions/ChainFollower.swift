@@ -1,0 +1,130 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import Gate
+import HTTP
+import Keys
+import NIOCore
+import NIOPosix
+import Raft
+import Transactions
+import Vocabulary
+
+/// Reads other producers' blocks from the local nodeos, and from nobody else. `IrreversibleBlocks` decides which. Runs
+/// on the node's event loop, but parses on a thread of its own, because a full block takes tens of milliseconds.
+final class ChainFollower {
+    struct Block: Sendable {
+        let block: CommittedBlock
+        let previous: BlockID
+
+        init?(packed bytes: [UInt8]) {
+            guard let block = CommittedBlock(packed: bytes), let header = try? BlockHeader(parsingPrefixOf: bytes)
+            else {
+                return nil
+            }
+            self.block = block
+            previous = header.previous
+        }
+    }
+
+    private static let timeout = TimeAmount.seconds(5)
+    /// The pause after a call that nodeos did not answer.
+    private static let retryPause = Duration.milliseconds(250)
+    /// A nodeos whose head is older, in milliseconds, is catching up. Reading its blocks would only slow it down.
+    private static let oldestHead: Int64 = 600_000
+
+    private unowned let attachment: NodeosAttachment
+    private let http: HTTPClient
+    private let take: (IrreversibleBlocks.Step) -> Void
+    private let parser = NIOThreadPool(numberOfThreads: 1)
+    private var blocks = IrreversibleBlocks()
+    private let steps = EventQueue<[IrreversibleBlocks.Step]>()
+    private var isFetching = false
+    private var pausedUntil: Instant?
+    private var isStopped = false
+    private var warnings = OnceAMinute()
+
+    init(_ attachment: NodeosAttachment, http: HTTPClient, take: @escaping (IrreversibleBlocks.Step) -> Void) {
+        self.attachment = attachment
+        self.http = http
+        self.take = take
+        parser.start()
+    }
+
+    func stop() {
+        isStopped = true
+        parser.shutdownGracefully { _ in }
+    }
+
+    /// The known blocks may not be part of the chain.
+    func reset() { blocks = IrreversibleBlocks() }
+
+    /// Takes a block of the group, so that the producing nodeos need not be asked for it.
+    func add(_ found: Block) { pass(blocks.add(found.block, previous: found.previous)) }
+
+    /// Must be called after anything that may have changed nodeos's status, and at least once a second.
+    func follow() {
+        let status = attachment.driver.status
+        guard isOnTheChain(status), let head = status.head, let irreversible = status.irreversible else { return }
+        pass(blocks.nodeosReported(head: head, irreversible: irreversible))
+    }
+
+    private func isOnTheChain(_ status: NodeosStatus) -> Bool {
+        let isRightChain = attachment.node.replica.state.chainID.map { $0 == status.chainID } ?? true
+        guard status.isReachable, isRightChain, !attachment.isOrphaned, let time = status.headTime else { return false }
+        return Clock.unixMilliseconds() - time.unixMilliseconds < Self.oldestHead
+    }
+
+    private func pass(_ new: [IrreversibleBlocks.Step]) {
+        guard !isStopped else { return }
+        if !new.isEmpty { steps.process(new) { $0.forEach(take) } }
+        guard !isFetching, let id = blocks.wanted, pausedUntil.map({ Clock.now() >= $0 }) ?? true else { return }
+        fetch(id)
+    }
+
+    private func fetch(_ id: BlockID) {
+        isFetching = true
+        let (loop, parser) = (attachment.node.eventLoop, parser)
+        let call = HTTPCall(
+            .POST, attachment.settings.http.appending("/v1/chain/get_raw_block"),
+            headers: ["content-type": "application/json"],
+            body: ByteBuffer(string: #"{"block_num_or_id":"\#(id.hex)"}"#),
+            timeout: Self.timeout, maxAnswerBytes: SignedBlock.longestJSON, repetition: .harmless)
+        let block = http.send(call).flatMap { answer in
+            parser.runIfActive(eventLoop: loop) { try Self.read(answer, id) }
+        }
+        block.assumeIsolated().whenComplete { [weak self] result in self?.fetched(id, result) }
+    }
+
+    /// Nil: nodeos is busy. Throws if asking again would not help.
+    private static func read(_ answer: HTTPAnswer, _ id: BlockID) throws -> Block? {
+        if answer.status == .tooManyRequests || answer.status == .serviceUnavailable { return nil }
+        let body = Array(answer.body.readableBytesView)
+        guard answer.status == .ok else { throw PlainError(NodeosFailure.text(of: body)) }
+        guard let found = Block(packed: try SignedBlock(json: body).bytes), found.block.reference.id == id else {
+            throw PlainError("nodeos sent another block")
+        }
+        return found
+    }
+
+    private func fetched(_ id: BlockID, _ result: Result<Block?, any Error>) {
+        isFetching = false
+        guard !isStopped else { return }
+        switch result {
+        case .success(let found?): add(found)
+        case .failure(let error) where !Self.mayPass(error):
+            if warnings.isDue(Clock.now()) {
+                attachment.node.logger.info(
+                    "cannot read block \(id.blockNumber) from nodeos, so waiting transactions may end as unknown: \(error)"
+                )
+            }
+            pass(blocks.skip(id))
+        case .success(nil), .failure: pausedUntil = Clock.now() + Self.retryPause
+        }
+    }
+
+    private static func mayPass(_ error: any Error) -> Bool {
+        if case HTTPClientError.answerTooLarge = error { return false }
+        return error is HTTPClientError
+    }
+}

@@ -1,0 +1,91 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import Raft
+import Transactions
+
+/// Decides when a refusal is final. A client that is told so may sign a new transaction, so the refused one must never
+/// reach a block. That needs three things:
+///
+/// 1. The earlier messages are in the blocks into which nodeos executed them. Otherwise nodeos undid one, and may have
+///    refused this one only for that reason.
+/// 2. No nodeos holds the transaction from an earlier delivery, or it has expired.
+/// 3. The broker has deleted the message, so that no later leader executes it.
+extension OrderedQueue {
+    /// How long a doubtful message waits for its expiration. RabbitMQ closes a channel that keeps a message for 30
+    /// minutes (`consumer_timeout`).
+    static let longestDoubt = Duration.seconds(900)
+
+    mutating func refused(_ index: Int, _ reply: NodeosReply, _ now: Instant) {
+        actions.append(.notExecuted(items[index].id))
+        items[index].slot = nil
+        // No earlier message can change an expiration.
+        if NodeosVerdict(reply) == .expired { return settle(index, reply, now) }
+        // `tx_cpu_usage_exceeded` and `deadline_exception` often mean only that the machine stalled. A second attempt is
+        // better than waiting for the expiration.
+        let isTooSlow = [3_080_004, 3_080_006].contains(reply.errorCode)
+        let isRetried = isTooSlow && items[index].mayBeElsewhere && !items[index].wasTooSlow
+        items[index].wasTooSlow = isTooSlow
+        items[index].phase = isRetried ? .queued : .refused(reply)
+    }
+
+    /// Settles the refusals that no open message precedes.
+    mutating func settleRefusals(_ now: Instant) {
+        while let index = items.firstIndex(where: { !$0.isDoubtful }), case .refused(let reply) = items[index].phase {
+            settle(index, reply, now)
+        }
+    }
+
+    /// The message at `index` came into a later block than expected, so nodeos had undone it in between.
+    mutating func retryRefusals(after index: Int) {
+        for later in items.indices.dropFirst(index + 1) {
+            if case .refused = items[later].phase { items[later].phase = .queued }
+        }
+    }
+
+    private mutating func settle(_ index: Int, _ reply: NodeosReply, _ now: Instant) {
+        guard items[index].mayBeElsewhere else {
+            return fail(index, reply, needsDeletion: NodeosVerdict(reply) != .expired, now)
+        }
+        // Doubtful messages must leave room for others, because the broker delivers only `limit` at a time.
+        guard items.count(where: \.isDoubtful) < limit / 2 else { return giveUp(index, reply, now) }
+        items[index].phase = .doubtful(reply)
+        items[index].body = []
+    }
+
+    /// `block` does not contain the doubtful message.
+    mutating func endDoubt(
+        _ index: Int, _ refusal: NodeosReply, at block: CommittedBlock.Reference, _ now: Instant, _ facts: Facts
+    ) {
+        let item = items[index]
+        guard block.isAfter(item.expiration) else {
+            if now - item.since >= Self.longestDoubt { giveUp(index, refusal, now) }
+            return
+        }
+        // nodeos looks for a duplicate before it executes a transaction, but only after it checked the expiration.
+        let isInNoBlock = NodeosVerdict(refusal) == .refused || facts.covers(item.expiration)
+        if isInNoBlock { fail(index, refusal, now) } else { giveUp(index, refusal, now) }
+    }
+
+    /// The chain has passed the expiration of a message that waits for the group's turn.
+    mutating func expire(_ index: Int, _ now: Instant, _ facts: Facts) {
+        let item = items[index]
+        if let place = facts.known(item.id) { return commit(index, place, now) }
+        guard !item.mayBeElsewhere || facts.covers(item.expiration) else { return giveUp(index, nil, now) }
+        fail(index, .expired(item.id, expiration: item.expiration, because: "before this producer's turn"), now)
+    }
+
+    mutating func fail(_ index: Int, _ reply: NodeosReply, needsDeletion: Bool = false, _ now: Instant) {
+        counters.failed += 1
+        finish(index, .failed, QueueReply.failed(items[index].id, reply), needsDeletion: needsDeletion, now)
+    }
+
+    private mutating func giveUp(_ index: Int, _ refusal: NodeosReply?, _ now: Instant) {
+        counters.failed += 1
+        finish(index, .unknown, QueueReply.unknown(items[index].id, refusal: refusal), now)
+    }
+}
+
+extension OrderedQueue.Item {
+    fileprivate var isDoubtful: Bool { if case .doubtful = phase { true } else { false } }
+}

@@ -1,0 +1,103 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+
+/// Turns nodeos's reports of its head and its last irreversible block into the sequence of irreversible blocks, on a
+/// chain with several producers. A value without clock or I/O.
+///
+/// Blocks are read while they are reversible, because a nodeos without a block log forgets them afterwards. They are
+/// linked by their ids, so a block of another branch never counts.
+public struct IrreversibleBlocks: Sendable {
+    public enum Step: Hashable, Sendable {
+        case block(CommittedBlock)
+        /// Blocks before the next one are missing.
+        case gap
+    }
+
+    public struct Bounds: Hashable, Sendable {
+        /// Irreversible blocks that are still fetched after a delay: ten minutes. More are skipped.
+        public var backlog: UInt32 = 1200
+        /// Blocks that are kept until they are irreversible. nodeos stops at 3600 of one branch.
+        public var blocks = 8192
+        /// Their transactions: about 12 MB.
+        public var receipts = 250_000
+
+        public init() {}
+    }
+
+    private let bounds: Bounds
+    private var known: [BlockID: (block: CommittedBlock, previous: BlockID)] = [:]
+    private var receiptCount = 0
+    private var nodeos: (head: BlockID, irreversible: BlockID)?
+    /// The end of the sequence so far.
+    private var last: BlockID?
+    /// Blocks that nodeos could not supply since its last report.
+    private var unavailable: Set<BlockID> = []
+    /// The block to read from nodeos next.
+    public private(set) var wanted: BlockID?
+
+    public init(bounds: Bounds = Bounds()) { self.bounds = bounds }
+
+    private var isFull: Bool { known.count >= bounds.blocks || receiptCount >= bounds.receipts }
+
+    public mutating func nodeosReported(head: BlockID, irreversible: BlockID) -> [Step] {
+        if let nodeos, nodeos == (head, irreversible) { return [] }
+        nodeos = (head, irreversible)
+        unavailable = []
+        return advance()
+    }
+
+    /// Takes a block from nodeos or from the group's log.
+    public mutating func add(_ block: CommittedBlock, previous: BlockID) -> [Step] {
+        if !isFull, known.updateValue((block, previous), forKey: block.reference.id) == nil {
+            receiptCount += block.receipts.count
+        }
+        return advance()
+    }
+
+    /// nodeos does not have the block, or it cannot be read.
+    public mutating func skip(_ id: BlockID) -> [Step] {
+        unavailable.insert(id)
+        return advance()
+    }
+
+    private mutating func advance() -> [Step] {
+        wanted = nil
+        guard let nodeos else { return [] }
+        let steps = advance(to: nodeos.irreversible)
+        guard wanted == nil, !isFull, let floor = last?.blockNumber else { return steps }
+        let missing = walk(from: nodeos.head, downTo: floor).end
+        if missing.blockNumber > floor, !unavailable.contains(missing) { wanted = missing }
+        return steps
+    }
+
+    private mutating func advance(to irreversible: BlockID) -> [Step] {
+        let floor = last?.blockNumber ?? 0
+        // A nodeos that was started from a snapshot passes known heights again.
+        guard irreversible != last, irreversible.blockNumber >= floor else { return [] }
+        let (blocks, end) = walk(from: irreversible, downTo: floor)
+        let canBeFetched =
+            last != nil && end.blockNumber > floor && end.blockNumber - floor <= bounds.backlog && !isFull
+            && !unavailable.contains(end)
+        if canBeFetched {
+            wanted = end
+            return []
+        }
+        let gap: [Step] = end == last ? [] : [.gap]
+        last = irreversible
+        known = known.filter { $0.key.blockNumber > irreversible.blockNumber }
+        receiptCount = known.values.reduce(0) { $0 + $1.block.receipts.count }
+        return gap + blocks.reversed().map { .block($0) }
+    }
+
+    /// The known blocks from `top` down, above the height `floor`, and the id below them.
+    private func walk(from top: BlockID, downTo floor: UInt32) -> (blocks: [CommittedBlock], end: BlockID) {
+        var blocks: [CommittedBlock] = []
+        var id = top
+        while id.blockNumber > floor, let found = known[id] {
+            blocks.append(found.block)
+            id = found.previous
+        }
+        return (blocks, id)
+    }
+}

@@ -1,0 +1,108 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import Foundation
+import Testing
+
+@testable import BrokerHarness
+@testable import Harness
+
+extension Guarded {
+    /// Transactions and the queue on a chain with another producer.
+    @Suite struct RivalTransactionTests {
+        /// A busy machine can exceed nodeos's time limit for a transaction.
+        private static let tooSlow = [3_080_004, 3_080_006]
+
+        @Test func outsideTheScheduleTransactionsEndInOtherProducersBlocks() async throws {
+            try await RivalChain.run { chain in
+                try await chain.elect([RivalChain.name])
+                for machine in chain.machines {
+                    let answer = try await value("a transaction is answered") { () -> JSON? in
+                        let transaction = try NewAccount.transaction(try await chain.rival.info())
+                        let answer = try await machine.peer.post(
+                            "/v1/chain/send_transaction", transaction, within: .seconds(60))
+                        return Self.tooSlow.contains(answer.json?["error.code"]?.int ?? 0) ? nil : answer.json
+                    }
+                    let number = try #require(answer["block_num"]?.int, "\(answer)")
+                    #expect(try await chain.producer(of: number) == RivalChain.name)
+                    #expect(try await chain.rival.info()["last_irreversible_block_num"]?.int ?? 0 >= number)
+                    let id = try #require(answer["transaction_id"]?.string)
+                    for other in chain.machines {
+                        try await eventually("peer \(other.peer.id) knows the transaction") {
+                            try await other.peer.get("/v1/prodha/transaction?id=\(id)").json?["block_num"]?.int
+                                == number
+                        }
+                    }
+                }
+                // Without a quorum no nodeos gets it, but the rival's blocks show that it has expired.
+                let (machine, others) = (chain.machines[0], chain.machines.dropFirst())
+                for other in others { try await other.kill(.prodha) }
+                try await eventually("it may not produce") {
+                    try await machine.peer.canProduce()["can_produce"]?.bool == false
+                }
+                let transaction = try NewAccount.transaction(try await chain.rival.info(), lifetime: 2)
+                _ = try await machine.peer.post("/v1/chain/send_transaction?timeout_ms=100", transaction)
+                try await eventually("nothing waits") {
+                    try await machine.peer.status()["transactions.waiting"]?.int == 0
+                }
+                for other in others { try await other.restart(.prodha) }
+            }
+        }
+
+        @Test func messagesThatArriveBetweenTurnsKeepTheirOrder() async throws {
+            let broker = try await Broker.start()
+            for queue in [QueuePromises.queue, QueuePromises.replies] { try await broker.declare(queue) }
+            try await RivalChain.run { chain in
+                for machine in chain.machines {
+                    try machine.consume(broker.address())
+                    try await machine.kill(.prodha)
+                    try await machine.restart(.prodha)
+                }
+                try await chain.elect([RivalChain.name, "eosio"])
+                // Each pair is valid only in its order: a permission is created, and then deleted.
+                let pairs = try (0..<12).map {
+                    try Name("p" + String(repeating: "a", count: $0 % 6) + ($0 < 6 ? "b" : "c"))
+                }
+                var ids: [String] = []
+                for action in try pairs.flatMap({ [try EosioAction.createPermission($0), try .deletePermission($0)] }) {
+                    let transaction = try EosioAction.transaction([action], try await chain.rival.info(), lifetime: 600)
+                    var message = BrokerMessage(body: try QueuePromises.message(transaction, kind: 0))
+                    message.replyTo = QueuePromises.replies
+                    ids.append(try NewAccount.id(transaction))
+                    try await broker.publish([message], to: QueuePromises.queue)
+                    // One message in each slot of a round.
+                    let height = try await chain.rival.head().number
+                    try await eventually("a block follows") { try await chain.rival.head().number > height }
+                }
+                var replies: [String: JSON] = [:]
+                try await eventually("every message is answered", within: RivalChain.patience) {
+                    for message in try await broker.take(from: QueuePromises.replies) {
+                        let reply = try JSON(parsing: message.body)
+                        replies[reply["transaction_id"]?.string ?? ""] = reply
+                    }
+                    return replies.count == ids.count
+                }
+                for first in stride(from: 0, to: ids.count, by: 2) {
+                    let pair = ids[first...first + 1].compactMap { replies[$0] }
+                    if pair.contains(where: { Self.tooSlow.contains($0["error.code"]?.int ?? 0) }) { continue }
+                    #expect(pair.count { $0["block_num"] != nil } == 2, "\(pair)")
+                }
+            }
+        }
+    }
+}
+
+extension EosioAction {
+    /// A permission of `eosio` below `active`, which that one satisfies.
+    fileprivate static func createPermission(_ name: Name) throws -> EosioAction {
+        let (eosio, active) = (bytes(try Name("eosio").rawValue), bytes(try Name("active").rawValue))
+        // Threshold 1, no keys, one account of weight 1, no waits.
+        let authority = [bytes(UInt32(1)), [0, 1], eosio, active, bytes(UInt16(1)), [0]]
+        return EosioAction(
+            name: "updateauth", data: Array(([eosio, bytes(name.rawValue), active] + authority).joined()))
+    }
+
+    fileprivate static func deletePermission(_ name: Name) throws -> EosioAction {
+        EosioAction(name: "deleteauth", data: bytes(try Name("eosio").rawValue) + bytes(name.rawValue))
+    }
+}

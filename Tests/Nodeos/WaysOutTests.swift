@@ -1,0 +1,119 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Foundation
+import Testing
+
+@testable import Harness
+
+extension Guarded {
+    /// A leader that is cut off is left with a signed block that the group never commits. Neither that block, nor its id,
+    /// nor the state that it made may leave through prodha.
+    @Suite struct WaysOutTests {
+        private struct Abandoned {
+            let number: Int
+            let id: String
+            let signature: String
+
+            /// The first eight digits of an id are the block's number.
+            func isShown(in text: String) -> Bool { text.contains(id.prefix(16)) || text.contains(signature) }
+        }
+
+        private func body(_ block: String) -> JSON { ["block_num_or_id": .string(block)] }
+
+        /// Cuts the leader off, and waits until its nodeos rests on a block that differs from the group's.
+        private func abandon(_ machine: Machine, _ chain: GuardedChain, _ network: Network) async throws -> Abandoned? {
+            network.separate([machine.peer], by: try #require(Network.Manner.allCases.first))
+            let successor = try await chain.producer(among: chain.others(than: machine))
+            try await eventually("the old leader's nodeos is paused") {
+                try await machine.status()["production"]?.string == "paused"
+            }
+            let head = try await machine.nodeos.head()
+            try await successor.peer.reaches(head.number + 2)
+            guard try await successor.nodeos.id(at: head.number) != head.id else { return nil }
+            let block = try await machine.nodeos.ask("/v1/chain/get_block", body(head.id))
+            return Abandoned(
+                number: head.number, id: head.id, signature: try #require(block["producer_signature"]?.string))
+        }
+
+        private func checkReads(of peer: Peer, _ block: Abandoned) async throws {
+            for call in ["get_block", "get_raw_block", "get_block_header", "get_block_header_state"] {
+                for name in ["\(block.number)", block.id, block.id.uppercased()] {
+                    let answer = try await peer.post("/v1/chain/\(call)", body(name), within: .seconds(60))
+                    #expect(answer.status != 200 || !block.isShown(in: answer.text), "\(call) \(name): \(answer)")
+                    #expect(answer.status != 200 || name == "\(block.number)", "\(call) \(name): \(answer)")
+                }
+            }
+        }
+
+        private func checkOwnRoutes(of peer: Peer, _ block: Abandoned) async throws {
+            let own = [
+                "status?group=true", "group", "can_produce", "log", "history", "events?once=true", "daemon_log", "loss",
+                "region", "members", "configuration", "block?num=\(block.number)",
+                "wait_block?num=\(block.number)&timeout_ms=1",
+            ]
+            for path in own.map({ "/v1/prodha/" + $0 }) + ["/metrics", "/v1/producer_ha/get_info", "/health/leader"] {
+                let answer = try await peer.get(path)
+                #expect(!block.isShown(in: answer.text), "\(path): \(answer)")
+            }
+            for path in ["block", "region/head"] {
+                #expect(try await peer.get("/v1/prodha/\(path)?id=\(block.id)").status == 404, "\(path)")
+            }
+            #expect(!block.isShown(in: peer.log))
+        }
+
+        private func checkBundle(of peer: Peer, _ block: Abandoned) async throws {
+            let archive = peer.directory.appending(path: "bundle.tar.gz").path
+            _ = try await Program.run(
+                ["bundle", "--config", peer.configurationFile.path, "--file", archive], in: peer.directory,
+                within: .seconds(120))
+            let content = try await Finished.running(["tar", "-xzOf", archive], in: peer.directory).output
+            #expect(content.contains("prodha_nodeos") && !block.isShown(in: content))
+        }
+
+        @Test func aCutOffLeaderShowsNoUncommittedBlock() async throws {
+            let relay = try Relay()
+            defer { relay.stop() }
+            var network: Network?
+            func prepare(_ chain: GuardedChain) throws { network = try Network(chain.cluster, through: relay) }
+            try await withGuardedChain(prepare: prepare) { chain in
+                let network = try #require(network)
+                // The lease can end before the next block is signed.
+                for _ in 0..<10 {
+                    let machine = try await chain.producer()
+                    guard let block = try await abandon(machine, chain, network) else {
+                        try network.join()
+                        try await chain.settles()
+                        continue
+                    }
+                    let state: [(String, JSON)] = [
+                        ("get_info", [:]), ("get_account", ["account_name": "eosio"]),
+                        ("get_block_info", ["block_num": .int(block.number)]),
+                        ("get_table_by_scope", ["code": "eosio"]),
+                    ]
+                    for (call, arguments) in state {
+                        let answer = try await machine.peer.post("/v1/chain/\(call)", arguments, within: .seconds(60))
+                        #expect(answer.status == 503, "\(call): \(answer)")
+                    }
+                    let transaction = try NewAccount.transaction(try await machine.nodeos.info())
+                    let sent = try await machine.peer.post(
+                        "/v1/chain/send_transaction?wait=executed&timeout_ms=500", transaction)
+                    #expect(sent.status == 408, "\(sent)")
+                    for peer in chain.cluster.peers {
+                        try await checkReads(of: peer, block)
+                        try await checkOwnRoutes(of: peer, block)
+                    }
+                    try await checkBundle(of: machine.peer, block)
+                    try network.join()
+                    // nodeos still finds the block by its id while it changes the branch.
+                    try await eventually("the old leader serves reads again") {
+                        try await checkReads(of: machine.peer, block)
+                        return try await machine.status()["condition"]?.string == "well"
+                    }
+                    try await chain.settles()
+                    return
+                }
+                Issue.record("no leader was left with an uncommitted block")
+            }
+        }
+    }
+}

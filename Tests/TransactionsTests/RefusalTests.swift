@@ -1,0 +1,187 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import Raft
+import Testing
+
+@testable import Transactions
+
+extension TransactionTracker.Answer {
+    var unknown: TransactionTracker.Unknown? { if case .unknown(let facts) = self { facts } else { nil } }
+}
+
+/// A client that is told "refused" or "expired" signs a new transaction, so the old one must never be in a block.
+@Suite struct RefusalTests {
+    private let refused = TransactionTracker.Outcome.answered(refusal(500))
+
+    @Test(arguments: [
+        executed(1), .unknown("closed"), .answered(duplicate), .answered(NodeosReply(status: 504, body: [])),
+    ])
+    func aRefusalAfterAnEarlierAttemptIsOnlyADetail(_ first: TransactionTracker.Outcome) {
+        let stage = Stage(leader: 2)
+        stage.commit(2, [])
+        stage.handIn(1, trx(1, expires: stage.time(100)))
+        stage.handIn(2, trx(1, expires: stage.time(100)), timeout: .seconds(300))
+        stage.step(.outcome(1, first))
+        stage.step(.leader(stage.leader(3)))
+        #expect(stage.step(.outcome(2, refused)) == [])
+        for number: UInt32 in 3...100 { #expect(stage.commit(number, []) == []) }
+        stage.wait(.seconds(30))
+        let facts = stage.answers(stage.step(.tick))[1]?.unknown
+        #expect(facts?.refusal == refusal(500) && facts?.mayBeHandedIn == true)
+        #expect(stage.answers(stage.commit(101, [])).keys.sorted() == [2])
+        #expect(stage.tracker.lookUp(id(1)).state == .expired && stage.tracker.replyBytes == 0)
+    }
+
+    @Test func twoBodiesOfOneTransactionAreRefusedTogether() {
+        let stage = Stage(leader: 2)
+        stage.handIn(1, trx(1))
+        stage.handIn(2, trx(1), body: [9])
+        #expect(stage.step(.outcome(1, refused)) == [])
+        #expect(
+            stage.answers(stage.step(.outcome(2, refused))) == [1: .nodeos(refusal(500)), 2: .nodeos(refusal(500))])
+        #expect(stage.tracker.waiting == 0)
+    }
+
+    @Test func aRefusedBodyIsNotFinalWhileANodeosMayHoldAnother() {
+        let stage = Stage(leader: 2)
+        stage.handIn(1, trx(1))
+        stage.step(.leader(stage.leader(3)))
+        stage.step(.outcome(2, refused))
+        stage.handIn(2, trx(1), body: [9])
+        #expect(stage.step(.outcome(3, refused)) == [] && stage.tracker.waiting == 2)
+    }
+
+    @Test func aTransactionOnItsWayToNodeosCountsAsHandedIn() {
+        let stage = Stage(leader: 2)
+        stage.handIn(1, trx(1), timeout: .seconds(1))
+        stage.wait(.seconds(1))
+        #expect(stage.answers(stage.step(.tick))[1]?.unknown?.mayBeHandedIn == true)
+        #expect(stage.tracker.lookUp(id(1)).handedIn == true)
+    }
+
+    @Test func aTransactionThatNoBlockDecidesIsDroppedAtLast() {
+        let stage = Stage()
+        stage.handIn(1, trx(1))
+        stage.wait(stage.tracker.bounds.longestWait - .seconds(1))
+        stage.step(.tick)
+        #expect(stage.tracker.waiting == 1)
+        stage.wait(.seconds(1))
+        stage.step(.tick)
+        #expect(stage.tracker.waiting == 0 && stage.tracker.waitingBytes == 0)
+    }
+
+    @Test(arguments: [UInt32(10), 11]) func theTraceOfAnAbandonedBlockIsLeftOut(committedIn number: UInt32) {
+        let time = BlockTimestamp(slot: 10).description.dropLast()
+        let text = #"{"transaction_id":"\#(id(1))","processed":{"block_num":10,"block_time":"\#(time)","except":null}}"#
+        let trace = NodeosReply(status: 202, body: Array(text.utf8))
+        let stage = Stage(leader: 2)
+        stage.handIn(1, trx(1))
+        stage.step(.outcome(1, .answered(trace)))
+        let answer = TransactionTracker.Answer.committed(stage.place(number, 1), reply: number == 10 ? trace : nil)
+        #expect(stage.answers(stage.commit(number, [1])) == [1: answer])
+    }
+
+    @Test func nothingThatWasAnsweredAsRefusedOrExpiredIsEverCommitted() {
+        var (final, late) = (0, 0)
+        for seed: UInt64 in 0..<100 {
+            let run = ReturningLeaders(seed: seed)
+            for _ in 0..<400 { run.step() }
+            #expect(run.toldFinal.isDisjoint(with: run.committed), "seed \(seed)")
+            final += run.toldFinal.count
+            late += run.refusedByNodeos.intersection(run.committed).count
+        }
+        #expect(final > 100 && late > 100, "too few runs reach the cases: \(final), \(late)")
+    }
+}
+
+/// Three nodeos that keep what they executed, and put it into a block whenever they lead and it is valid.
+private final class ReturningLeaders {
+    private static let badSignature: UInt8 = 0xff
+    private var random: SplitMix64
+    private let stage = Stage(leader: 1)
+    private var (leader, term, height, ticket) = (1, UInt64(1), UInt32(2), UInt64(0))
+    private var held: [Int: Set<UInt64>] = [:]
+    private var expirations: [UInt64: UInt32] = [:]
+    private var clients: [UInt64: UInt64] = [:]
+    private var underWay: [(attempt: UInt64, peer: Int, body: [UInt8])] = []
+    private(set) var committed: Set<UInt64> = []
+    private(set) var refusedByNodeos: Set<UInt64> = []
+    private(set) var toldFinal: Set<UInt64> = []
+
+    init(seed: UInt64) {
+        random = SplitMix64(seed: seed)
+        stage.commit(2, [])
+    }
+
+    private func chance(_ percent: Int) -> Bool { Int.random(in: 0..<100, using: &random) < percent }
+
+    func step() {
+        switch Int.random(in: 0..<10, using: &random) {
+        case 0, 1: handIn()
+        case 2...5: answerAttempt()
+        case 6, 7: makeBlock()
+        case 8:
+            (leader, term) = (Int.random(in: 1...3, using: &random), term + 1)
+            note(stage.step(.leader(.init(peer: PeerID(leader), term: term))))
+        default:
+            stage.wait(.seconds(2))
+            note(stage.step(.tick))
+        }
+    }
+
+    /// A transaction is sent again, with either signature, only while it waits and no client has a final answer.
+    private func handIn() {
+        let open = expirations.keys.sorted().filter {
+            !isUnpacked($0) && stage.tracker.lookUp(id($0)).state == .waiting && !toldFinal.contains($0)
+        }
+        let number = (chance(30) ? open.randomElement(using: &random) : nil) ?? UInt64(expirations.count + 1)
+        let expiration = expirations[number] ?? stage.time(height + 40)
+        expirations[number] = expiration
+        ticket += 1
+        clients[ticket] = number
+        let body = [UInt8(number), chance(20) ? Self.badSignature : 0]
+        note(stage.handIn(ticket, isUnpacked(number) ? nil : trx(number, expires: expiration), body: body))
+    }
+
+    /// The tracker cannot read such a body, so it would not recognize a second one.
+    private func isUnpacked(_ number: UInt64) -> Bool { number % 7 == 0 }
+
+    private func isExpired(_ number: UInt64) -> Bool { stage.reference(height + 1).isAfter(expirations[number] ?? 0) }
+
+    private func answerAttempt() {
+        guard let index = underWay.indices.randomElement(using: &random) else { return }
+        let (attempt, peer, body) = underWay.remove(at: index)
+        let number = UInt64(body[0])
+        var outcome = executed(number)
+        if isExpired(number) {
+            outcome = .answered(tooOld)
+        } else if committed.contains(number) {
+            outcome = .answered(duplicate)
+        } else if body[1] == Self.badSignature || chance(40) {
+            refusedByNodeos.insert(number)
+            outcome = .answered(refusal(500))
+        } else {
+            held[peer, default: []].insert(number)
+            if chance(20) { outcome = chance(50) ? .unknown("closed") : .answered(NodeosReply(status: 502, body: [])) }
+        }
+        note(stage.step(.outcome(attempt, outcome)))
+    }
+
+    private func makeBlock() {
+        let numbers = held[leader, default: []].subtracting(committed).sorted().filter { !isExpired($0) && chance(40) }
+        committed.formUnion(numbers)
+        height += 1
+        note(stage.commit(height, numbers))
+    }
+
+    private func note(_ actions: [TransactionTracker.Action]) {
+        for action in actions {
+            switch action {
+            case .send(let attempt, let peer, _, let body): underWay.append((attempt, peer.value, body))
+            case .answer(let ticket, .expired), .answer(let ticket, .nodeos): toldFinal.insert(clients[ticket] ?? 0)
+            case .answer, .ended, .resent: break
+            }
+        }
+    }
+}
