@@ -206,6 +206,7 @@ private func refusal(_ body: () throws -> Outcome) -> String {
         "PORT=9010\nHERE=$(pwd)\n$HERE/bin/nodeos \\\n  --p2p-listen-endpoint 0.0.0.0:$PORT \\\n  --data-dir $HERE\"/d\" -p 'bp' \"$@\" >> log 2>&1 & echo $! > pid",
         "# nodeos --p2p-peer-address a:1\nexport ARGS=\"--p2p-listen-endpoint=0.0.0.0:9010 -pbp\"\nkillall nodeos\nexec nodeos ${ARGS}",
         "[Service]\nEnvironment=\"NAME=bp\"\nExecStart=/usr/bin/nodeos --p2p-listen-endpoint 0.0.0.0:9010 \\\n --producer-name ${NAME}\nUser=eos",
+        "D=\"$( cd \"$( dirname \"$0\" )\" && pwd )\"\nnodeos -d \"$D\" --p2p-listen-endpoint 0.0.0.0:9010 -p bp",
         "A='--p2p-listen-endpoint 0.0.0.0:9010 -p bp'\nif [ -d data ]; then nodeos $A; else nodeos --genesis-json g.json $A; fi",
     ])
     func theOptionsOfAStartScriptAreFound(_ script: String) throws {

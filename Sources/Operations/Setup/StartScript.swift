@@ -82,7 +82,7 @@ struct StartScript {
         if sign == "`" { return append("`\(take(until: "`"))`", isKnown: false) }
         let name: String
         switch rest.first {
-        case "(": return append("$\(take(until: ")")))", isKnown: false)
+        case "(": return append("$\(takeParentheses())", isKnown: false)
         case "{": name = String(take(until: "}").dropFirst())
         case "@", "*": name = String(rest.removeFirst())
         default:
@@ -101,6 +101,19 @@ struct StartScript {
         let text = rest.prefix { $0 != end }
         rest = rest.dropFirst(text.count + 1)
         return String(text)
+    }
+
+    /// Takes `(...)` with all pairs inside it.
+    private mutating func takeParentheses() -> String {
+        var text = ""
+        var depth = 0
+        while let character = rest.popFirst() {
+            text.append(character)
+            if character == "(" { depth += 1 }
+            if character == ")" { depth -= 1 }
+            if depth == 0 { break }
+        }
+        return text
     }
 
     private mutating func append(_ text: String, isKnown: Bool = true) {
