@@ -60,13 +60,18 @@ def main() -> int:
         if not (file := genesis.contract_file(contracts, contract)).is_file():
             parser.error(f"{file} is missing; set PRODHA_CONTRACTS to unittests/contracts of Spring's sources")
     has_savanna = b'--finalizers-dir' in subprocess.run([options.nodeos, '--help'], capture_output=True, check=False).stdout
+    chosen = [s for s in known if not options.names or {s.name, s.family} & set(options.names)]
+    for scenario in [s for s in chosen if s.needs_spring and not has_savanna]:
+        if scenario.name in options.names:
+            parser.error(f'{scenario.name} needs Spring')
+        print(f'{scenario.name} is left out, because it needs Spring', file=sys.stderr)
+        chosen.remove(scenario)
 
     # These signals end the chain's processes as Ctrl-C does.
     for number in (signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, lambda received, _: sys.exit(128 + received))
     # By default a relay's thread may wait 5 ms for the interpreter, which would count as the group's delay.
     sys.setswitchinterval(0.0005)
-    chosen = [s for s in known if not options.names or {s.name, s.family} & set(options.names)]
     results = list(runner.run(chosen, Programs(options.prodha, options.nodeos, contracts, has_savanna), options.keep))
     print(report.HEADING)
     for scenario, row in results:

@@ -142,6 +142,7 @@ class GuardedGroup(Peers):
     def follows(self, peer: int) -> bool:
         if (code := self.processes[peer].poll()) is not None:
             raise RuntimeError(f'peer {peer} exited with {code}; see {self.nodeos[peer].folder}/prodha.log')
+        self.nodeos[peer].require_running()
         answers = self.get(peer, '/v1/prodha/status') is not None
         return answers and self.reference.head() - self.nodeos[peer].head() <= BLOCKS_UNDER_WAY
 

@@ -74,10 +74,13 @@ class Nodeos:
             self.log)
 
         def answers() -> Any:
-            if self.process.poll() is not None:
-                raise RuntimeError(f'nodeos exited with {self.process.returncode}; see {self.log}')
+            self.require_running()
             return self.info()
         until(f'nodeos {self.title} answers', answers, every=0.1)
+
+    def require_running(self) -> None:
+        if self.process.poll() is not None:
+            raise RuntimeError(f'nodeos exited with {self.process.returncode}; see {self.log}')
 
     def restart(self) -> None:
         stop(self.process)

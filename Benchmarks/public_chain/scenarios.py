@@ -1,7 +1,7 @@
 # Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 """The scenarios by name. Neighbours with the same layout share a chain."""
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 
 from . import costs, incidents
@@ -25,6 +25,7 @@ class Scenario:
     summary: str
     layout: Layout
     run: Callable[[Chain], list[Row]]
+    needs_spring: bool = False
 
 
 def scenarios(rounds: int, minutes: float) -> list[Scenario]:
@@ -44,7 +45,9 @@ def scenarios(rounds: int, minutes: float) -> list[Scenario]:
         incident('dropped-blocks', 'the next producer drops the last blocks of each turn', incidents.dropped_blocks),
         incident('lagging-leader', "the leader's nodeos lags, and the followers' are well", incidents.lagging_leader),
         # The last on its chain, because the nodes stay without a block log.
-        incident('no-block-log', 'no nodeos has a block log, and each prodha is restarted', incidents.no_block_log),
+        # Leap 4.1 without a block log exits at its next irreversible block if its chain began with a snapshot.
+        replace(incident('no-block-log', 'no nodeos has a block log, and each prodha is restarted (Spring only)',
+                         incidents.no_block_log), needs_spring=True),
         cost('small-blocks', 'the delay of small blocks', partial(costs.delay, costs.SMALL_BLOCKS)),
         # Before the heavy loads, which would count towards its peak of memory.
         cost('many-peers', f'memory, CPU and links of the leader with {costs.CROWD} p2p peers', costs.crowd),
