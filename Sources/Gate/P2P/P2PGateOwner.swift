@@ -63,6 +63,9 @@ public struct SignedBlockView: Sendable {
         Signature(parsingPrefixOf: content.readableBytesView.dropFirst(header.packedSize))
     }
 
+    /// In bytes.
+    public var size: Int { content.readableBytes }
+
     /// A copy of the packed block.
     public var packed: [UInt8] { Array(content.readableBytesView) }
 }

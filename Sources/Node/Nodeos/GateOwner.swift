@@ -88,6 +88,8 @@ extension NodeosAttachment: P2PGateOwner {
                 block.id, isGuarded: isGuarded, height: height, isActive: isActive, production: production,
                 nodeosHasIt: nodeosHasIt)
         guard verdict == .pass else { return verdict }
+        // The group's own blocks come from its log.
+        if !isGuarded, !publicBlocks.hasArrived(block.id) { node.transactions.arrived(block) }
         let wasUncommitted =
             isForNodeosToJudge && isAmongOthers && ![.committed(block.id), .belowTheLog].contains(height)
         publicBlocks.received(

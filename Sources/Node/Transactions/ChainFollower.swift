@@ -10,8 +10,9 @@ import Raft
 import Transactions
 import Vocabulary
 
-/// Reads other producers' blocks from the local nodeos, and from nobody else. `IrreversibleBlocks` decides which. Runs
-/// on the node's event loop, but parses on a thread of its own, because a full block takes tens of milliseconds.
+/// Reads the other producers' blocks that the local nodeos has accepted. `IrreversibleBlocks` decides which. Only
+/// nodeos names their ids; the bytes come from the p2p gate if they fit the id, and otherwise from nodeos. Runs on the
+/// node's event loop, but parses on a thread of its own, because a full block takes tens of milliseconds.
 final class ChainFollower {
     struct Block: Sendable {
         let block: CommittedBlock
@@ -24,6 +25,12 @@ final class ChainFollower {
             }
             self.block = block
             previous = header.previous
+        }
+
+        /// Nil if the transactions are not those of the header, which alone the id covers.
+        init?(checking bytes: [UInt8]) {
+            guard (try? SignedBlock(checking: bytes)) != nil else { return nil }
+            self.init(packed: bytes)
         }
     }
 
@@ -38,6 +45,7 @@ final class ChainFollower {
     private let take: (IrreversibleBlocks.Step) -> Void
     private let parser = NIOThreadPool(numberOfThreads: 1)
     private var blocks = IrreversibleBlocks()
+    private var shelf = BlockShelf<SignedBlockView>()
     private let steps = EventQueue<[IrreversibleBlocks.Step]>()
     private var isFetching = false
     private var pausedUntil: Instant?
@@ -62,6 +70,9 @@ final class ChainFollower {
     /// Takes a block of the group, so that the producing nodeos need not be asked for it.
     func add(_ found: Block) { pass(blocks.add(found.block, previous: found.previous)) }
 
+    /// Keeps a block from outside, in case nodeos accepts it.
+    func offer(_ block: SignedBlockView) { shelf.put(block, id: block.id, size: block.size) }
+
     /// Must be called after anything that may have changed nodeos's status, and at least once a second.
     func follow() {
         let status = attachment.driver.status
@@ -79,11 +90,15 @@ final class ChainFollower {
         guard !isStopped else { return }
         if !new.isEmpty { steps.process(new) { $0.forEach(take) } }
         guard !isFetching, let id = blocks.wanted, pausedUntil.map({ Clock.now() >= $0 }) ?? true else { return }
-        fetch(id)
+        isFetching = true
+        guard let offered = shelf.take(id) else { return fetch(id) }
+        parser.runIfActive(eventLoop: attachment.node.eventLoop) { Block(checking: offered.packed) }
+            .assumeIsolated().whenSuccess { [weak self] found in
+                found == nil ? self?.fetch(id) : self?.fetched(id, .success(found))
+            }
     }
 
     private func fetch(_ id: BlockID) {
-        isFetching = true
         let (loop, parser) = (attachment.node.eventLoop, parser)
         let call = HTTPCall(
             .POST, attachment.settings.http.appending("/v1/chain/get_raw_block"),

@@ -126,6 +126,9 @@ final class TransactionService {
         node.eventLoop.assumeIsolated().execute { [weak self] in self?.takeApplied() }
     }
 
+    /// A block came through the p2p gate for the first time. Nobody has verified it yet.
+    func arrived(_ block: SignedBlockView) { follower?.offer(block) }
+
     private func takeApplied() {
         let blocks = applied
         applied = []
