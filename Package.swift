@@ -53,10 +53,10 @@ let layers: [Target] = [
     .target(
         name: "Gate",
         dependencies: [
-            "API", "Antelope", "Configuration", "HTTP", "Keys", "ProducerHA", "Raft", "Vocabulary",
+            "API", "Antelope", "Configuration", "HTTP", "Keys", "ProducerHA", "Raft", "Transport", "Vocabulary",
             product("DequeModule", "swift-collections"),
             product("Logging", "swift-log"), product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"),
-            product("NIOHTTP1", "swift-nio"),
+            product("NIOHTTP1", "swift-nio"), product("NIOConcurrencyHelpers", "swift-nio"),
         ]),
     .systemLibrary(name: "CZlib", providers: [.apt(["zlib1g-dev"])]),
     .target(

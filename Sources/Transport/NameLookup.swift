@@ -6,7 +6,7 @@ import Vocabulary
 
 extension HostPort {
     /// Returns all addresses of the host, in the system's order of preference. Blocks until the name service answers.
-    func lookUp() throws -> [SocketAddress] {
+    package func lookUp() throws -> [SocketAddress] {
         var hints = addrinfo()
         hints.ai_socktype = Int32(SOCK_STREAM.rawValue)
         var first: UnsafeMutablePointer<addrinfo>?

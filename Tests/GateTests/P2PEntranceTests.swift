@@ -23,7 +23,8 @@ import Testing
     @Test func strangersCannotTakeThePlacesOfTheGroup() {
         var settings = NodeosSettings.P2P()
         (settings.maxLinks, settings.maxLinksPerAddress) = (3, 2)
-        let admission = P2PAdmission(settings, knownHosts: ["10.0.0.2", "2001:DB8:0::3", "seed.example.org"])
+        settings.memberHosts = ["10.0.0.2", "2001:DB8:0::3", "bp4.example.org", "unknown.example.org"]
+        let admission = P2PAdmission(settings, addresses: ["bp4.example.org": ["2001:db8::4", "10.0.0.4"]])
         func admits(_ host: String, after linked: [String], strangers: Bool = true) -> Bool {
             admission.refusal(of: host, linked: linked, admitsStrangers: strangers) == nil
         }
@@ -32,6 +33,8 @@ import Testing
         #expect(admits("10.0.0.2", after: full) && admits("2001:db8::3", after: full))
         #expect(admits("10.0.0.2", after: full + ["10.0.0.2"]))
         #expect(!admits("10.0.0.2", after: full + ["10.0.0.2", "10.0.0.2"]))
+        // The addresses of one name share its places.
+        #expect(admits("10.0.0.4", after: full) && !admits("10.0.0.4", after: full + ["10.0.0.4", "2001:db8::4"]))
         // Nor does the group take those of strangers.
         #expect(admits("b", after: ["a", "a", "10.0.0.2", "10.0.0.2"]))
         #expect(admits("10.0.0.2", after: [], strangers: false) && !admits("a", after: [], strangers: false))
@@ -46,6 +49,33 @@ import Testing
             #expect(wire.isClosed == !isMember)
         }
         await node.stop()
+    }
+
+    @Test func aMemberThatIsGivenByNameHasItsPlacesWithoutBeingDialled() async throws {
+        let node = try await FakeNode.start()
+        try await TestGate.run(node: node.port, members: ["localhost"]) { gate in
+            try await eventually("the name is looked up") { try await gate.on { !$0.names.addresses.isEmpty } }
+            let wire = try await Wire.dial(gate.groupPort)
+            try? await wire.send(Frames.handshake(1))
+            try await eventually("it is decided") { wire.isClosed || node.count == 1 }
+            #expect(!wire.isClosed)
+        }
+        await node.stop()
+    }
+
+    @Test func aPeerThatWasDialledKeepsItsPlacesButNotAtTheListenerOfTheGroup() async throws {
+        let (node, peer) = (try await FakeNode.start(), try await FakeNode.start())
+        try await TestGate.run(node: node.port, peers: [peer.port], maxLinks: 0) { gate in
+            try await eventually("the peer is dialled") { peer.count == 1 && node.count == 1 }
+            for port in [gate.groupPort, gate.port] {
+                let wire = try await Wire.dial(port)
+                try? await wire.send(Frames.handshake(1))
+                try await eventually("it is decided") { wire.isClosed || node.count == 2 }
+                #expect(wire.isClosed == (port == gate.groupPort))
+            }
+        }
+        await node.stop()
+        await peer.stop()
     }
 
     @Test(arguments: [P2PEndpoint.Traffic.blocks, .transactions])

@@ -39,7 +39,8 @@ extension ConfigurationRules {
             listeners.append(("the p2p gate (\(key))", endpoint, "nodeos.p2p.\(key)"))
         }
         let others = configuration.peers.filter { $0.id != configuration.selfID && !$0.isWitness }
-        configuration.nodeos.p2p?.memberHosts = others.map(\.address.host)
+        let abroad = configuration.regions.filter { $0.name != configuration.regionName }.flatMap(\.peers)
+        configuration.nodeos.p2p?.memberHosts = others.map(\.address.host) + abroad.map(\.api.host)
     }
 
     private mutating func checkSigner() {

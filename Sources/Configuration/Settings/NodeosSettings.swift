@@ -21,7 +21,7 @@ public struct NodeosSettings: FileObject, Hashable, Sendable {
         public var maxLinks = 256
         public var maxLinksPerAddress = 32
         public var keyFile: String?
-        /// The hosts of the group's other peers. Not a key: it is taken from the file's `peers`.
+        /// The hosts of the group's other peers, in all regions. Not a key: it is taken from `peers` and `regions`.
         public var memberHosts: [String] = []
 
         /// The places beyond `maxLinks` for each of `peers` and `memberHosts`: one for its link, and one for the next
@@ -116,7 +116,7 @@ extension NodeosSettings.P2P: FileObject {
             "Where nodes outside connect to the gate; with `:blk` or `:trx` after it, for blocks or transactions only."),
         FileKey(
             "group_listen", \.groupListen, .address,
-            "Where the gate accepts only the hosts of the group and of `nodeos.p2p.peers`."),
+            "Where the gate accepts only the hosts of the group, which are those of `peers` and `regions`."),
         FileKey(
             "peers", \.peers, .p2pPeers,
             "The nodes outside that the gate connects to, each with `:blk` or `:trx` if wanted."),

@@ -8,18 +8,25 @@ import NIOCore
 struct P2PAdmission {
     let maxLinks: Int
     let maxLinksPerAddress: Int
-    /// By IP address.
-    private let reserved: [String: Int]
+    /// For each address of a known host, the one that stands for that host.
+    private var owners: [String: String] = [:]
+    /// By the address that stands for the host.
+    private var reserved: [String: Int] = [:]
+    private var members: Set<String> = []
 
-    /// - Parameter knownHosts: one for each member and each configured peer. Those that are names get no places.
-    init(_ settings: NodeosSettings.P2P, knownHosts: [String]) {
+    /// - Parameter addresses: those of the members and peers that are given by name.
+    init(_ settings: NodeosSettings.P2P, addresses: [String: [String]]) {
         maxLinks = settings.maxLinks
         maxLinksPerAddress = settings.maxLinksPerAddress
-        let addresses = knownHosts.compactMap { try? SocketAddress(ipAddress: $0, port: 0).plainHost }
-        // Whoever listens on any IPv4 loopback address connects from 127.0.0.1.
-        reserved = Dictionary(
-            addresses.map { ($0.hasPrefix("127.") ? "127.0.0.1" : $0, NodeosSettings.P2P.reservedPlaces) },
-            uniquingKeysWith: +)
+        for (index, host) in (settings.memberHosts + settings.peers.map(\.address.host)).enumerated() {
+            let known = addresses[host] ?? (try? [SocketAddress(ipAddress: host, port: 0).plainHost]) ?? []
+            // Whoever listens on any IPv4 loopback address connects from 127.0.0.1.
+            let sources = known.map { $0.hasPrefix("127.") ? "127.0.0.1" : $0 }
+            guard let owner = sources.compactMap({ owners[$0] }).first ?? sources.first else { continue }
+            for source in sources where owners[source] == nil { owners[source] = owner }
+            reserved[owner, default: 0] += NodeosSettings.P2P.reservedPlaces
+            if index < settings.memberHosts.count { members.formUnion(sources) }
+        }
     }
 
     /// Why a connection from `host` is refused; nil if it is accepted.
@@ -27,12 +34,13 @@ struct P2PAdmission {
     ///   - linked: the host of each link that was accepted before and still exists.
     ///   - admitsStrangers: false for `group_listen`.
     func refusal(of host: String, linked: [String], admitsStrangers: Bool) -> String? {
+        guard admitsStrangers || members.contains(host) else { return "nodeos.p2p.group_listen is for the group only" }
         // The links of each host beyond its own places. Negative if some of those are free.
         var excess = reserved.mapValues { -$0 }
-        for host in linked { excess[host, default: 0] += 1 }
-        let own = excess[host, default: 0]
+        for host in linked { excess[owners[host] ?? host, default: 0] += 1 }
+        let own = excess[owners[host] ?? host, default: 0]
         if own < 0 { return nil }
-        guard admitsStrangers else { return "nodeos.p2p.group_listen is for the group and nodeos.p2p.peers only" }
+        guard admitsStrangers else { return "its places at nodeos.p2p.group_listen are taken" }
         guard excess.values.reduce(0, { $0 + max($1, 0) }) < maxLinks else { return "all \(maxLinks) links are taken" }
         return own < maxLinksPerAddress ? nil : "it has \(maxLinksPerAddress) links already"
     }

@@ -59,6 +59,7 @@ public final class P2PGate {
     /// See P2PGateDialling.swift.
     let peers: [P2PGatePeer]
     var nodeos = P2PNodeosState()
+    let names: P2PHostNames
 
     /// `wallClock` returns milliseconds since 1970. The gate does not retain its owner; without an owner it passes no
     /// blocks.
@@ -78,6 +79,8 @@ public final class P2PGate {
         self.wallClock = wallClock
         heldIDs = RecentIDs(limit: limits.maxRememberedBlocks)
         peers = settings.peers.map { P2PGatePeer($0, pause: limits.redialPause.lowerBound) }
+        let listens = !settings.listeners.isEmpty || settings.groupListen != nil
+        names = P2PHostNames(hosts: listens ? settings.memberHosts + settings.peers.map(\.address.host) : [])
     }
 
     static let stoppedError = PlainError("the p2p gate was stopped")
@@ -149,6 +152,7 @@ public final class P2PGate {
         for listener in listeners { listener.channel.close(promise: nil) }
         listeners = []
         stopDialling()
+        names.stop()
         for link in links { _ = link.shut(by: nil) }
         links = []
         for end in ends.values {
@@ -174,7 +178,7 @@ public final class P2PGate {
         }
         let host = channel.remoteAddress?.plainHost ?? ""
         let linked = links.filter { $0.direction == .dialedIn }.compactMap { $0.outside?.host }
-        let admission = P2PAdmission(settings, knownHosts: settings.memberHosts + peers.map(\.host))
+        let admission = P2PAdmission(settings, addresses: names.addresses)
         if let reason = admission.refusal(of: host, linked: linked, admitsStrangers: entrance != .group) {
             return try turnAway(reason, host)
         }
@@ -235,6 +239,7 @@ public final class P2PGate {
         for link in links { link.sweep(at: now) }
         dialPeers()
         guard isRunning else { return }
+        names.refresh(at: now, every: limits.lookUpInterval)
         sweeper = eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(limits.sweepInterval)) {
             self.sweep()
         }

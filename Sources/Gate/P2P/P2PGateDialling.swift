@@ -21,8 +21,6 @@ final class P2PGatePeer {
 
     let address: HostPort
     let traffic: P2PEndpoint.Traffic
-    /// The IP address at which it was reached last; until then the host of `address`.
-    var host: String
     var state = State.idle
     var pause: Duration
     var failures = 0
@@ -31,7 +29,6 @@ final class P2PGatePeer {
     init(_ endpoint: P2PEndpoint, pause: Duration) {
         address = endpoint.address
         traffic = endpoint.traffic
-        host = endpoint.address.host
         self.pause = pause
     }
 
@@ -73,9 +70,7 @@ extension P2PGate {
         peer.state = .dialling
         connect(to: peer.address, side: .outside) { result in
             switch result {
-            case .success(let end):
-                peer.host = end.host
-                self.joinLocal(self.add(.dialedOut, peer, end, traffic: peer.traffic))
+            case .success(let end): self.joinLocal(self.add(.dialedOut, peer, end, traffic: peer.traffic))
             case .failure(let error): self.redial(peer, reason: "cannot be dialled: \(plainReason(error))")
             }
         }

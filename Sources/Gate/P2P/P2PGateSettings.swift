@@ -46,6 +46,8 @@ public struct P2PLimits: Sendable {
     var probePause: ClosedRange<Duration> = .milliseconds(50)...(.milliseconds(500))
     /// How long links wait at most for a nodeos that accepts connections, until its production state is known.
     var readyTime: Duration = .seconds(5)
+    /// How often the names of members and peers are looked up.
+    var lookUpInterval: Duration = .seconds(10)
     /// How often these limits are checked.
     var sweepInterval: Duration = .milliseconds(250)
     /// Each kind of warning is logged once in this time.
