@@ -1015,7 +1015,7 @@ _prodha_setup() {
         return
         ;;
     '--accept')
-        __prodha_add_completions -W 'closed-http'$'\n''open-api'$'\n''public-info'$'\n''nodeos-errors'
+        __prodha_add_completions -W 'closed-http'$'\n''open-api'$'\n''public-info'$'\n''finalizer-host'$'\n''real-keosd'$'\n''nodeos-errors'
         return
         ;;
     '--name')

@@ -384,7 +384,7 @@ complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options 
 complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha setup" nodeos-url' -l 'nodeos-url' -d 'A running nodeos, to ask for its version and the chain\'s producers.' -rfka ''
 complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha setup" nodeos-version' -l 'nodeos-version' -d 'The version of nodeos, like 4.0, 5.0 or 1.2.' -rfka ''
 complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha setup" sole-producer' -l 'sole-producer' -d 'The group makes all blocks of the chain.'
-complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha setup"' -l 'accept' -d 'Agree to a change that needs consent; --yes does not.' -rfka 'closed-http open-api public-info nodeos-errors'
+complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha setup"' -l 'accept' -d 'Agree to a change that needs consent; --yes does not.' -rfka 'closed-http open-api public-info finalizer-host real-keosd nodeos-errors'
 complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha setup" name' -l 'name' -d 'Gives the group a folder, a unit and ports of its own, for machines with several chains.' -rfka ''
 complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha setup"' -l 'witness' -d 'A host whose peer only votes and stores blocks, without a nodeos.' -rfka ''
 complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha setup" directory' -l 'directory' -d 'The folder to create.' -rfa '(__prodha_complete_directories)'

@@ -153,6 +153,8 @@ import Vocabulary
         arguments: [
             ("0.0.0.0:8888", .error), (":8888", .error), ("[::]:8888", .error), ("198.51.100.1:8888", .error),
             ("bp.example.org:8888", .error), ("10.0.0.1:8888", .warning), ("127.0.0.1:8888", nil), ("[::1]:8888", nil),
+            ("0:8888", .error), (":::8888", .error), ("0.0.0.0:http-alt", .error), ("0.0.0.0: 8888", .error),
+            ("[fe80::1%eth0]:8888", .error), ("127.1:8888", nil), ("::1:8888", nil), ("0xa.1:8888", .warning),
         ] as [(String, Diagnostic.Severity?)])
     func aProducerOrNetAPIOnTheNetworkIsReported(_ address: String, _ severity: Diagnostic.Severity?) {
         func exposures(_ lines: String...) -> [Diagnostic.Severity] {

@@ -31,14 +31,17 @@ private struct Outcome {
 
     init(
         _ text: String, start: String = producer + chainAPI, hosts: String = "192.0.2.1,192.0.2.2,192.0.2.3",
-        name: String? = nil, choose: (inout Setup.Choices) -> Void = { _ in }
+        name: String? = nil, others: [String] = [], choose: (inout Setup.Choices) -> Void = { _ in }
     ) throws {
-        let file = FileManager.default.temporaryDirectory.appending(path: "prodha-form-\(UUID()).ini")
-        try (start + text).write(to: file, atomically: true, encoding: .utf8)
-        defer { try? FileManager.default.removeItem(at: file) }
+        let files = try ([text] + others).map { text in
+            let file = FileManager.default.temporaryDirectory.appending(path: "prodha-form-\(UUID()).ini")
+            try (start + text).write(to: file, atomically: true, encoding: .utf8)
+            return file.path
+        }
+        defer { for file in files { try? FileManager.default.removeItem(atPath: file) } }
         var choices = Setup.Choices()
         choose(&choices)
-        let setup = try Setup(GroupPlan(["east=\(hosts)"], name: name), nodeosFiles: [file.path], choices: choices)
+        let setup = try Setup(GroupPlan(["east=\(hosts)"], name: name), nodeosFiles: files, choices: choices)
         self.setup = setup
         machines = try setup.plan.machines.map { machine in
             let nodeos = try #require(setup.nodeos[machine])
@@ -99,6 +102,24 @@ private func refusal(_ body: () throws -> Outcome) -> String {
         #expect(try Outcome(server + "plugin = eosio::prometheus_plugin", start: producer).consents == [.publicInfo])
     }
 
+    /// A proxy may publish any of these.
+    @Test(arguments: [
+        ("", "127.0.0.1:8888"), ("http-server-address = localhost:8080", "localhost:8080"),
+        ("http-server-address = /run/nodeos.sock", "/run/nodeos.sock"),
+        ("http-server-address =\nunix-socket-path = nodeos.sock", "./nodeos.sock"),
+    ])
+    func aLocalAddressGetsTheProducerAPIOnlyWithConsent(_ lines: String, _ address: String) throws {
+        let outcome = try Outcome(lines)
+        let files = outcome.machines[0]
+        let served = files.nodeos.httpCategories.filter { $0.address == address }.compactMap(\.category)
+        #expect(
+            served == ["chain_ro", "chain_rw"] && files.prodha.nodeos.http?.port == 12988 && outcome.consents == [])
+        #expect(try Outcome(lines) { $0.version = NodeosVersion("4.0") }.consents == [.openAPI])
+        #expect(try !Outcome(lines) { $0.accepted = [.openAPI] }.machines[0].nodeos.usesHTTPCategories)
+        let before = try Outcome(lines + "\nplugin = eosio::producer_api_plugin")
+        #expect(before.consents == [] && !before.machines[0].nodeos.usesHTTPCategories)
+    }
+
     // MARK: - Links
 
     @Test func anAllowListStaysAndAdmitsTheGroup() throws {
@@ -146,6 +167,29 @@ private func refusal(_ body: () throws -> Outcome) -> String {
         #expect(outcome.notes("gossip") && outcome.notes("1MiB/s") && outcome.consents == [])
     }
 
+    @Test func theSuffixOfAnAdvertisedAddressHoldsOnlyAtItsListener() throws {
+        let outcome = try Outcome(
+            """
+            p2p-listen-endpoint = 0.0.0.0:9877
+            p2p-listen-endpoint = 0.0.0.0:9876
+            p2p-server-address = p2p.example.org:9876:blk
+            p2p-peer-address = a.example.org:9876
+            """)
+        for files in outcome.machines {
+            #expect(files.values("p2p-server-address") == ["p2p.example.org:9876"])
+            #expect(files.gate.listeners.map(\.description) == ["0.0.0.0:9877", "0.0.0.0:9876:blk"])
+            #expect(
+                files.gate.peers.allSatisfy {
+                    $0.traffic == .all && ($0.address.port == 9877) == $0.address.host.hasPrefix("192.")
+                })
+        }
+        #expect(outcome.notes(":blk leaves"))
+        for files in try Outcome("p2p-server-address = 192.0.2.1:9876:trx").machines {
+            #expect(files.values("p2p-server-address") == ["\(files.host):9876"])
+            #expect(files.gate.listeners.map(\.traffic) == [.transactions] && files.gate.groupListen != nil)
+        }
+    }
+
     @Test(arguments: ["p2p-listen-endpoint =", "p2p-listen-endpoint = 127.0.0.1:9876", "p2p-max-nodes-per-host = 0"])
     func aClosedP2PPortIsOpenedToTheGroupOnly(_ line: String) throws {
         let gate = try Outcome(line).machines[0].gate
@@ -176,6 +220,45 @@ private func refusal(_ body: () throws -> Outcome) -> String {
         #expect(outcome.setup.findings.map(\.line) == [5] && outcome.consents == [.nodeosErrors])
     }
 
+    @Test(arguments: [
+        ("producer-threads = 2", ["1.2"]), ("vote-threads = 2", ["4.0", "5.0"]), ("sync-peer-limit = 2", ["4.0"]),
+        ("cpu-effort-percent = 80", ["5.0", "1.2"]), ("wholly-unheard-of = 1", ["1.2"]),
+    ])
+    func anOptionThatTheGivenVersionLacksNeedsConsent(_ line: String, _ refusing: [String]) throws {
+        for version in ["4.0", "5.0", "1.2"] {
+            let outcome = try Outcome(line) { $0.version = NodeosVersion(version) }
+            #expect(outcome.consents.contains(.nodeosErrors) == refusing.contains(version), "\(version)")
+        }
+    }
+
+    @Test(arguments: ["max-clients = 0x10", "p2p-max-nodes-per-host = many", "pause-on-startup = maybe"])
+    func aValueThatNodeosCannotReadIsNotReplacedByAGuess(_ line: String) {
+        #expect(refusal { try Outcome(line) }.contains(":4: error: nodeos cannot read"))
+    }
+
+    @Test(arguments: ["0:8888", ":::8888", "0.0.0.0: 8888", "0.0.0.0:+8888"])
+    func anAddressIsReadInEverySpelling(_ address: String) throws {
+        let categories = "http-server-address = http-category-address\nhttp-category-address = producer_rw,"
+        for start in ["http-server-address = ", categories] {
+            let outcome = try Outcome("plugin = eosio::producer_api_plugin\n\(start)\(address)")
+            let open = outcome.machines[1].nodeos.httpCategories.filter { $0.address == address }
+            #expect(outcome.consents == [] && open.allSatisfy { $0.category?.hasPrefix("chain") == true })
+            #expect(outcome.notes("producer API was open"))
+        }
+    }
+
+    @Test func keysKeepTheQuotesThatPSShows() throws {
+        let pair = "[\"\(publicKey)\",\"\(privateKey)\"]"
+        for own in [pair, "'\(pair)'", pair.replacing(",", with: ", ")] {
+            let arguments = "nodeos --allowed-connection specified --peer-key \"\(friend)\" --peer-private-key \(own)"
+            let moved = try NodeosCommandLine(arguments: arguments).moved
+            #expect(moved.map(\.value) == ["specified", "\"\(friend)\"", pair])
+        }
+        #expect(throws: CommandError.self) {
+            try NodeosCommandLine(arguments: "nodeos --agent-name A&B --p2p-peer-address a:1")
+        }
+    }
+
     @Test func aFileWithoutAUsableKeyIsRefusedWithoutShowingOne() {
         for provider in [
             "", "signature-provider = \(friend)=KEY:\(privateKey)", "signature-provider = \(privateKey)=KEY:x",
@@ -194,8 +277,8 @@ private func refusal(_ body: () throws -> Outcome) -> String {
                 + "--signature-provider \(publicKey)=KEY:\(privateKey) --blocks-dir /blocks --max-transaction-time -1"
         }
         let files = outcome.machines[0]
-        #expect(
-            files.prodha.nodeos.http?.port == 2222 && files.gate.peers.suffix(2).map(\.description) == ["a:1", "b:1"])
+        #expect(files.values("http-category-address").first == "chain_ro,127.0.0.1:2222")
+        #expect(files.gate.peers.suffix(2).map(\.description) == ["a:1", "b:1"])
         #expect(files.nodeos.flag("enable-stale-production") && files.values("max-transaction-time") == ["-1"])
         #expect(outcome.notes("--p2p-peer-address, --producer-name, --signature-provider from nodeos's command line"))
         #expect(outcome.notes("keep --blocks-dir, --data-dir on"))
@@ -208,6 +291,11 @@ private func refusal(_ body: () throws -> Outcome) -> String {
         "[Service]\nEnvironment=\"NAME=bp\"\nExecStart=/usr/bin/nodeos --p2p-listen-endpoint 0.0.0.0:9010 \\\n --producer-name ${NAME}\nUser=eos",
         "D=\"$( cd \"$( dirname \"$0\" )\" && pwd )\"\nnodeos -d \"$D\" --p2p-listen-endpoint 0.0.0.0:9010 -p bp",
         "A='--p2p-listen-endpoint 0.0.0.0:9010 -p bp'\nif [ -d data ]; then nodeos $A; else nodeos --genesis-json g.json $A; fi",
+        "[Service]\n ExecStart = -/usr/bin/nodeos \\\n# --p2p-peer-address a:1 \\\n --p2p-listen-endpoint 0.0.0.0:9010 \\\n  ; why\n -p ${N}\nEnvironment=N=bp",
+        "ExecStart=/bin/nodeos -p old\nExecStart=\nExecStart=/bin/nodeos -d /a;b/%i --p2p-listen-endpoint 0.0.0.0:9010 -p bp",
+        "docker run --name nodeos --net=host -v /a:/nodeos -d img nodeos --p2p-listen-endpoint 0.0.0.0:9010 -p bp",
+        "sudo -u nodeos -H nodeos -d /var/nodeos --p2p-listen-endpoint 0.0.0.0:9010 -p bp",
+        "[ -d d ] || X=1\nP=9010\nmain() {\n N=bp\n if true; then nodeos --p2p-listen-endpoint 0.0.0.0:$P -p $N; fi\n}\nmain",
     ])
     func theOptionsOfAStartScriptAreFound(_ script: String) throws {
         let moved = try NodeosCommandLine(script: script, file: "start.sh").moved
@@ -217,7 +305,13 @@ private func refusal(_ body: () throws -> Outcome) -> String {
     @Test(arguments: [
         "echo hello", "nodeos --p2p-peer-address $SEED", "nodeos -e $MORE", "nodeos -p a\nnodeos -p b",
         "P=a\n[ -f x ] && P=b\nnodeos -p $P", "A=(--p2p-peer-address a:1)\nnodeos \"${A[@]}\"",
-        "nodeos -p a $(cat more)",
+        "nodeos -p a $(cat more)", "if [ -f x ]; then\n X=\"--http-server-address 0.0.0.0:8888\"\nfi\nnodeos -e $X",
+        "if a; then P=a; else nodeos -p $P; fi", "[ -f x ] &&\n P=a\nnodeos -p $P", "a || { b; P=a; }\nnodeos -p $P",
+        "case $1 in a) P=a;; b) nodeos -p $P;; esac", "function f { P=a; }\nnodeos -p $P", "(P=a)\nnodeos -p $P",
+        "while a; do P=a; done\nnodeos -p $P", "P=a\nfor P in b; do nodeos -p $P; done", "P=a\n. ./env\nnodeos -p $P",
+        "P=a\nread P\nnodeos -p $P", "P=a\nP+=a\nnodeos -p $P", "ExecStart=/bin/nodeos -p %i",
+        "docker run --name nodeos -p 8888:8888 img nodeos -p bp",
+        "Environment=P=a\nEnvironmentFile=/etc/p\nExecStart=/bin/nodeos -p ${P}",
     ])
     func aScriptThatOnlyAShellCouldUnderstandIsRefused(_ script: String) {
         #expect(throws: CommandError.self) { try NodeosCommandLine(script: script, file: "start.sh") }
@@ -245,6 +339,27 @@ private func refusal(_ body: () throws -> Outcome) -> String {
         #expect(outcome.setup.nextSteps(in: "f").contains("If 192.0.2.2 produces now"))
     }
 
+    private static let finalizer = "signature-provider = PUB_BLS_tCPH=KEY:PVT_BLS_secret\n"
+
+    @Test(arguments: [
+        "p2p-server-address = 192.0.2.2:9876", "http-alias = 192.0.2.2:8888",
+        "p2p-listen-endpoint = 192.0.2.2:9876\np2p-server-address = 192.0.2.3:9876",
+    ])
+    func aFinalizerKeyStaysOnTheMachineThatTheFileNames(_ lines: String) throws {
+        let outcome = try Outcome(Self.finalizer + lines)
+        #expect(outcome.machines.filter { $0.text.contains("PVT_BLS_") }.map(\.host) == ["192.0.2.2"])
+        #expect(outcome.consents == [] && outcome.notes("only 192.0.2.2 has the finalizer key"))
+    }
+
+    @Test func aGuessAtTheMachineOfAFinalizerKeyNeedsConsent() throws {
+        let outcome = try Outcome(Self.finalizer)
+        #expect(outcome.consents == [.finalizerHost] && outcome.notes("the finalizer key goes to 192.0.2.1"))
+        #expect(try Outcome(Self.finalizer, hosts: "127.0.0.11:7001,127.0.0.12:7002,127.0.0.13:7003").consents == [])
+        let second = Self.finalizer + "p2p-server-address = 192.0.2.2:9876"
+        #expect(try Outcome(second, others: ["", ""]).consents == [.finalizerHost])
+        #expect(try Outcome("", others: [second, ""]).consents == [])
+    }
+
     @Test func aPortThatTheOperatorChoseIsNeverChangedSilently() throws {
         let line = "http-server-address = 127.0.0.1:9988"
         #expect(try Outcome(line).setup.plan.machines[0].address.port == 8989)
@@ -259,6 +374,17 @@ private func refusal(_ body: () throws -> Outcome) -> String {
             #expect(refusal { try Outcome(text, start: "") }.contains("already behind prodha"))
         }
         #expect(try Outcome(byHand.replacing("10988", with: "8900"), start: "").notes("keosd"))
+    }
+
+    @Test func aFileThatOnlyLooksGuardedIsTaken() throws {
+        let text = """
+            producer-name = bp
+            signature-provider = \(publicKey)=KEOSD:http://127.0.0.1:8900/v1/wallet/sign_digest
+            pause-on-startup = true
+            p2p-listen-endpoint = 127.0.0.1:9876
+            """
+        #expect(try Outcome(text, start: "").consents == [])
+        #expect(try Outcome(text.replacing("8900", with: "11000"), start: "").consents == [.realKeosd])
     }
 
     private static func listeners(of files: Outcome.Files) -> [HostPort] {
@@ -276,6 +402,16 @@ private func refusal(_ body: () throws -> Outcome) -> String {
         let ports = try [("eos", 0), ("wax", 1)].flatMap { name, step in
             let text = "http-server-address = 0.0.0.0:\(8888 + step)\np2p-listen-endpoint = 0.0.0.0:\(9876 + step)"
             return Self.listeners(of: try Outcome(text, name: name).machines[0]).map(\.port)
+        }
+        #expect(Set(ports).count == ports.count, "\(ports)")
+    }
+
+    @Test(arguments: ["", "http-server-address = 127.0.0.1:8888", "http-server-address = 0.0.0.0:8888"])
+    func twoChainsThatServedNoAPIShareNoPort(_ line: String) throws {
+        let ports = try [("telos", 9876), ("wax", 9877)].flatMap { name, port in
+            let outcome = try Outcome("\(line)\np2p-listen-endpoint = 0.0.0.0:\(port)", start: producer, name: name)
+            #expect(outcome.consents == [])
+            return Self.listeners(of: outcome.machines[0]).map(\.port)
         }
         #expect(Set(ports).count == ports.count, "\(ports)")
     }

@@ -122,6 +122,18 @@ import Testing
         }
     }
 
+    @Test func aGateKnowsTheMembersOfAllRegions() throws {
+        let plan = try GroupPlan(["east=a,b,c", "west=d,e,f"])
+        try withFolder { folder in
+            let file = folder.appending(path: "config.ini")
+            try Self.nodeosConfig.write(to: file, atomically: true, encoding: .utf8)
+            let (setup, first) = (try Setup(plan, nodeosFiles: [file.path]), plan.machines[0])
+            let bytes = Array(plan.configuration(of: first, beside: setup.nodeos[first]).utf8)
+            let result = ConfigurationLoader.load(bytes: bytes, file: "group.yaml", environment: [:], purpose: .tool)
+            #expect(result.configuration?.nodeos.p2p?.memberHosts == ["b", "c", "d", "e", "f"])
+        }
+    }
+
     /// Members of the group `prodha` may read /etc/prodha.
     @Test func theConfigurationOfNodeosIsForRootAlone() throws {
         try withFolder { folder in

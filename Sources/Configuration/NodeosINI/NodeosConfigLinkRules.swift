@@ -21,7 +21,8 @@ public struct NodeosP2PAddress {
         guard let colon = text[hostEnd...].firstIndex(of: ":") else { return nil }
         let port = text[text.index(after: colon)...].prefix { $0.isASCII && $0.isNumber }
         let rest = text[port.endIndex...]
-        guard rest.isEmpty || rest.hasPrefix(":"), let endpoint = try? HostPort(parsing: String(text[..<port.endIndex]))
+        guard rest.isEmpty || rest.hasPrefix(":"), !port.isEmpty,
+            let endpoint = HostPort(nodeosListener: String(text[..<port.endIndex]))
         else { return nil }
         self.endpoint = endpoint
         traffic = [.blocks, .transactions].first { rest.hasPrefix($0.rawValue) } ?? .all

@@ -92,11 +92,17 @@ package enum NodeosOptions {
     /// Whether Leap 5 and Spring refuse this option, and Leap 4 accepts it.
     package static func isOfLeap4Only(_ name: String) -> Bool { refused[name]?.last == "Leap 4" }
 
+    /// Whether this option ended with Leap 4 or 5.
+    package static func isOfLeapOnly(_ name: String) -> Bool { refused[name]?.isTakenByLeap == true }
+
+    /// Options that Leap 5 has and Leap 4.1 lacks.
+    package static let sinceLeap5: Set<String> = ["produce-block-offset-ms", "sync-peer-limit"]
+
     /// Whether any version has this option in its configuration file.
     package static func isOption(_ name: String) -> Bool { known[name] != nil || refused[name] != nil }
 
     /// Options that came with Spring: a file that has one is not for Leap.
-    static let sinceSpring: Set<String> = [
+    package static let sinceSpring: Set<String> = [
         "finality-data-history", "finalizers-dir", "max-reversible-blocks", "p2p-bp-gossip-endpoint",
         "p2p-disable-block-nack", "production-pause-vote-timeout-ms", "vote-threads",
     ]
@@ -162,7 +168,7 @@ package enum NodeosOptions {
     ]
 
     /// Parses a boolean as nodeos does: case-insensitive, and an empty value is true.
-    static func flag(_ value: String) -> Bool? {
+    package static func flag(_ value: String) -> Bool? {
         switch value.lowercased() {
         case "", "1", "on", "true", "yes": true
         case "0", "off", "false", "no": false

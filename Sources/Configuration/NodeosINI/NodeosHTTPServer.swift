@@ -30,11 +30,11 @@ package struct NodeosHTTPServer: Sendable {
     package var address: String
     package var entry: NodeosConfigFile.Entry
 
-    /// Nil for a unix socket or a malformed address. Without a host, nodeos listens on every address.
-    package var endpoint: HostPort? { try? HostPort(parsing: address.hasPrefix(":") ? "0.0.0.0\(address)" : address) }
+    /// Nil for a unix socket or a malformed address.
+    package var endpoint: HostPort? { HostPort(nodeosListener: address) }
     package var isUnixSocket: Bool { ["/", "./", "../"].contains(where: address.hasPrefix) }
-    /// Whether other machines can connect.
-    package var isOnTheNetwork: Bool { endpoint.map { !$0.isLoopback } ?? false }
+    /// Whether other machines may be able to connect. nodeos might understand an address that is malformed here.
+    package var isOnTheNetwork: Bool { endpoint.map { !$0.isLoopback } ?? (!isUnixSocket && address.contains(":")) }
 }
 
 extension NodeosConfigFile {

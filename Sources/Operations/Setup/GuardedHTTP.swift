@@ -14,10 +14,12 @@ extension GuardedNodeos {
         let loaded = ini.options.plugins
         if ini.options.usesHTTPCategories {
             guardCategories()
-        } else if let server = ini.options.httpServer, server.isOnTheNetwork {
+        } else if !loaded.contains(where: { $0.contains("_api_") || $0 == "prometheus_plugin" }) {
+            moveUnusedServer()
+        } else if let server = ini.options.httpServer, server.isOnTheNetwork, server.endpoint != nil {
             guardServerOnTheNetwork(server, choices)
         } else {
-            try guardLocalServer()
+            try guardLocalServer(choices)
         }
         if !loaded.contains("chain_api_plugin"), let open = ini.options.httpCategories.first(where: \.isOnTheNetwork) {
             ini.note(
@@ -61,33 +63,51 @@ extension GuardedNodeos {
 
     // MARK: - One address for everything
 
-    private mutating func guardLocalServer() throws(CommandError) {
-        guard let entry = ini.options.last(Server.option) else { return noteProxy(at: nil) }
-        if let endpoint = ini.options.httpServer?.endpoint {
-            http = Self.byAddress(endpoint)
-            return noteProxy(at: entry)
+    /// Without an API, nodeos has served nothing, and another chain may have the same address in its file.
+    private mutating func moveUnusedServer() {
+        http = newLoopbackAddress()
+        ini.note(at: ini.options.last(Server.option), "the file loads no API, so nodeos now serves HTTP at \(http)")
+        ini.set(Server.option, "\(http)")
+    }
+
+    private mutating func guardLocalServer(_ choices: Setup.Choices) throws(CommandError) {
+        let (entry, server) = (ini.options.last(Server.option), ini.options.httpServer)
+        let endpoint = entry == nil ? Server.usual : server?.endpoint
+        let socket = ini.options.last(Server.socketOption)
+        if let server, endpoint == nil, !server.isUnixSocket || socket != nil {
+            throw problem(at: entry, "\(Server.option) is not host:port")
         }
-        if let server = ini.options.httpServer {
-            guard server.isUnixSocket, ini.options.last(Server.socketOption) == nil else {
-                throw problem(at: entry, "\(Server.option) is not host:port")
+        // A proxy may publish a local address, and nothing in the file shows that.
+        let address = entry == nil ? "\(Server.usual)" : server?.address
+        if let published = address ?? socketPath, !ini.options.plugins.contains("producer_api_plugin") {
+            if hasCategories(choices), !choices.accepted.contains(.openAPI) {
+                return splitIntoCategories(address, at: entry, choices)
             }
-            ini.add(Server.socketOption, server.address, from: ini.place(of: entry))
+            ini.note(
+                at: entry,
+                "nodeos now serves its producer API at \(published), too, so a proxy in front of it must refuse "
+                    + "/v1/producer", needs: .openAPI)
         }
+        if let endpoint {
+            http = Self.byAddress(endpoint)
+            return
+        }
+        if let server { ini.add(Server.socketOption, server.address, from: ini.place(of: entry)) }
         http = newLoopbackAddress()
         ini.note(at: entry, "prodha reaches nodeos by TCP, so nodeos now serves HTTP at \(http)")
         ini.set(Server.option, "\(http)")
     }
 
-    /// These options suggest that a proxy publishes the loopback address.
-    private mutating func noteProxy(at entry: EditedINI.Entry?) {
-        let options = ini.options
-        let hasSigns =
-            !options.flag("http-validate-host", missing: true) || options.last("http-alias") != nil
-            || options.last("access-control-allow-origin") != nil
-        guard hasSigns, !options.plugins.contains("producer_api_plugin") else { return }
-        ini.note(
-            at: entry,
-            "nodeos now serves its producer API at \(http), so a proxy in front of it must refuse /v1/producer")
+    /// `unix-socket-path`, as the address of a category.
+    private var socketPath: String? {
+        guard let path = ini.options.last(Server.socketOption)?.value, !path.isEmpty else { return nil }
+        return path.hasPrefix("/") ? path : "./\(path)"
+    }
+
+    private var optionOfLeap4: EditedINI.Entry? { ini.options.entries.first { NodeosOptions.isOfLeap4Only($0.name) } }
+
+    private func hasCategories(_ choices: Setup.Choices) -> Bool {
+        choices.knownVersion?.hasHTTPCategories ?? (optionOfLeap4 == nil)
     }
 
     private mutating func guardServerOnTheNetwork(_ server: Server, _ choices: Setup.Choices) {
@@ -102,13 +122,11 @@ extension GuardedNodeos {
                 "whoever reaches \(server.address) can pause and resume nodeos through its producer API",
                 needs: .openAPI)
         }
-        let version = choices.version ?? choices.running?.version
-        let oldOption = ini.options.entries.first { NodeosOptions.isOfLeap4Only($0.name) }
-        if version?.hasHTTPCategories ?? (oldOption == nil) {
-            return splitIntoCategories(server, isVersionKnown: version != nil)
-        }
+        if hasCategories(choices) { return splitIntoCategories(server.address, at: server.entry, choices) }
         http = HostPort(host: "127.0.0.1", port: endpoint.port)
-        let evidence = version == nil ? oldOption.map { ", which \($0.name) suggests (see --nodeos-version)," } : nil
+        let evidence =
+            choices.knownVersion == nil
+            ? optionOfLeap4.map { ", which \($0.name) suggests (see --nodeos-version)," } : nil
         ini.note(
             at: server.entry,
             "Leap 4.0\(evidence ?? "") serves all APIs at one address, so \(Server.option) becomes \(http) to keep the "
@@ -119,23 +137,25 @@ extension GuardedNodeos {
 
     // MARK: - An address for each category
 
-    private mutating func splitIntoCategories(_ server: Server, isVersionKnown: Bool) {
+    /// - Parameter address: nil if nodeos has only a `unix-socket-path`.
+    private mutating func splitIntoCategories(_ address: String?, at entry: EditedINI.Entry?, _ choices: Setup.Choices)
+    {
         let loaded = ini.options.plugins
         let served = Server.categories.filter { loaded.contains($0.plugin) }.map(\.name)
-        let place = ini.place(of: server.entry)
+        let place = ini.place(of: entry)
+        let old = [address, socketPath].compactMap(\.self)
         ini.set(Server.option, Server.categoryOption)
-        for category in served { ini.add(Server.categoryOption, "\(category),\(server.address)", from: place) }
         // nodeos takes no unix-socket-path beside categories.
-        if let socket = ini.options.last(Server.socketOption) {
-            ini.remove(ini.options[Server.socketOption])
-            let path = socket.value.hasPrefix("/") ? socket.value : "./\(socket.value)"
-            for category in served where !socket.value.isEmpty { ini.add(Server.categoryOption, "\(category),\(path)") }
+        ini.remove(ini.options[Server.socketOption])
+        for address in old {
+            for category in served { ini.add(Server.categoryOption, "\(category),\(address)", from: place) }
         }
         guardCategories()
-        let condition = isVersionKnown ? "" : "; Leap 4.0 lacks that option, so for it give --nodeos-version 4.0"
+        let condition =
+            choices.knownVersion != nil ? "" : "; Leap 4.0 lacks that option, so for it give --nodeos-version 4.0"
         ini.note(
             at: place,
-            "\(server.address) keeps its public APIs, and the producer API is only at \(producerHTTP ?? http), by "
+            "\(old[0]) keeps its public APIs, and the producer API is only at \(producerHTTP ?? http), by "
                 + "\(Server.categoryOption)\(condition)")
     }
 

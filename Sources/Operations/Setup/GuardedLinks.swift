@@ -29,7 +29,8 @@ extension GuardedNodeos {
 
     /// - Parameter isNamed: whether the machine may serve several chains.
     mutating func guardLinks(isNamed: Bool) throws(CommandError) {
-        let old = try oldListeners()
+        var old = try oldListeners()
+        takeAdvertisedTraffic(&old)
         if takeLimits() { takeListeners(old) }
         // Another chain's nodeos may well listen on the next port.
         let next = isNamed ? nil : old.first.map { $0.address.endpoint.port + 1 }
@@ -55,6 +56,23 @@ extension GuardedNodeos {
                 throw problem(at: entry, "\(Self.listenOption) is not host:port")
             }
             return (address, entry)
+        }
+    }
+
+    /// A `:blk` or `:trx` of a `p2p-server-address` moves to its listener. nodeos tells it on incoming links, and behind
+    /// the gate all links are incoming ones, also those that the gate dials.
+    private mutating func takeAdvertisedTraffic(_ listeners: inout [Listener]) {
+        // nodeos pairs the addresses with its listeners after it has sorted those.
+        let texts = listeners.map { $0.entry?.value ?? "" }
+        let sorted = Set(texts).sorted()
+        for (index, entry) in ini.options[Self.serverOption].enumerated() {
+            guard let traffic = NodeosP2PAddress(entry.value)?.traffic, traffic != .all else { continue }
+            let paired = index < sorted.count ? texts.firstIndex(of: sorted[index]) : nil
+            if let paired, listeners[paired].address.traffic == .all { listeners[paired].address.traffic = traffic }
+            ini.note(
+                at: entry,
+                "\(traffic.rawValue) leaves this address and holds only at its listener; a link that the gate dials "
+                    + "carries what its entry in nodeos.p2p.peers says")
         }
     }
 
@@ -125,11 +143,13 @@ extension GuardedNodeos {
             guard let first = links.listeners.first?.address else { return }
             return ini.add(Self.serverOption, "\(first.isWildcard ? HostPort(host: host, port: first.port) : first)")
         }
-        guard let named = NodeosP2PAddress(entry.value), !addresses.isOwn(named.endpoint) else { return }
+        guard let named = NodeosP2PAddress(entry.value) else { return }
         let isOfTheOwner = !addresses.ownsFile && old.contains { $0.endpoint.host == named.endpoint.host }
-        guard addresses.isOfTheGroup(named.endpoint) || isOfTheOwner else { return }
-        ini.replace(
-            entry, with: "\(P2PEndpoint(HostPort(host: host, port: named.endpoint.port), traffic: named.traffic))")
+        if !addresses.isOwn(named.endpoint), addresses.isOfTheGroup(named.endpoint) || isOfTheOwner {
+            ini.replace(entry, with: "\(HostPort(host: host, port: named.endpoint.port))")
+        } else if named.traffic != .all {
+            ini.replace(entry, with: "\(named.endpoint)")
+        }
     }
 
     /// If no listener serves the group's other gates, they get one that strangers cannot use.
@@ -149,7 +169,7 @@ extension GuardedNodeos {
         ini.note(
             at: ini.options.last(Self.listenOption),
             "no listener of this file serves the group's other gates, so they link at port \(links.address.port), which "
-                + "refuses strangers")
+                + "accepts only the hosts of the group")
     }
 
     // MARK: - Outgoing links

@@ -25,6 +25,8 @@ struct GuardedNodeos: Sendable {
 
     /// In milliseconds: how long nodeos must wait for a signature.
     private static let signingTimeout = 300
+    /// The port in keosd's documentation.
+    private static let usualKeosdPort = 8900
 
     var ini: EditedINI
     var addresses: MachineAddresses
@@ -42,11 +44,13 @@ struct GuardedNodeos: Sendable {
         self.ini = ini
         self.addresses = addresses
         try refuseGuardedFile()
+        try refuseUnreadableValues()
         self.ini.addComment(EditedINI.heading)
         try guardHTTP(choices)
         try guardLinks(isNamed: plan.name != nil)
         try guardProduction(choices)
         try guardSigning()
+        if let version = choices.knownVersion { noteOptions(refusedBy: version) }
     }
 
     func problem(at entry: EditedINI.Entry?, _ text: String) -> CommandError {
@@ -54,23 +58,48 @@ struct GuardedNodeos: Sendable {
     }
 
     /// A guarded file has neither the keys nor the peers any more, and its keosd is a signature gate.
-    private func refuseGuardedFile() throws(CommandError) {
-        let gate = ini.options["signature-provider"].first { entry in
+    private mutating func refuseGuardedFile() throws(CommandError) {
+        let listeners = ini.options["p2p-listen-endpoint"].compactMap(NodeosConfigFile.address)
+        let looksGuarded =
+            ini.options.flag("pause-on-startup") && ini.options["p2p-peer-address"].isEmpty && !listeners.isEmpty
+            && listeners.allSatisfy(\.isLoopback)
+        for entry in ini.options["signature-provider"] {
             guard let data = NodeosSignatureProvider(entry.value)?.data, let url = try? ServiceURL(parsing: data)
-            else { return false }
-            let listeners = ini.options["p2p-listen-endpoint"].compactMap(NodeosConfigFile.address)
-            let isBehindAGate =
-                ini.options.flag("pause-on-startup") && ini.options["p2p-peer-address"].isEmpty && !listeners.isEmpty
-                && listeners.allSatisfy(\.isLoopback)
-            let isUsualGate = url.endpoint.port == GroupPlan.usualPort + GroupPlan.Machine.signerOffset
-            return url.path.hasPrefix("\(SigningSecret.route)/") || ini.hasHeading
-                || url.endpoint.isLoopback && (isUsualGate || isBehindAGate)
+            else { continue }
+            let isUsualGate =
+                url.endpoint.isLoopback && url.port == GroupPlan.usualPort + GroupPlan.Machine.signerOffset
+            if url.path.hasPrefix("\(SigningSecret.route)/") || ini.hasHeading || isUsualGate {
+                throw problem(
+                    at: entry,
+                    "this nodeos is already behind prodha's gates, so the file has neither its keys nor its peers; give "
+                        + "the config.ini from before prodha")
+            }
+            guard looksGuarded, url.endpoint.isLoopback, url.port != Self.usualKeosdPort else { continue }
+            ini.note(
+                at: entry,
+                "this nodeos may already be behind prodha's gates; go on only if \(url.endpoint) is a keosd, and not "
+                    + "a signature gate", needs: .realKeosd)
         }
-        guard let gate else { return }
-        throw problem(
-            at: gate,
-            "this nodeos is already behind prodha's gates, so the file has neither its keys nor its peers; give the "
-                + "config.ini from before prodha")
+    }
+
+    /// Setup replaces these values, so the check of the new file would not see a wrong one.
+    private func refuseUnreadableValues() throws(CommandError) {
+        for name in ["max-clients", "p2p-max-nodes-per-host", "keosd-provider-timeout"]
+        where ini.options.number(name, default: 0) == nil {
+            throw problem(at: ini.options.last(name), "nodeos cannot read this \(name) as a number; write digits alone")
+        }
+        for name in ["pause-on-startup", "enable-stale-production"] {
+            guard let entry = ini.options.last(name), NodeosOptions.flag(entry.value) == nil else { continue }
+            throw problem(at: entry, "nodeos cannot read this \(name); write true or false")
+        }
+    }
+
+    private mutating func noteOptions(refusedBy version: NodeosVersion) {
+        for entry in ini.options.entries where version.refuses(entry) {
+            ini.note(
+                at: entry, "\(version.name) does not start with this \(entry.name); remove the line",
+                needs: .nodeosErrors)
+        }
     }
 
     // MARK: - Production
@@ -113,9 +142,6 @@ struct GuardedNodeos: Sendable {
             }
             if provider.isFinalizer {
                 guard !addresses.ownsFile else { continue }
-                ini.note(
-                    at: entry,
-                    "the finalizer key stays on this file's machine; give each other nodeos a finalizer key of its own")
             } else {
                 let key = try readKey(of: provider, entry)
                 // As in nodeos, the last provider of a key counts.
@@ -134,6 +160,31 @@ struct GuardedNodeos: Sendable {
         let timeout = ini.options.number("keosd-provider-timeout", default: 0) ?? 0
         // A negative value is no limit.
         if (0..<Self.signingTimeout).contains(timeout) { ini.set("keosd-provider-timeout", "\(Self.signingTimeout)") }
+    }
+
+    /// A finalizer key must stay where its record of votes is: on another machine it could vote against that record.
+    /// - Parameter owner: the machine that the file shows to be its own.
+    mutating func noteFinalizerKeys(owner: GroupPlan.Machine?, isOnlyFile: Bool) {
+        let machine = addresses.machine
+        let host = machine.address.host
+        let doubt: String? =
+            switch owner {
+            case let other? where other != machine: "the file names \(other.address.host) as its machine"
+            // A group on loopback has one machine.
+            case nil where isOnlyFile && !machine.address.isLoopback: "the file does not show which machine it is from"
+            default: nil
+            }
+        for entry in ini.options["signature-provider"] where NodeosSignatureProvider(entry.value)?.isFinalizer == true {
+            if let doubt {
+                let remedy = isOnlyFile ? "name that host first" : "give the files in the order of the hosts"
+                ini.note(
+                    at: entry,
+                    "the finalizer key goes to \(host), but \(doubt); if another host votes with it now, \(remedy)",
+                    needs: .finalizerHost)
+            }
+            guard isOnlyFile else { continue }
+            ini.note(at: entry, "only \(host) has the finalizer key; give each other nodeos a finalizer key of its own")
+        }
     }
 
     private mutating func readKey(of provider: NodeosSignatureProvider, _ entry: EditedINI.Entry) throws(CommandError)

@@ -51,12 +51,25 @@ extension NodeosConfigFile {
 
     /// The address at the end of a value such as `chain_ro,10.0.0.1:8888`.
     static func address(in entry: Entry) -> HostPort? {
-        entry.value.split(separator: ",").last.flatMap { NodeosP2PAddress(String($0))?.endpoint }
+        guard let text = entry.value.split(separator: ",").last.map(String.init) else { return nil }
+        return serverOptions.contains(entry.name) ? HostPort(nodeosListener: text) : NodeosP2PAddress(text)?.endpoint
     }
 
     /// Every address on which nodeos is told to listen.
     var listeningAddresses: [HostPort] {
         (Self.serverOptions + ["p2p-listen-endpoint"]).flatMap { self[$0] }.compactMap(Self.address)
+    }
+
+    /// The machine that this file is from. Nil unless the file names exactly one of the group as its own.
+    func owner(in plan: GroupPlan) -> GroupPlan.Machine? {
+        // nodeos can listen only on an address of its own machine, but it may advertise any.
+        let advertised = ["p2p-server-address", "http-alias"].map { self[$0].compactMap(Self.address) }
+        for addresses in [listeningAddresses] + advertised {
+            let hosts = Set(addresses.filter { !$0.isLoopback }.map(\.inUsualSpelling.host))
+            let named = plan.guarded.filter { hosts.contains($0.address.inUsualSpelling.host) }
+            if !named.isEmpty { return named.count == 1 ? named[0] : nil }
+        }
+        return nil
     }
 
     /// The ports that nodeos listens on, and those at which it expects another program on a machine of the group.

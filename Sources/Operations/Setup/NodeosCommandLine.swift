@@ -41,12 +41,22 @@ struct NodeosCommandLine: Hashable, Sendable {
     /// The arguments alone, as a shell would split them.
     init(arguments: String) throws(CommandError) {
         let script = StartScript(arguments)
+        guard script.commands.count(where: { $0.contains { $0.text.hasPrefix("--") } }) <= 1 else {
+            throw .badConfiguration(
+                "--nodeos-arguments: this is more than one command; put values with ; & | ( or ) in single quotes")
+        }
         try self.init(script.nodeosCalls.first ?? script.commands.first ?? [], source: "--nodeos-arguments")
     }
 
     init(script: String, file: String) throws(CommandError) {
         var calls: [Self] = []
-        for words in StartScript(script).nodeosCalls { calls.append(try Self(words, source: file)) }
+        let script = StartScript(script)
+        guard !script.isolatesNodeos else {
+            throw .badConfiguration(
+                "\(file): nodeos runs in a container with a network of its own, where prodha cannot reach it and its "
+                    + "addresses mean something else; start it with --network host")
+        }
+        for words in script.nodeosCalls { calls.append(try Self(words, source: file)) }
         guard let first = calls.first else { throw Self.unclear(file, "it has no command that starts nodeos") }
         guard calls.allSatisfy({ $0.moved == first.moved }) else {
             throw Self.unclear(file, "it starts nodeos in several ways")
@@ -114,10 +124,23 @@ struct NodeosCommandLine: Hashable, Sendable {
         let isOfAFile =
             NodeosOptions.isOption(name) && !Self.ownNames.contains(name) && NodeosOptions.known[name] != .path
         if isOfAFile, fitsIntoAFile {
-            moved += values.map { Option(name: name, value: $0.text) }
+            let texts = values.map(\.text)
+            moved += (NodeosOptions.known[name] == .jsonList ? Self.asJSON(texts) : texts).map {
+                Option(name: name, value: $0)
+            }
         } else {
             staying.append(name)
         }
+    }
+
+    /// `ps` shows the keys of `peer-key` and `peer-private-key` in their JSON, whose quotes a shell's reading removes.
+    private static func asJSON(_ words: [String]) -> [String] {
+        func keys(_ text: some StringProtocol) -> [String] {
+            String(text).split { "[\", ".contains($0) }.map { "\"\($0)\"" }
+        }
+        let text = words.joined(separator: " ")
+        guard text.hasPrefix("[") else { return keys(text) }
+        return text.split(separator: "]").map { "[\(keys($0).joined(separator: ","))]" }
     }
 
     private static func concernsTheGates(_ name: String) -> Bool {

@@ -23,6 +23,21 @@ public struct NodeosVersion: Hashable, Sendable {
 
     /// Whether it has `http-category-address`, which came after Leap 4.0.
     var hasHTTPCategories: Bool { major != 4 || minor > 0 }
+
+    var name: String { "\(major == 1 ? "Spring" : "Leap") \(major).\(minor)" }
+
+    /// Whether this version does not start with a line that another supported version, or a later one, may accept.
+    func refuses(_ entry: NodeosConfigFile.Entry) -> Bool {
+        let option = entry.name
+        // The table of options is that of Spring 1.2.
+        if major == 1 { return NodeosOptions.isOfLeapOnly(option) || minor == 2 && !NodeosOptions.isOption(option) }
+        let isFinalizerKey =
+            option == "signature-provider" && NodeosSignatureProvider(entry.value)?.isFinalizer == true
+        if isFinalizerKey || NodeosOptions.sinceSpring.contains(option) { return true }
+        if major == 5 { return NodeosOptions.isOfLeap4Only(option) }
+        return NodeosOptions.sinceLeap5.contains(option)
+            || option == NodeosHTTPServer.categoryOption && !hasHTTPCategories
+    }
 }
 
 /// What a running nodeos tells about itself and its chain.

@@ -15,6 +15,8 @@ public struct Setup: Sendable {
         public var running: RunningNodeos?
         public var accepted: Set<SetupConsent> = []
 
+        var knownVersion: NodeosVersion? { version ?? running?.version }
+
         public init() {}
     }
 
@@ -74,15 +76,16 @@ public struct Setup: Sendable {
     private mutating func guardNodeos(_ files: [EditedINI], _ choices: Choices) throws(CommandError) {
         let used = files.map { $0.options.usedPorts(in: plan) }
         try plan.avoid(ports: Set(used.joined()))
-        let hosts = Set(files[0].options.listeningAddresses.map(\.inUsualSpelling.host))
-        producer = plan.guarded.first { hosts.contains($0.address.inUsualSpelling.host) && !$0.address.isLoopback }
-        if files.count > 1 || producer == nil { producer = plan.guarded.first }
+        let owners = files.map { $0.options.owner(in: plan) }
+        producer = (files.count == 1 ? owners[0] : nil) ?? plan.guarded.first
         var all: [GuardedNodeos] = []
         for (index, machine) in plan.guarded.enumerated() {
             let file = files.count == 1 ? 0 : index
             let addresses = MachineAddresses(
                 of: machine, in: plan, ownsFile: files.count > 1 || machine == producer, taken: used[file])
-            all.append(try GuardedNodeos(files[file], addresses: addresses, plan: plan, choices: choices))
+            var own = try GuardedNodeos(files[file], addresses: addresses, plan: plan, choices: choices)
+            if addresses.ownsFile { own.noteFinalizerKeys(owner: owners[file], isOnlyFile: files.count == 1) }
+            all.append(own)
         }
         let lists = all.map { NodeosAllowList($0.ini.options) }
         let key = lists.contains { $0.mode != .anybody } ? NewKey() : nil

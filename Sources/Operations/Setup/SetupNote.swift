@@ -4,10 +4,14 @@
 public enum SetupConsent: String, Hashable, Sendable, CaseIterable {
     /// nodeos's HTTP server moves to loopback, so its clients on other machines lose it.
     case closedHTTP = "closed-http"
-    /// nodeos's producer API is served on the network.
+    /// nodeos's producer API is served on the network, or at an address that a proxy may publish.
     case openAPI = "open-api"
     /// `/v1/chain/get_info` is served on the network, where it was not before.
     case publicInfo = "public-info"
+    /// A finalizer key goes to a machine that the file does not show to be its own.
+    case finalizerHost = "finalizer-host"
+    /// The file's keosd is taken for a real one, although the file looks like one behind prodha's gates.
+    case realKeosd = "real-keosd"
     /// The files are written although nodeos may not start with them.
     case nodeosErrors = "nodeos-errors"
 }
