@@ -95,7 +95,7 @@ private func refusal(_ body: () throws -> Outcome) -> String {
             try Outcome(server) { $0.version = NodeosVersion("4.0") }, try Outcome(server + "cpu-effort-percent = 80"),
         ] {
             #expect(closed.consents == [.closedHTTP])
-            #expect(closed.machines[0].values("http-server-address") == ["127.0.0.1:8888"])
+            #expect(closed.machines[0].values("http-server-address") == ["127.0.0.1:12988"])
         }
         let open = try Outcome(server) { $0.accepted = [.openAPI] }
         #expect(open.consents == [.openAPI] && open.machines[0].values("http-server-address") == ["0.0.0.0:8888"])

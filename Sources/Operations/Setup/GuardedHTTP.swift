@@ -123,7 +123,9 @@ extension GuardedNodeos {
                 needs: .openAPI)
         }
         if hasCategories(choices) { return splitIntoCategories(server.address, at: server.entry, choices) }
-        http = HostPort(host: "127.0.0.1", port: endpoint.port)
+        // A proxy on this machine may publish the old port.
+        let hadProducerAPI = ini.options.plugins.contains("producer_api_plugin")
+        http = hadProducerAPI ? HostPort(host: "127.0.0.1", port: endpoint.port) : newLoopbackAddress()
         let evidence =
             choices.knownVersion == nil
             ? optionOfLeap4.map { ", which \($0.name) suggests (see --nodeos-version)," } : nil
