@@ -156,8 +156,11 @@ extension Acceptance {
                         let oldTerm = try #require(try await old.status()["raft.term"]?.int)
                         // Its own nodeos talks to it alone, whatever happens.
                         let loyal = Load(cluster, targets: [old], producer: "prodha.old")
+                        let load = Load(cluster)
                         try await alongside(loyal.run, stop: loyal.stop) {
-                            try await cluster.underLoad { load in
+                            try await alongside(load.run, stop: load.stop) {
+                                // The two compete for each height, and one may win all of them.
+                                try await eventually("blocks are committed") { loyal.committed + load.committed >= 5 }
                                 old.send(SIGSTOP)
                                 let stopped = ContinuousClock.now
                                 try await eventually("another one leads") {

@@ -19,6 +19,27 @@ extension Guarded {
 
         private func trigger(_ peer: Peer) -> URL { peer.directory.appending(path: "halt") }
 
+        /// On a busy machine, leadership can move before the step is reached. The trigger then moves with it.
+        private func haltLeader(_ chain: GuardedChain) async throws -> Machine {
+            var armed: Machine?
+            return try await value("prodha stands still") {
+                if let armed, armed.peer.isStopped { return armed }
+                if let old = armed {
+                    guard
+                        try await old.peer.get("/v1/prodha/can_produce", within: .seconds(1)).json?["reason"]
+                            == "not_leader"
+                    else { return nil }
+                    // This fails if the peer has just taken the trigger, and is about to stop.
+                    try FileManager.default.removeItem(at: trigger(old.peer))
+                    armed = nil
+                }
+                let leader = try await chain.producer()
+                try Data().write(to: trigger(leader.peer))
+                armed = leader
+                return nil
+            }
+        }
+
         @Test(arguments: Step.allCases, Then.allCases)
         func aBlockIsTheGroupsOrNobodys(_ step: Step, _ then: Then) async throws {
             func environment(_ peer: Peer) -> [String: String] {
@@ -26,9 +47,7 @@ extension Guarded {
             }
             try await withGuardedChain(environment: environment) { chain in
                 for _ in 0..<rounds {
-                    let machine = try await chain.producer()
-                    try Data().write(to: trigger(machine.peer))
-                    try await eventually("prodha stands still") { machine.peer.isStopped }
+                    let machine = try await haltLeader(chain)
                     try await chain.producer(among: chain.others(than: machine))
                     try await chain.advances(by: 3)
                     switch then {
