@@ -53,6 +53,19 @@ import Testing
         }
     }
 
+    @Test func aTransactionsStatusNamesNoAbandonedBlock() throws {
+        func filtered(_ state: String) throws -> String {
+            let answer =
+                #"{"state":"\#(state)","block_number":7,"block_id":"07ab","block_timestamp":"t","head_number":9}"#
+            return String(decoding: try TransactionStatusFilter.apply(to: answer.utf8), as: UTF8.self)
+        }
+        for state in ["FORKED_OUT", "FAILED", "LOCALLY_APPLIED"] {
+            #expect(try filtered(state) == #"{"head_number":9,"state":"\#(state)"}"#)
+        }
+        for state in ["IN_BLOCK", "IRREVERSIBLE"] { #expect(try filtered(state).contains(#""block_id":"07ab""#)) }
+        #expect(throws: (any Error).self) { try TransactionStatusFilter.apply(to: "07ab".utf8) }
+    }
+
     @Test func onlyCommittedAndPublicBlocksAreShown() {
         #expect(ShownBlock(isCommitted: true).mayBeShown && ShownBlock(isPublic: true).mayBeShown)
         #expect(ShownBlock(isStandby: true, isBeyondOwnBlocks: true).mayBeShown)

@@ -141,11 +141,15 @@ extension NodeosAttachment {
     }
 
     private func proxy(_ request: Request) -> EventLoopFuture<Response> {
+        // nodeos reads its arguments from the body. A query would be a way for `..` and escapes to reach it.
         let call = HTTPCall(
-            request.method, settings.http.appending(request.path + request.query.suffix),
+            request.method, settings.http.appending(request.path),
             headers: ["content-type": "application/json"], body: request.body, timeout: ChainReads.timeout,
             maxAnswerBytes: Forwarding.maxAnswerBytes, repetition: .harmless)
-        return http.send(call).map {
+        return http.send(call).flatMapThrowing { [path = request.path] in
+            if path == TransactionStatusFilter.path, (200..<300).contains($0.status.code) {
+                return .json($0.status, try TransactionStatusFilter.apply(to: $0.body.readableBytesView))
+            }
             let type = $0.headers.first(name: "content-type") ?? "application/json"
             return Response(status: $0.status, headers: ["content-type": type], body: $0.body)
         }
