@@ -292,6 +292,16 @@ struct Case: CustomTestStringConvertible, Sendable {
     }
 }
 
+@Test(arguments: [
+    ("bp1.example", "BP1.Example."), ("[2001:db8::5]", "[2001:DB8:0::5]"), ("10.0.0.1", "[::ffff:10.0.0.1]"),
+])
+func twoSpellingsOfOneAddressAreOneAddress(first: String, second: String) {
+    let peers = Samples.peers.replacing("localhost:8989", with: "\(first):7000")
+        .replacing("localhost:8990", with: "\(second):7000")
+    let diagnostics = load(Samples.extended(peers: peers)).diagnostics
+    #expect(diagnostics.contains { $0.description.contains("the address") && $0.description.contains("is taken") })
+}
+
 /// Found by fuzzing: the C library reads an address up to a NUL, so whatever stood behind one was taken too.
 @Test func anAddressHasNoNUL() throws {
     #expect(try HostPort(parsing: "[::1]:80").host == "::1" && HostPort(parsing: "10.0.0.1:80").host == "10.0.0.1")

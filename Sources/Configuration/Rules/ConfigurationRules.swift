@@ -155,7 +155,8 @@ struct ConfigurationRules {
             // Taurus does not check this, but two machines that vote as one member would break every guarantee.
             findings.requireUnique(peer.id, "the id \(peer.id)", at: id, in: &ids)
             findings.requireUnique(
-                HostPort(host: peer.address.host.lowercased(), port: peer.address.port), "the address \(peer.address)",
+                HostPort(host: Host.normalized(peer.address.host), port: peer.address.port),
+                "the address \(peer.address)",
                 at: address, in: &addresses, unlessTaurus: true)
             if peer.address.isWildcard {
                 findings.warn(

@@ -121,15 +121,19 @@ enum Port {
 }
 
 enum Host {
-    /// The canonical form for comparisons: lower case, shortest IPv6 form, no final dot, `localhost` for all loopback.
-    static func canonical(_ host: String) -> String {
+    /// One spelling for each host: lower case, shortest IPv6 form, no final dot.
+    static func normalized(_ host: String) -> String {
         let name = host.hasSuffix(".") ? host.dropLast().lowercased() : host.lowercased()
-        var shortest = shortestIPv6(name) ?? name
+        let shortest = shortestIPv6(name) ?? name
         // An IPv4 address, as a socket for both families shows it.
-        let mapped = shortest.trimmingPrefix("::ffff:")
-        if isIPv4(String(mapped)) { shortest = String(mapped) }
-        let isLoopback = shortest == "localhost" || shortest == "::1" || isIPv4(shortest) && shortest.hasPrefix("127.")
-        return isLoopback ? "localhost" : shortest
+        let mapped = String(shortest.trimmingPrefix("::ffff:"))
+        return isIPv4(mapped) ? mapped : shortest
+    }
+
+    /// The form for comparing machines: `normalized`, and `localhost` for all of loopback.
+    static func canonical(_ host: String) -> String {
+        let host = normalized(host)
+        return host == "::1" || isIPv4(host) && host.hasPrefix("127.") ? "localhost" : host
     }
 
     /// Returns nil unless the text is an IPv6 address without a zone.
