@@ -42,13 +42,15 @@ let package = Package(
                 "PeerLinks.swift", "ConnectionEvents.swift", "Dialing.swift", "RemotePeer.swift",
             ]),
         layer("HTTP", ["POSIX", "Vocabulary"]),
-        layer("Gate", ["API", "Antelope", "Configuration", "HTTP", "Keys", "ProducerHA", "Raft", "Vocabulary"]),
+        layer(
+            "Gate",
+            ["API", "Antelope", "Configuration", "HTTP", "Keys", "ProducerHA", "Raft", "Transport", "Vocabulary"]),
         .systemLibrary(name: "CZlib", path: "Layers/CZlib", providers: [.apt(["zlib1g-dev"])]),
         layer("Transactions", ["API", "Antelope", "CZlib", "Raft"]),
         layer("Queue", ["API", "Antelope", "Keys", "Raft", "Transactions", "Vocabulary"]),
         layer("API", ["Vocabulary"]),
         layer("Failover", ["API", "Vocabulary"]),
-        layer("Operations", ["API", "CZlib", "Configuration", "Failover", "HTTP", "POSIX", "Vocabulary"]),
+        layer("Operations", ["API", "CZlib", "Configuration", "Failover", "HTTP", "Keys", "POSIX", "Vocabulary"]),
         .executableTarget(
             name: "fuzz",
             dependencies: [

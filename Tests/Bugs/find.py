@@ -109,7 +109,8 @@ def plant(bugs, tree):
     for layer in layers:
         changed[f"Sources/{layer}/PlantedBug.swift"] = SWITCH
     with open(os.path.join(ROOT, "Package.swift")) as file:
-        wanted = {"Tests": None, "Fuzz": None, "Documentation": None, "Package.swift": file.read()}
+        wanted = {"Tests": None, "Fuzz": None, "Documentation": None, "Man": None, "Config": None,
+                  "Package.swift": file.read()}
     for layer in os.listdir(os.path.join(ROOT, "Sources")):
         if layer not in layers:
             wanted[f"Sources/{layer}"] = None
