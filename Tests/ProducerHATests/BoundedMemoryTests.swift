@@ -10,8 +10,12 @@ import Testing
     /// Counts every value that can be reached, so a list that is added later is covered too.
     private func footprint(_ value: Any) -> Int {
         if let bytes = value as? [UInt8] { return 1 + bytes.count / 8 }
+        // A Deque's own mirror is not linked into the build with planted bugs, and its raw storage cannot be reflected.
+        if let items = value as? any Sequence { return footprint(ofElements: items) }
         return Mirror(reflecting: value).children.reduce(1) { $0 + footprint($1.value) }
     }
+
+    private func footprint(ofElements items: some Sequence) -> Int { items.reduce(1) { $0 + footprint($1) } }
 
     /// The margin allows for optional values and dictionary entries that come and go.
     private func expectNoGrowth(_ trio: Trio, of ids: [Int] = [0, 1, 2], _ round: () throws -> Void) rethrows {
