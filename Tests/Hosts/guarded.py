@@ -1,5 +1,6 @@
 # Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 """A group that guards real nodeos, on machines of its own, and an ordinary nodeos outside that sees what its failures cost."""
+import calendar
 import datetime
 import http.client
 import json
@@ -257,7 +258,10 @@ class Group:
     def check(self):
         """Of what was acknowledged nothing is lost, and nothing was ever replaced outside."""
         acknowledged = [line for machine in self.guarded if machine.process for line in self.read(machine, 'send')]
-        time.sleep(3)
+        # The outside node may lag, for example after a member that fed it has ended.
+        end = time.time()
+        self.until('a block made after the last acknowledgement is outside', lambda: (
+            any(slot(block[3]) / 2 > end + 2 for block in self.read(self.outside, 'watch')), end))
         blocks = self.read(self.outside, 'watch')
         heights = {}
         for _, height, identity, _, _ in blocks:
@@ -286,7 +290,7 @@ class Group:
 
 def slot(timestamp):
     whole, part = timestamp.split('.')
-    return int(time.mktime(time.strptime(whole, '%Y-%m-%dT%H:%M:%S')) * 2) + (part >= '500')
+    return int(calendar.timegm(time.strptime(whole, '%Y-%m-%dT%H:%M:%S')) * 2) + (part >= '500')
 
 
 def figures(what, rounds):
