@@ -13,6 +13,7 @@ extension Guarded {
             let number: Int
             let id: String
             let signature: String
+            let transactions: [String]
 
             /// The first eight digits of an id are the block's number.
             func isShown(in text: String) -> Bool { text.contains(id.prefix(16)) || text.contains(signature) }
@@ -32,7 +33,8 @@ extension Guarded {
             guard try await successor.nodeos.id(at: head.number) != head.id else { return nil }
             let block = try await machine.nodeos.ask("/v1/chain/get_block", body(head.id))
             return Abandoned(
-                number: head.number, id: head.id, signature: try #require(block["producer_signature"]?.string))
+                number: head.number, id: head.id, signature: try #require(block["producer_signature"]?.string),
+                transactions: block["transactions"]?.array?.compactMap { $0["trx.id"]?.string } ?? [])
         }
 
         private func checkReads(of peer: Peer, _ block: Abandoned) async throws {
@@ -61,6 +63,20 @@ extension Guarded {
             #expect(!block.isShown(in: peer.log))
         }
 
+        private func hookOutput(_ peer: Peer) -> URL { peer.directory.appending(path: "on-change.log") }
+
+        private func checkOtherWays(of peer: Peer, _ block: Abandoned) async throws {
+            for id in block.transactions {
+                let answer = try await peer.get("/v1/prodha/transaction?id=\(id)")
+                #expect(!block.isShown(in: answer.text), "\(id): \(answer)")
+            }
+            let verdict = try await peer.post(
+                "/v1/prodha/check_block", ["block_num": .int(block.number), "block_id": .string(block.id)])
+            #expect(verdict.json?["accept"]?.bool == false, "\(verdict)")
+            let hooked = try String(contentsOf: hookOutput(peer), encoding: .utf8)
+            #expect(hooked.contains("PRODHA") && !block.isShown(in: hooked))
+        }
+
         private func checkBundle(of peer: Peer, _ block: Abandoned) async throws {
             let archive = peer.directory.appending(path: "bundle.tar.gz").path
             _ = try await Program.run(
@@ -74,7 +90,13 @@ extension Guarded {
             let relay = try Relay()
             defer { relay.stop() }
             var network: Network?
-            func prepare(_ chain: GuardedChain) throws { network = try Network(chain.cluster, through: relay) }
+            func prepare(_ chain: GuardedChain) throws {
+                network = try Network(chain.cluster, through: relay)
+                for peer in chain.cluster.peers {
+                    let script = "{ env; cat; } >> '\(hookOutput(peer).path)'"
+                    try peer.edit { $0["on_change"] = ["/bin/sh", "-c", .string(script)] }
+                }
+            }
             try await withGuardedChain(prepare: prepare) { chain in
                 let network = try #require(network)
                 // The lease can end before the next block is signed.
@@ -101,6 +123,7 @@ extension Guarded {
                     for peer in chain.cluster.peers {
                         try await checkReads(of: peer, block)
                         try await checkOwnRoutes(of: peer, block)
+                        try await checkOtherWays(of: peer, block)
                     }
                     try await checkBundle(of: machine.peer, block)
                     try network.join()
