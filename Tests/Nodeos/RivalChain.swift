@@ -87,6 +87,10 @@ struct RivalChain {
     /// Makes the rival the only producer, and waits until every peer says so.
     func voteOut() async throws {
         try await elect([Self.name])
+        // nodeos reports the new schedule while the last block of the old one is still being made.
+        try await eventually("the rival makes the blocks") {
+            try await rival.info()["head_block_producer"]?.string == Self.name
+        }
         for machine in machines {
             try await eventually("peer \(machine.peer.id) knows that it is outside the schedule") {
                 try await machine.status()["scheduled"]?.bool == false

@@ -15,7 +15,7 @@ extension Guarded {
 
         @Test func outsideTheScheduleTransactionsEndInOtherProducersBlocks() async throws {
             try await RivalChain.run { chain in
-                try await chain.elect([RivalChain.name])
+                try await chain.voteOut()
                 for machine in chain.machines {
                     let answer = try await value("a transaction is answered") { () -> JSON? in
                         let transaction = try NewAccount.transaction(try await chain.rival.info())
