@@ -9,11 +9,8 @@ extension Guarded {
     /// A nodeos keeps a block that it signed and the group never committed. Whatever its prodha forgets meanwhile, an
     /// outside node that is linked to that gate alone never gets it.
     @Suite struct AbandonedBlockTests {
-        private func trigger(_ peer: Peer) -> URL { peer.directory.appending(path: "halt") }
-
         /// Has a block that is signed and kept back; the prodha that knew it is dead.
         private func abandoned(_ machine: Machine) async throws -> (number: Int, id: String) {
-            try Data().write(to: trigger(machine.peer))
             try await eventually("prodha stands still") { machine.peer.isStopped }
             try await machine.kill(.prodha)
             return try await value("nodeos has its own block") {
@@ -44,14 +41,13 @@ extension Guarded {
         }
 
         @Test func aSnapshotDoesNotLetItOut() async throws {
-            func halting(_ peer: Peer) -> [String: String] { ["PRODHA_HALT_AT": "held:\(trigger(peer).path)"] }
             // The outside node alone is linked to the gates.
             func unlinked(_ chain: GuardedChain) throws {
                 for machine in chain.machines { try machine.configure(dialling: []) }
             }
             let settings = GroupSettings(keys: ["snapshot_distance": 10])
-            try await withGuardedChain(settings, environment: halting, prepare: unlinked) { chain in
-                let machine = try await chain.producer()
+            try await withGuardedChain(settings, environment: HaltStep.held.environment, prepare: unlinked) { chain in
+                let machine = try await chain.haltLeader()
                 let block = try await abandoned(machine)
                 try await chain.producer(among: chain.others(than: machine))
                 try await chain.advances(by: 30)
@@ -68,7 +64,7 @@ extension Guarded {
         @Test func aRegionThatBecomesStandbyDoesNotLetItOut() async throws {
             try await withCluster { cluster in
                 let machines = try cluster.peers.map { peer in
-                    try Machine(peer, environment: ["PRODHA_HALT_AT": "held:\(trigger(peer).path)"])
+                    try Machine(peer, environment: HaltStep.held.environment(for: peer))
                 }
                 let outside = try Nodeos(.nobody, in: cluster.directory.appending(path: "outside"))
                 defer { for node in machines.map(\.nodeos) + [outside] { node.killNow() } }
@@ -86,6 +82,7 @@ extension Guarded {
                 try await eventually("it makes blocks") { try await outside.head().number > 4 }
                 // Nobody else could make one in its place.
                 for other in others { try await other.kill(.nodeos) }
+                try Data().write(to: machine.peer.haltTrigger)
                 let block = try await abandoned(machine)
                 try await outside.kill()
                 for machine in machines { try machine.peer.edit { $0["is_active_raft_cluster"] = false } }

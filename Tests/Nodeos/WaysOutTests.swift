@@ -21,9 +21,11 @@ extension Guarded {
 
         private func body(_ block: String) -> JSON { ["block_num_or_id": .string(block)] }
 
-        /// Cuts the leader off, and waits until its nodeos rests on a block that differs from the group's.
+        /// Cuts off a leader that has stopped with a signed block, and waits until its nodeos rests on that block. Nil if
+        /// the successor made the very same block.
         private func abandon(_ machine: Machine, _ chain: GuardedChain, _ network: Network) async throws -> Abandoned? {
             network.separate([machine.peer], by: try #require(Network.Manner.allCases.first))
+            machine.send(SIGCONT, to: .prodha)
             let successor = try await chain.producer(among: chain.others(than: machine))
             try await eventually("the old leader's nodeos is paused") {
                 try await machine.status()["production"]?.string == "paused"
@@ -97,11 +99,10 @@ extension Guarded {
                     try peer.edit { $0["on_change"] = ["/bin/sh", "-c", .string(script)] }
                 }
             }
-            try await withGuardedChain(prepare: prepare) { chain in
+            try await withGuardedChain(environment: HaltStep.held.environment, prepare: prepare) { chain in
                 let network = try #require(network)
-                // The lease can end before the next block is signed.
                 for _ in 0..<10 {
-                    let machine = try await chain.producer()
+                    let machine = try await chain.haltLeader()
                     guard let block = try await abandon(machine, chain, network) else {
                         try network.join()
                         try await chain.settles()
