@@ -23,14 +23,37 @@ struct P2PFrameReader {
     var maxEarlyFrameBytes: Int?
     /// The beginning of an incomplete frame.
     private var partial = ByteBuffer()
+    private let longFrames: P2PLongFrames
+    /// Takes the place of `partial` for a long frame.
+    private var long: P2PLongFrames.Reception?
 
-    init(maxFrameBytes: Int) { self.maxFrameBytes = maxFrameBytes }
+    /// - Parameter longFrames: shared by the readers that receive the same frames.
+    init(maxFrameBytes: Int, longFrames: P2PLongFrames = P2PLongFrames()) {
+        self.maxFrameBytes = maxFrameBytes
+        self.longFrames = longFrames
+    }
 
-    var bufferedBytes: Int { partial.readableBytes }
+    var bufferedBytes: Int { long?.count ?? partial.readableBytes }
 
     /// Reads the next part of the stream, and calls `judge` for each complete frame. Before a block or vote is judged,
     /// all earlier frames are given to `pass`. After an error the link must be closed.
     mutating func read(_ chunk: ByteBuffer, judge: Judge, pass: (ByteBuffer) -> Void) throws(P2PLinkError) {
+        var chunk = chunk
+        if long != nil {
+            guard let frame = long?.read(from: &chunk) else { return }
+            long = nil
+            _ = try readFrames(frame, judge, pass)
+        }
+        try readShort(chunk, judge, pass)
+        guard bufferedBytes >= P2PLongFrames.keyBytes, let size = try frameSize(partial), size >= P2PLongFrames.shortest
+        else { return }
+        long = longFrames.begin(size: size, beginning: partial)
+        partial = ByteBuffer()
+    }
+
+    private mutating func readShort(_ chunk: ByteBuffer, _ judge: Judge, _ pass: (ByteBuffer) -> Void)
+        throws(P2PLinkError)
+    {
         var chunk = chunk
         while bufferedBytes > 0 {
             let missing = try (frameSize(partial) ?? Self.lengthBytes) - bufferedBytes
@@ -72,7 +95,7 @@ struct P2PFrameReader {
                 pass(other)
             }
         }
-        return ByteBuffer(buffer: unread)
+        return unread.readableBytes == 0 ? ByteBuffer() : ByteBuffer(buffer: unread)
     }
 
     /// The size of the first frame in `buffer`, including its length field; nil if that field is incomplete.

@@ -49,6 +49,7 @@ public final class P2PGate {
     private var lastNumber: UInt64 = 0
     private var heldIDs: RecentIDs<BlockID>
     var votes = P2PVotes()
+    let longFrames = P2PLongFrames()
     var counters = StatusDocument.P2P()
     public private(set) var withheldTransactions: UInt64 = 0
     /// Connections that were closed before they became a link: above a limit, invalid or too slow.

@@ -37,7 +37,7 @@ final class P2PLinkEnd: ChannelInboundHandler {
         self.side = side
         limits = gate.limits
         self.gate = gate
-        reader = P2PFrameReader(maxFrameBytes: limits.maxFrameBytes)
+        reader = P2PFrameReader(maxFrameBytes: limits.maxFrameBytes, longFrames: gate.longFrames)
     }
 
     var isOpen: Bool { context != nil && !isEnding }
