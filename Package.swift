@@ -30,6 +30,7 @@ let layers: [Target] = [
     .systemLibrary(name: "CYAML", providers: [.apt(["libyaml-dev"])]),
     .target(name: "Configuration", dependencies: ["API", "Antelope", "CYAML", "Keys", "POSIX", "Vocabulary"]),
     .target(name: "ProducerHA", dependencies: ["Antelope", "Raft", "Vocabulary"]),
+    .target(name: "Leadership", dependencies: ["ProducerHA", "Raft", "Vocabulary"]),
     .systemLibrary(name: "CSQLite", providers: [.apt(["libsqlite3-dev"])]),
     .target(
         name: "Storage",
@@ -82,8 +83,9 @@ let layers: [Target] = [
     .target(
         name: "Node",
         dependencies: [
-            "AMQP", "API", "Antelope", "Configuration", "Gate", "HTTP", "Keys", "POSIX", "ProducerHA", "Queue", "Raft",
-            "Storage", "Transactions", "Transport", "Vocabulary", product("DequeModule", "swift-collections"),
+            "AMQP", "API", "Antelope", "Configuration", "Gate", "HTTP", "Keys", "Leadership", "POSIX", "ProducerHA",
+            "Queue", "Raft", "Storage", "Transactions", "Transport", "Vocabulary",
+            product("DequeModule", "swift-collections"),
             product("Logging", "swift-log"),
             product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"), product("NIOSSL", "swift-nio-ssl"),
             product("NIOConcurrencyHelpers", "swift-nio"), product("NIOEmbedded", "swift-nio"),
@@ -157,6 +159,7 @@ let tests: [Target] = [
         dependencies: ["Scenarios", "Simulation", product("ArgumentParser", "swift-argument-parser")],
         path: "Tests/Soak"),
     .testTarget(name: "ProducerHATests", dependencies: ["Antelope", "ProducerHA", "Raft", "Vocabulary"]),
+    .testTarget(name: "LeadershipTests", dependencies: ["Leadership", "ProducerHA", "Raft", "Vocabulary"]),
     .testTarget(
         name: "GateTests",
         dependencies: [
@@ -170,7 +173,8 @@ let tests: [Target] = [
     .testTarget(
         name: "NodeTests",
         dependencies: [
-            "API", "Antelope", "Configuration", "HTTP", "Node", "ProducerHA", "Raft", "Storage", "Transactions",
+            "API", "Antelope", "Configuration", "HTTP", "Leadership", "Node", "ProducerHA", "Raft", "Storage",
+            "Transactions",
             "Transport", "Vocabulary", product("Logging", "swift-log"), product("NIOCore", "swift-nio"),
             product("NIOEmbedded", "swift-nio"),
         ]),

@@ -4,6 +4,7 @@ import API
 import Configuration
 import Gate
 import Glibc
+import Leadership
 import Logging
 import NIOCore
 import ProducerHA
@@ -61,8 +62,7 @@ final class Node {
     let transferWaiters = Waiters<TransferOutcome>()
     /// The operation id of the recorded transfer that is in progress.
     var transferOperation: String?
-    var maintenanceHandOvers = Backoff(first: .seconds(1), last: .seconds(30))
-    var preferred: PreferredSite?
+    var handOverPolicy: HandOverPolicy
     /// This peer is no longer a member, and its process is ending.
     var wasRemoved = false
     var missedSlots: MissedSlotList
@@ -93,7 +93,7 @@ final class Node {
             eventLoop: eventLoop, region: settings.region, peer: settings.raft.id, session: settings.session,
             hook: configuration.onChange.isEmpty ? nil : ChangeHook(configuration.onChange, logger: logger))
         self.logger = logger
-        preferred = PreferredSite(configuration)
+        handOverPolicy = HandOverPolicy(preferredSite: PreferredSite(configuration))
         missedSlots = MissedSlotList(replica.options.producers, after: replica.state.head)
     }
 
@@ -134,8 +134,7 @@ final class Node {
         scheduleWake()
         attachment?.follow(Clock.now())
         transactions.follow()
-        leaveLeadershipForFile()
-        leaveLeadershipForMaintenance()
+        considerHandOver(at: Clock.now())
     }
 
     /// Proposes a packed block. Blocks that arrive in the same iteration of the event loop are proposed as one batch.
@@ -308,7 +307,7 @@ final class Node {
         warnOfDistantPeers(at: now)
         logStandstill(at: now)
         logLastingProblems(at: now)
-        returnToPreferredSite(at: now)
+        watchPreferredSite(at: now)
         if let attachment {
             attachment.runPeriodicTasks(now)
             if !attachment.isHealthy { announceNodeos(attachment.driver.status) }
@@ -344,7 +343,8 @@ extension Node: PeerLinksOwner {
     func received(_ message: Message, from peer: PeerID) {
         lastContact[peer] = Clock.now()
         if case .transferRequest(replica.raft.term) = message, attachment != nil, isLeader {
-            return isHandingOver ? () : handOver(to: peer)
+            if !isHandingOver { handOver(to: peer) }
+            return
         }
         handle(.received(message, from: peer))
     }

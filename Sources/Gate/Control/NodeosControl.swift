@@ -147,8 +147,14 @@ public struct NodeosControl: Sendable {
 
     init(producers: GuardedProducers = .all, at now: Instant) {
         self.producers = producers
-        (nextWake, headAskedAt, nextCallDue, lastFailure) = (now, now, now, now)
-        (checkDue, infoDue, confirmDue, progressAt) = (now, now, now, now)
+        nextWake = now
+        headAskedAt = now
+        nextCallDue = now
+        lastFailure = now
+        checkDue = now
+        infoDue = now
+        confirmDue = now
+        progressAt = now
         unhealthySince = now
     }
 
@@ -233,7 +239,6 @@ public struct NodeosControl: Sendable {
         new.head = head
         new.headTime = info?.headTime
         new.headProducer = info?.headProducer
-        new.isHeadApplied = hasAppliedHead
         new.irreversible = info?.irreversible
         new.isPortClosed = silentSince?.isDead == true
         new.chainID = info?.chainID

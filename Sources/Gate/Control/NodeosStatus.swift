@@ -67,8 +67,6 @@ public struct NodeosStatus: Hashable, Sendable {
     /// The slot and the producer of the head, as of the last `get_info`.
     public var headTime: BlockTimestamp?
     public var headProducer: Name?
-    /// `get_info` has reported `head`. Until then nodeos may only have checked that block's header.
-    public var isHeadApplied = true
     /// Nothing listens on nodeos's HTTP port, so the process has ended.
     public var isPortClosed = false
     public var irreversible: BlockID?

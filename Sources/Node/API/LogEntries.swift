@@ -157,7 +157,7 @@ extension Node {
     func note(_ record: Record) {
         switch record {
         case .maintenance(let peer, let isOn, let act):
-            if peer == replica.raft.id { maintenanceHandOvers.reset() }
+            if peer == replica.raft.id { handOverPolicy.sawOperatorChange() }
             announce(
                 .maintenance, "maintenance of peer \(peer) \(isOn ? "begins" : "ends")",
                 act.details.merging(["peer": JSONValue(peer), "on": .bool(isOn)]) { $1 })

@@ -1,11 +1,12 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Leadership
 import NIOCore
 import ProducerHA
 import Raft
 import Transactions
 
-// Leadership transfers: choosing a successor, handing over to it, and the occasions on which a leader does so.
+// Leadership transfers: choosing a successor, and handing over to it.
 
 /// The result of this peer's request to become the leader.
 enum LeadershipOutcome: Equatable {
@@ -19,25 +20,8 @@ extension Node {
 
     /// Why the peer could not take over at once, or nil if it could.
     func obstacleToLeading(_ peer: PeerID) -> String? {
-        guard peer != id else { return nil }
-        guard let progress = replica.raft.progress[peer] else { return "it is not in this group" }
-        if replica.groupMembers.isWitness(peer) { return "it is a witness, which has no nodeos" }
-        if replica.isInMaintenance(peer) { return "it is in maintenance" }
-        if replica.isForbidden(peer) { return "its file says is_active_raft_cluster: false" }
-        guard progress.isLinked else { return "it cannot be reached" }
-        guard progress.isVoter, replica.raft.members.voters.contains(peer) else {
-            return "its vote does not count yet, since it came without data"
-        }
-        let behind = replica.raft.lastIndex - min(progress.match, replica.raft.lastIndex)
-        if behind > Self.maxLag { return "it is \(behind) entries behind" }
-        if attachment != nil, replica.state.region.activity == .active, !replica.peersWithHealthyNodeos.contains(peer) {
-            return "its nodeos is not well"
-        }
-        return nil
+        replica.obstacleToLeading(peer, hasNodeos: attachment != nil)?.description
     }
-
-    /// The most entries by which the target of a transfer may lag.
-    static let maxLag: UInt64 = 20
 
     /// Lists the obstacle of each peer that has one.
     func obstaclesToLeading(_ peers: [PeerID]) -> String {
@@ -46,8 +30,7 @@ extension Node {
 
     /// The best of these peers that could take over now.
     func successor(among peers: [PeerID]) -> PeerID? {
-        let able = Set(peers.filter { $0 != id && obstacleToLeading($0) == nil })
-        return replica.bestSuccessor(among: able, at: Clock.now())
+        replica.readySuccessor(among: peers, hasNodeos: attachment != nil, at: Clock.now())
     }
 
     // MARK: - Handing over
@@ -144,31 +127,5 @@ extension Node {
             perform { $0.shutDown(at: $1) }
             return replica.raft.transfer == nil ? done : transferWaiters.wait(on: eventLoop).map { _ in }
         }.nonisolated()
-    }
-
-    /// Hands over if this leader's file says `is_active_raft_cluster: false` but no quorum of files does, so that
-    /// another peer can produce.
-    func leaveLeadershipForFile() {
-        let now = Clock.now()
-        guard !isHandingOver, maintenanceHandOvers.isOver(now),
-            let successor = replica.successorByFiles(at: now)
-        else { return }
-        maintenanceHandOvers.start(now)
-        logger.notice("may not produce, since its file says false: hands leadership to peer \(successor)")
-        handOver(to: successor)
-    }
-
-    /// A leader in maintenance leads only as long as nobody else can.
-    func leaveLeadershipForMaintenance() {
-        guard isLeader, replica.isInMaintenance(id), !isHandingOver, !replica.isShuttingDown,
-            case let now = Clock.now(), maintenanceHandOvers.isOver(now)
-        else { return }
-        maintenanceHandOvers.start(now)
-        guard let successor = successor(among: others) else {
-            logger.warning("is in maintenance and leads nevertheless: no other peer could take over")
-            return
-        }
-        logger.notice("is in maintenance: hands leadership to peer \(successor)")
-        handOver(to: successor)
     }
 }

@@ -5,6 +5,7 @@ import Antelope
 import Gate
 import HTTP
 import Keys
+import Leadership
 import NIOCore
 import ProducerHA
 import Raft
@@ -28,21 +29,16 @@ final class NodeosAttachment: NodeosDriverOwner {
 
     private var orders = NodeosOrders()
     private var leaseCheck: Scheduled<Void>?
-    /// Hand-overs and region changes in progress, during which nothing more is signed.
-    var drains = 0
-    var isDraining: Bool { drains > 0 }
+    var drainState = Drain()
     let drainWaiters = Waiters<Void>()
     /// Hand-overs that wait for the next block.
     let nextBlockWaiters = Waiters<Void>()
     var overdue: OverdueBlockWatch
-    /// When this peer's log got its last block, while it led.
-    private(set) var lastBlockAt: Instant?
     var lastSigningConnection: UInt64 = 0
     /// Ids of committed blocks by height, as far as the log has them.
     var committedIDs = CommittedIDs()
     /// The latest blocks that nodeos reported as its head or as irreversible.
     private(set) var recentBlocks = RecentIDs<BlockID>(limit: PeerReport.mostBlocks)
-    var handOvers = Backoff(first: .seconds(3), last: .seconds(60))
     private(set) lazy var publicBlocks = PublicBlockSearch(self)
     var bootstrap = BootstrapProgress()
     /// The region is to become active, but its first block is not known yet.
@@ -74,8 +70,6 @@ final class NodeosAttachment: NodeosDriverOwner {
     /// How long a signing request may wait for permission. nodeos waits for `keosd-provider-timeout`, for which the
     /// documentation recommends 300 ms.
     static let signatureWait = TimeAmount.milliseconds(200)
-    /// How long a hand-over waits for the last signed block.
-    static let drainTime = TimeAmount.milliseconds(300)
 
     /// Fails if another process on this machine uses the same nodeos.
     init(_ settings: AttachmentSettings, node: Node, halt: DebugHalt?) throws {
@@ -167,7 +161,6 @@ final class NodeosAttachment: NodeosDriverOwner {
         }
         publicBlocks.follow()
         checkWhenLeaseEnds(now)
-        leaveLeadershipIfUnhealthy(now)
         finalizerActivation?.follow()
     }
 
@@ -199,7 +192,7 @@ final class NodeosAttachment: NodeosDriverOwner {
         halt?.at(.committed)
         committedIDs.insert(block.id)
         votes.sawBlock(votes: latestVotes, now: .now())
-        handOvers.reset()
+        node.handOverPolicy.sawBlock()
         do {
             try p2p?.release(bytes)
         } catch {
@@ -210,7 +203,6 @@ final class NodeosAttachment: NodeosDriverOwner {
             signatures.committed(signature)
         }
         halt?.at(.released)
-        lastBlockAt = node.isLeader ? Clock.now() : nil
         resumeDrains()
     }
 
@@ -313,7 +305,7 @@ final class NodeosAttachment: NodeosDriverOwner {
         lookForDroppedBlock()
         if status.isReadyToProduce { overdue.start(at: Clock.now()) }
         node.nodeosChanged(to: status)
-        leaveLeadershipIfUnhealthy(Clock.now())
+        node.considerHandOver(at: Clock.now())
     }
 
     /// Most peers' clocks differ from this machine's, whose time nodeos writes into blocks.

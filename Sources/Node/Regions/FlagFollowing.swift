@@ -9,7 +9,7 @@ extension Node {
     /// Call this with the file's value at the start and at SIGHUP. Call it regularly without one, so that an edit gets
     /// its epoch once the peer has caught up.
     func readFlag(_ isActive: Bool? = nil) {
-        if isActive != nil { maintenanceHandOvers.reset() }
+        if isActive != nil { handOverPolicy.sawOperatorChange() }
         let before = replica.flags.record.lastRead
         perform { replica, _ in replica.readFlag(isActive).map { [.write(.flag($0))] } ?? [] }
         if let before, let isActive, isActive != before {

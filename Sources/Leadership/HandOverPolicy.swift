@@ -1,0 +1,140 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import ProducerHA
+import Raft
+
+/// Decides when a leader gives up leadership of its own accord, and to whom. A value without clock or I/O.
+///
+/// A hand-over can fail, and the successor can have the same fault and hand back. So attempts for the same reason are
+/// spaced out, also across terms. Another reason need not wait.
+public struct HandOverPolicy: Sendable {
+    /// In the order of urgency.
+    public enum Reason: Hashable, Sendable, CaseIterable {
+        /// The local nodeos is unhealthy, or does not make the block that is due.
+        case nodeos
+        /// This peer's file says `is_active_raft_cluster: false`, but no quorum of files does.
+        case file
+        case maintenance
+        /// A peer of `preferred_site` has been able to lead for long enough.
+        case preferredSite
+    }
+
+    public enum Decision: Hashable, Sendable {
+        case handOver(to: PeerID, Reason)
+        /// A peer in maintenance leads as long as no other peer can.
+        case stayInMaintenance
+    }
+
+    /// A reason that holds now, and the best peer that would remove it.
+    public struct Option: Hashable, Sendable {
+        public var reason: Reason
+        public var successor: PeerID?
+
+        public init(_ reason: Reason, successor: PeerID?) {
+            self.reason = reason
+            self.successor = successor
+        }
+    }
+
+    /// What the leader knows besides its replica.
+    public struct Facts: Sendable {
+        /// A drain or a transfer is in progress.
+        public var isHandingOver = false
+        public var hasNodeos = false
+        /// The local nodeos is unhealthy, or its block is overdue.
+        public var hasNodeosFault = false
+        /// The producer's turn is in progress or about to begin.
+        public var isInTurn = false
+        /// In milliseconds since 1970.
+        public var wallClock: Int64
+
+        public init(wallClock: Int64) { self.wallClock = wallClock }
+    }
+
+    private struct Attempt {
+        /// Nil: `stayInMaintenance`.
+        var reason: Reason?
+        var at: Instant
+        var pause: Duration
+    }
+
+    /// The pause after an attempt doubles up to this.
+    static let longestPause = Duration.seconds(60)
+
+    /// Nil if no site is preferred, or if this peer is in that site.
+    public private(set) var preferredSite: PreferredSite?
+    private var settledInPreferredSite: Set<PeerID> = []
+    private var lastAttempt: Attempt?
+
+    public init(preferredSite: PreferredSite? = nil) { self.preferredSite = preferredSite }
+
+    /// Call this after anything that may have changed the replica or the facts, and carry out the decision.
+    public mutating func decide(_ replica: Replica, _ facts: Facts, at now: Instant) -> Decision? {
+        guard replica.raft.role == .leader, !replica.isShuttingDown, !facts.isHandingOver else { return nil }
+        return choose(among: Reason.allCases.compactMap { option(for: $0, replica, facts, at: now) }, at: now)
+    }
+
+    private func option(for reason: Reason, _ replica: Replica, _ facts: Facts, at now: Instant) -> Option? {
+        switch reason {
+        case .nodeos:
+            // A new group needs a healthy nodeos to begin. A standby region needs none.
+            let needsNodeos = replica.state.region.activity == .active || replica.state.region.epoch == 0
+            guard facts.hasNodeosFault, needsNodeos else { return nil }
+            return Option(reason, successor: replica.bestSuccessor(among: replica.peersWithHealthyNodeos, at: now))
+        case .file: return replica.successorByFiles(at: now).map { Option(reason, successor: $0) }
+        case .maintenance:
+            guard replica.isInMaintenance(replica.raft.id) else { return nil }
+            let successor = replica.readySuccessor(
+                among: replica.raft.progress.keys, hasNodeos: facts.hasNodeos, at: now)
+            return Option(reason, successor: successor)
+        case .preferredSite:
+            guard let preferredSite, !settledInPreferredSite.isEmpty, !facts.isInTurn,
+                replica.state.region.activity == .active,
+                preferredSite.mayReturn(after: replica.state.history, at: facts.wallClock)
+            else { return nil }
+            let successor = replica.readySuccessor(among: settledInPreferredSite, hasNodeos: facts.hasNodeos, at: now)
+            return Option(reason, successor: successor)
+        }
+    }
+
+    /// - Parameter options: the most urgent first.
+    mutating func choose(among options: [Option], at now: Instant) -> Decision? {
+        for option in options {
+            guard let successor = option.successor else { continue }
+            return attempt(option.reason, at: now) ? .handOver(to: successor, option.reason) : nil
+        }
+        guard options.contains(where: { $0.reason == .maintenance }) else { return nil }
+        return attempt(nil, at: now) ? .stayInMaintenance : nil
+    }
+
+    /// Records an attempt, unless it is too early for one.
+    private mutating func attempt(_ reason: Reason?, at now: Instant) -> Bool {
+        // A successor's nodeos needs some slots to show that it works.
+        var pause: Duration = reason == .nodeos ? .seconds(3) : .seconds(1)
+        if let last = lastAttempt, last.reason == reason {
+            guard now - last.at >= last.pause else { return false }
+            // Outside the schedule, no block shows that an earlier fault is over.
+            let isSameIncident = now - last.at < Self.longestPause * 2
+            if isSameIncident { pause = min(last.pause * 2, Self.longestPause) }
+        }
+        lastAttempt = Attempt(reason: reason, at: now, pause: pause)
+        return true
+    }
+
+    /// The group has committed a block, so some nodeos works.
+    public mutating func sawBlock() {
+        if lastAttempt?.reason == .nodeos { lastAttempt = nil }
+    }
+
+    /// An operator has changed this peer's file or maintenance, and expects an effect at once.
+    public mutating func sawOperatorChange() { lastAttempt = nil }
+
+    /// Call this once a second. A look after every event would take each short delay of a peer for an outage.
+    /// - Parameter peers: the members in the preferred site.
+    public mutating func watchPreferredSite(peers: Set<PeerID>, _ replica: Replica, hasNodeos: Bool, at now: Instant) {
+        // Only a leader knows the state of the other peers, so the delay restarts with each leadership.
+        let leads = replica.raft.role == .leader && replica.state.region.activity == .active
+        let able = peers.filter { leads && replica.obstacleToLeading($0, hasNodeos: hasNodeos) == nil }
+        settledInPreferredSite = preferredSite?.settled(among: able, at: now) ?? []
+    }
+}

@@ -1,0 +1,106 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Raft
+import Testing
+
+@testable import Leadership
+
+private func at(_ seconds: Double) -> Instant { Instant(nanoseconds: Int64(seconds * 1e9)) }
+
+@Suite struct HandOverPolicyTests {
+    private typealias Option = HandOverPolicy.Option
+    private let two = PeerID(2)
+    private let three = PeerID(3)
+
+    /// The seconds at which a policy decides something, if these options hold all the time.
+    private func attempts(_ policy: inout HandOverPolicy, _ options: [Option], during seconds: Range<Int>) -> [Int] {
+        seconds.filter { policy.choose(among: options, at: at(Double($0))) != nil }
+    }
+
+    @Test func theMostUrgentReasonWithASuccessorDecides() {
+        var policy = HandOverPolicy()
+        let options = [
+            Option(.nodeos, successor: nil), Option(.file, successor: three), Option(.maintenance, successor: two),
+        ]
+        #expect(policy.choose(among: options, at: at(0)) == .handOver(to: three, .file))
+    }
+
+    @Test func aLeaderWithAnUnhealthyNodeosStaysIfNoOtherIsHealthy() {
+        var policy = HandOverPolicy()
+        #expect(policy.choose(among: [Option(.nodeos, successor: nil)], at: at(0)) == nil)
+        #expect(policy.choose(among: [Option(.nodeos, successor: two)], at: at(0.1)) == .handOver(to: two, .nodeos))
+    }
+
+    @Test func attemptsForOneReasonAreSpacedOutUpToAMinute() {
+        var policy = HandOverPolicy()
+        #expect(
+            attempts(&policy, [Option(.nodeos, successor: two)], during: 0..<220) == [0, 3, 9, 21, 45, 93, 153, 213])
+        policy = HandOverPolicy()
+        #expect(attempts(&policy, [Option(.maintenance, successor: two)], during: 0..<20) == [0, 1, 3, 7, 15])
+    }
+
+    @Test func aFaultOfNodeosDoesNotWaitForThePauseOfAnotherReason() {
+        var policy = HandOverPolicy()
+        _ = attempts(&policy, [Option(.preferredSite, successor: two)], during: 0..<20)
+        #expect(attempts(&policy, [Option(.nodeos, successor: two)], during: 20..<24) == [20, 23])
+    }
+
+    @Test func aLeaderInMaintenanceHandsOverAsSoonAsAPeerCanTakeOver() {
+        var policy = HandOverPolicy()
+        let alone = [Option(.maintenance, successor: nil)]
+        #expect(policy.choose(among: alone, at: at(0)) == .stayInMaintenance)
+        #expect(attempts(&policy, alone, during: 1..<20) == [1, 3, 7, 15])
+        #expect(
+            policy.choose(among: [Option(.maintenance, successor: two)], at: at(20)) == .handOver(to: two, .maintenance)
+        )
+    }
+
+    @Test func aCommittedBlockEndsOnlyThePauseAfterAFaultOfNodeos() {
+        for reason in HandOverPolicy.Reason.allCases {
+            var policy = HandOverPolicy()
+            let options = [Option(reason, successor: two)]
+            #expect(policy.choose(among: options, at: at(0)) != nil)
+            policy.sawBlock()
+            #expect((policy.choose(among: options, at: at(0.5)) != nil) == (reason == .nodeos), "\(reason)")
+            policy.sawOperatorChange()
+            #expect(policy.choose(among: options, at: at(0.6)) != nil, "\(reason)")
+        }
+    }
+
+    @Test func aNewIncidentBeginsWithAShortPause() {
+        var policy = HandOverPolicy()
+        let options = [Option(.nodeos, successor: two)]
+        _ = attempts(&policy, options, during: 0..<100)
+        #expect(attempts(&policy, options, during: 1000..<1010) == [1000, 1003, 1009])
+    }
+}
+
+@Suite struct DrainTests {
+    @Test func signingResumesOnlyWhenAllDrainsHaveEnded() {
+        var drain = Drain()
+        drain.end()
+        for _ in 0..<2 { _ = drain.begin(hasUncommittedSignature: false, canDeliver: true) }
+        drain.end()
+        #expect(drain.isDraining)
+        drain.end()
+        #expect(!drain.isDraining)
+    }
+
+    @Test(arguments: [true, false], [true, false])
+    func aDrainWaitsOnlyForASignedBlockThatCanArrive(isSigned: Bool, canDeliver: Bool) {
+        var drain = Drain()
+        let waits = drain.begin(hasUncommittedSignature: isSigned, canDeliver: canDeliver)
+        #expect(waits == (isSigned && canDeliver) && drain.isDraining)
+    }
+
+    @Test func aPlannedHandOverBeginsRightAfterABlock() {
+        var drain = Drain()
+        #expect(!drain.waitsForNextBlock(isProducing: true, at: at(1)))
+        drain.sawBlock(asLeader: true, at: at(1))
+        #expect(!drain.waitsForNextBlock(isProducing: true, at: at(1.05)))
+        #expect(drain.waitsForNextBlock(isProducing: true, at: at(1.3)))
+        #expect(!drain.waitsForNextBlock(isProducing: false, at: at(1.3)))
+        drain.sawBlock(asLeader: false, at: at(2))
+        #expect(!drain.waitsForNextBlock(isProducing: true, at: at(2.3)))
+    }
+}
