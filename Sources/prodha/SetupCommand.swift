@@ -6,11 +6,12 @@ import Operations
 struct SetupCommand: Command {
     static let configuration = CommandConfiguration(
         commandName: "setup",
-        abstract: "Make the files of a new group: configuration, certificates and tokens.",
+        abstract: "Make or extend the files of a group: configuration, certificates and tokens.",
         discussion: """
             Makes a folder with an archive for each machine, to be unpacked in /etc/prodha there, and with the group's \
-            own authority, which `prodha certificate` needs. Shows what it is going to write, and asks. Never \
-            overwrites a file.
+            own authority, which `prodha certificate` needs. Shows what it is going to write, and asks. Then \
+            prints the commands for each machine, in a safe order. --add-peer, --add-region and --remove-peer change an \
+            existing folder, and can be repeated.
 
             With --nodeos-config the archives have a configuration for nodeos, too, that works behind prodha: \
             `nodeos.ini`, to take the place of config.ini. Keys that sign blocks move from it to prodha; those of a \
@@ -22,6 +23,8 @@ struct SetupCommand: Command {
               prodha setup east=10.0.0.1,10.0.0.2,10.0.0.3 --nodeos-config config.ini
               prodha setup east=a,b,c --name wax --nodeos-config config.ini --nodeos-script start.sh
               prodha setup bp=paris/10.0.0.1,oslo/10.0.0.2,rome/10.0.0.3 --witness 10.0.0.3
+              prodha setup --add-peer 10.0.0.4
+              prodha setup --add-region west=10.1.0.1,10.1.0.2,10.1.0.3
 
             Exit codes: 0 written, or shown with --dry-run; 1 nothing was written; 64 usage; 69 the nodeos of \
             --nodeos-url does not answer; 74 the folder cannot be made; 78 nodeos's configuration cannot be used, or \
@@ -30,7 +33,7 @@ struct SetupCommand: Command {
 
     @Argument(
         help: ArgumentHelp(
-            "Regions, each with the hosts of its peers, or SITE/HOST; the first one is active. Asked for when left out.",
+            "Regions, each with the hosts of its peers, or SITE/HOST. Asked for when left out.",
             valueName: "region=host,..."))
     var regions: [String] = []
 
@@ -72,7 +75,25 @@ struct SetupCommand: Command {
     @Option(help: ArgumentHelp("A host whose peer only votes and stores blocks, without a nodeos.", valueName: "host"))
     var witness: [String] = []
 
-    @Option(help: ArgumentHelp("The folder to create.", valueName: "folder"), completion: .directory)
+    @Option(
+        help: ArgumentHelp(
+            "Make the archive for one more machine: HOST or SITE/HOST, after REGION= if there are several.",
+            valueName: "host"))
+    var addPeer: String?
+
+    @Option(help: ArgumentHelp("Make the archives for one more region.", valueName: "region=host,..."))
+    var addRegion: String?
+
+    @Option(help: ArgumentHelp("Take a machine out of the archives, like east-1.", valueName: "peer"))
+    var removePeer: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "On a machine: take the members and regions from its archive into its group.yaml, and keep all else.",
+            valueName: "archive"), completion: .file(extensions: ["tar"]))
+    var update: String?
+
+    @Option(help: ArgumentHelp("The folder to create or change.", valueName: "folder"), completion: .directory)
     var directory = SetupFolder.usualPath
 
     @Flag(help: "Show what would be written, and write nothing.")
@@ -81,7 +102,16 @@ struct SetupCommand: Command {
     @Flag(name: .shortAndLong, help: "Do not ask for confirmation.")
     var yes = false
 
+    private var changes: [String] { [addPeer, addRegion, removePeer, update].compactMap { $0 } }
+
     func validate() throws {
+        let ofNewGroup = regions + nodeosConfig + [nodeosScript, nodeosArguments, nodeosUrl, name].compactMap { $0 }
+        guard changes.isEmpty || changes.count == 1 && ofNewGroup.isEmpty && !soleProducer else {
+            throw ValidationError(
+                "give one of --add-peer, --add-region, --remove-peer and --update, without the arguments of a new group: "
+                    + "the archives in the folder have the rest")
+        }
+        if update != nil, dryRun { throw ValidationError("--update has no --dry-run") }
         guard nodeosScript == nil || nodeosArguments == nil else {
             throw ValidationError("give either --nodeos-script or --nodeos-arguments")
         }
@@ -91,7 +121,18 @@ struct SetupCommand: Command {
         }
     }
 
+    private func changeFolder() throws {
+        if let update { return try Invocation.current.print(GroupFile.update(from: update), isJSON: false) }
+        var change = try FolderChange(SetupFolder(directory))
+        if let addPeer { try change.addPeer(addPeer, witnesses: witness) }
+        if let addRegion { try change.addRegion(addRegion, witnesses: witness) }
+        if let removePeer { try change.removePeer(removePeer) }
+        try change.write(isDryRun: dryRun)
+        try Invocation.current.print((dryRun ? "Nothing is written. Otherwise:\n" : "") + change.steps, isJSON: false)
+    }
+
     func execute() throws {
+        guard changes.isEmpty else { return try changeFolder() }
         let invocation = Invocation.current
         var choices = Setup.Choices()
         (choices.script, choices.arguments) = (nodeosScript, nodeosArguments)
@@ -181,19 +222,27 @@ extension SetupConsent: ExpressibleByArgument {}
 struct CertificateCommand: Command {
     static let configuration = CommandConfiguration(
         commandName: "certificate",
-        abstract: "Renew a peer's certificate with the authority that setup made.",
+        abstract: "Renew the certificates of peers, or of the authority that setup made.",
         discussion: """
             Makes a new key and certificate, in an archive to be unpacked in /etc/prodha on the peer's machine. The \
-            peer uses them after a reload: `systemctl reload prodha@2`.
+            peer uses them after a reload: `systemctl reload prodha@2`. The authority keeps its key, so old and \
+            new certificates accept each other, and the machines can follow one by one.
 
-            Example:
+            Examples:
               prodha certificate east-2
+              prodha certificate --authority
 
             Exit codes: 0 made; 64 usage; 74 it cannot be made.
             """)
 
     @Argument(help: ArgumentHelp("The peer: its region and id, like east-2.", valueName: "peer"))
-    var peer: String
+    var peer: String?
+
+    @Flag(help: "Renew the certificates of all peers.")
+    var all = false
+
+    @Flag(help: "Renew the authority's certificate for 3650 days, and those of all peers.")
+    var authority = false
 
     @Option(help: ArgumentHelp("The folder that setup made.", valueName: "folder"), completion: .directory)
     var directory = SetupFolder.usualPath
@@ -203,12 +252,20 @@ struct CertificateCommand: Command {
 
     func validate() throws {
         guard (1...3650).contains(days) else { throw ValidationError("--days \(days) is not from 1 to 3650") }
-        guard !peer.contains("/") else { throw ValidationError("\(peer) is no peer: write REGION-ID, like east-2") }
+        guard (peer == nil) == (all || authority) else {
+            throw ValidationError("give either a peer, or --all or --authority")
+        }
+        if let peer, peer.contains("/") || peer == "ca" {
+            throw ValidationError("\(peer) is no peer: write REGION-ID, like east-2")
+        }
     }
 
     func execute() throws {
-        let invocation = Invocation.current
-        let archive = try SetupFolder(directory).renew(peer, days: days)
-        try? invocation.sink.write(SetupFolder(directory).renewalSteps(peer, archive))
+        let folder = SetupFolder(directory)
+        if authority { try folder.renewAuthority() }
+        for peer in try peer.map({ [$0] }) ?? folder.peerNames() {
+            let archive = try folder.renew(peer, days: days)
+            try? Invocation.current.sink.write(folder.renewalSteps(peer, archive))
+        }
     }
 }

@@ -53,7 +53,8 @@ import Testing
             #expect((file.apiTLS != nil) == (regions.count > 1))
             if file.isActive { activeRegions.insert(file.regionName) }
         }
-        #expect(activeRegions == [plan.regions[0].name])
+        // Machines that are reinstalled together must not begin to produce.
+        #expect(activeRegions.isEmpty)
     }
 
     @Test(arguments: [
@@ -171,18 +172,23 @@ import Testing
         }
     }
 
-    /// Nothing takes the place of what is there, and a renewed certificate is one of the same authority for the same peer.
+    /// A renewed certificate is one of the same authority for the same peer, and the whole archive gets it, too.
     @Test func theFolderIsMadeOnceAndRenews() throws {
         try withFolder { folder in
             let path = folder.appending(path: "group").path
             let setup = try Setup(GroupPlan(["east=bp1.example.net,10.0.0.2,2001:db8::3"]), nodeosFiles: [])
             try SetupFolder(path).create(setup)
             #expect(throws: CommandError.self) { try SetupFolder(path).create(setup) }
+            try FileManager.default.copyItem(atPath: "\(path)/east-2.tar", toPath: "\(path)/first.tar")
+            _ = try SetupFolder(path).renew("east-2", days: 30)
+            // The first certificate stays valid under the authority's new one.
+            let authority = try Data(contentsOf: URL(filePath: "\(path)/ca.pem"))
+            try SetupFolder(path).renewAuthority()
+            #expect(try Data(contentsOf: URL(filePath: "\(path)/ca.pem")) != authority)
             let renewed = try SetupFolder(path).renew("east-2", days: 30)
-            #expect(throws: CommandError.self) { try SetupFolder(path).renew("east-2", days: 30) }
             #expect(throws: CommandError.self) { try SetupFolder(path).renew("east-4", days: 30) }
             var keys: Set<Data> = []
-            for archive in ["\(path)/east-2.tar", renewed] {
+            for archive in ["\(path)/first.tar", "\(path)/east-2.tar", renewed] {
                 let unpacked = folder.appending(path: UUID().uuidString)
                 try FileManager.default.createDirectory(at: unpacked, withIntermediateDirectories: true)
                 try run("tar", "-xf", archive, "-C", unpacked.path)

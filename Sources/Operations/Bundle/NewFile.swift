@@ -22,6 +22,14 @@ public enum NewFile {
         }
     }
 
+    /// Like `write`, but takes the place of an existing file, in one step.
+    static func replace(_ path: String, _ bytes: [UInt8]) throws(CommandError) {
+        let new = "\(path).new"
+        unlink(new)
+        try write(new, bytes)
+        guard rename(new, path) == 0 else { throw .cannotWrite(path, number: errno) }
+    }
+
     /// - Parameter body: writes to the descriptor.
     static func create(_ path: String, _ body: (Int32) throws(CommandError) -> Void) throws(CommandError) {
         let slash = path.lastIndex(of: "/").map { path.index(after: $0) } ?? path.startIndex

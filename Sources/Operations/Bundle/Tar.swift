@@ -80,6 +80,27 @@ enum Tar {
         return header
     }
 
+    /// Reads what `archive` has written. Nil for anything else.
+    static func entries(of archive: [UInt8]) -> [Entry]? {
+        var entries: [Entry] = []
+        var start = 0
+        func text(_ offset: Int, _ width: Int) -> String {
+            String(decoding: archive[(start + offset)...].prefix(width).prefix { $0 != 0 }, as: UTF8.self)
+        }
+        while start + blockSize <= archive.count {
+            let name = text(0, longestName)
+            if name.isEmpty { return entries }
+            guard let size = Int(text(124, 12), radix: 8), (0...archive.count - start - blockSize).contains(size),
+                text(345, longestPrefix).isEmpty
+            else { return nil }
+            let access = Access(mode: text(100, 8), owner: text(265, 32))
+            start += blockSize
+            entries.append(Entry(name: name, bytes: Array(archive[start..<start + size]), access: access))
+            start += (size + blockSize - 1) / blockSize * blockSize
+        }
+        return nil
+    }
+
     private static func octal(_ number: Int64, digits: Int) -> [UInt8]? {
         let text = Array(padded(number, digits, radix: 8).utf8)
         return text.count == digits ? text : nil

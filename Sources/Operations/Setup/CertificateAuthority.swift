@@ -45,6 +45,18 @@ public struct CertificateAuthority: Sendable {
             ])
     }
 
+    /// Gives the authority a new certificate for the same key and name, so the peers' certificates stay valid, and the
+    /// machines can get it one by one.
+    func renew() throws(CommandError) {
+        let new = ".new.pem"
+        defer { unlink(file(new)) }
+        try openssl([
+            "req", "-x509", "-new", "-key", file("ca.key"), "-config", file("ca.cnf"), "-extensions", "certificate",
+            "-days", "\(Self.days)", "-out", file(new),
+        ])
+        try NewFile.replace(file("ca.pem"), try read(new))
+    }
+
     /// Writes the openssl configuration of a peer.
     func enroll(_ machine: GroupPlan.Machine) throws(CommandError) {
         let host = machine.address.host
@@ -63,13 +75,15 @@ public struct CertificateAuthority: Sendable {
             subjectAltName = \(isAddress ? "IP" : "DNS"):\(host), DNS:localhost, IP:127.0.0.1, IP:::1
 
             """
-        try NewFile.write(file("\(machine.name).cnf"), Array(settings.utf8))
+        try NewFile.replace(file("\(machine.name).cnf"), Array(settings.utf8))
     }
 
     /// Creates a key and a certificate for a peer, and returns them as files for its archive.
     func issue(_ name: String, days: Int) throws(CommandError) -> [Tar.Entry] {
         guard access(file("\(name).cnf"), R_OK) == 0 else {
-            throw .cannotWrite("\(folder) has no peer \(name); it has \(try enrolledPeers().joined(separator: ", "))")
+            throw .cannotWrite(
+                "\(folder) has no peer \(name); it has \(try enrolledPeers().joined(separator: ", ")). For a new machine, "
+                    + "run prodha setup --add-peer HOST")
         }
         let parts = ["key", "csr", "pem"].map { file(".new.\($0)") }
         defer { for part in parts { unlink(part) } }
@@ -87,7 +101,7 @@ public struct CertificateAuthority: Sendable {
         ]
     }
 
-    private func enrolledPeers() throws(CommandError) -> [String] {
+    func enrolledPeers() throws(CommandError) -> [String] {
         let names = (try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []
         let peers = names.filter { $0.hasSuffix(".cnf") && $0 != "ca.cnf" }.map { String($0.dropLast(4)) }.sorted()
         guard !peers.isEmpty else {

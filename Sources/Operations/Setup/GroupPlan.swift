@@ -17,6 +17,8 @@ public struct GroupPlan: Hashable, Sendable {
         public var isWitness = false
         /// False if setup chose the port of `address`.
         var isPortGiven = false
+        /// It was added to a group that runs.
+        var joins = false
 
         // prodha's own defaults put the API and the signature gate at these distances from the port of `address`.
         static let apiOffset = 1000
@@ -39,7 +41,7 @@ public struct GroupPlan: Hashable, Sendable {
         public var quorum: Int { machines.count / 2 + 1 }
     }
 
-    /// The first one is active.
+    /// The first one is to be activated.
     public private(set) var regions: [Region]
     /// Tells this group from those of other chains on the same machines.
     public let name: String?
@@ -93,6 +95,8 @@ public struct GroupPlan: Hashable, Sendable {
         self.regions = plan
     }
 
+    init(regions: [Region], name: String?) { (self.regions, self.name) = (regions, name) }
+
     /// Each name has ports of its own, from 20000 to 25999, below those that Linux gives to outgoing connections.
     private static func port(ofGroup name: String) -> Int { 20000 + name.utf8.reduce(0) { ($0 * 131 + Int($1)) % 997 } }
 
@@ -144,12 +148,9 @@ public struct GroupPlan: Hashable, Sendable {
             "region: \(quoted(region.name))",
             "self: \(machine.id)",
         ]
-        if nodeos != nil {
-            lines.append(
-                "is_active_raft_cluster: false     # true once all nodeos follow the chain and none produces elsewhere")
-        } else {
-            lines.append("is_active_raft_cluster: \(region == regions[0])")
-        }
+        // With `true`, machines that are reinstalled together would begin a group that produces.
+        lines.append("is_active_raft_cluster: false     # may stay so: `prodha activate` starts production")
+        if machine.joins { lines.append("joins: true") }
         if let name { lines.append("data_dir: /var/lib/prodha/\(name)-\(machine.name)") }
         lines += ["leader_election_quorum_size: \(region.quorum)", "", "peers:"]
         lines += region.machines.map { machine in
@@ -185,6 +186,12 @@ public struct GroupPlan: Hashable, Sendable {
         if let nodeos { lines += ["", "nodeos:"] + nodeos.block(in: folder) }
         return lines.joinedLines
     }
+
+    /// The systemd unit of a machine's peer.
+    func unit(of machine: Machine) -> String { "prodha@\(name ?? "\(machine.id)")" }
+
+    /// What commands on a machine need in order to find the group's file.
+    var configOption: String { name == nil ? "" : " --config \(folder)/group.yaml" }
 
     private static func api(_ machine: Machine) -> HostPort {
         HostPort(host: machine.address.host, port: machine.address.port + Machine.apiOffset)

@@ -36,13 +36,22 @@ struct GuardedNodeos: Sendable {
     let secret = SigningSecret()
     private var keys: [Key] = []
     /// Nil if the group makes all blocks.
-    private var producers: [String]?
+    private(set) var producers: [String]?
+    /// Where the group's other machines reach nodeos with its old file.
+    var formerListener: HostPort? { links.groupListen == nil ? links.address : nil }
+    /// Where this machine reaches the chain API of nodeos with its old file.
+    let formerHTTP: HostPort?
 
     var text: String { ini.text }
 
     init(_ ini: EditedINI, addresses: MachineAddresses, plan: GroupPlan, choices: Setup.Choices) throws(CommandError) {
         self.ini = ini
         self.addresses = addresses
+        let server = ini.options.last(NodeosHTTPServer.option).map(NodeosConfigFile.address) ?? NodeosHTTPServer.usual
+        formerHTTP = server.flatMap { address in
+            guard ini.options.plugins.contains("chain_api_plugin") else { return nil }
+            return address.isWildcard ? HostPort(host: "127.0.0.1", port: address.port) : address
+        }
         try refuseGuardedFile()
         try refuseUnreadableValues()
         self.ini.addComment(EditedINI.heading)

@@ -77,6 +77,20 @@ public struct RunningNodeos: Hashable, Sendable {
         }
     }
 
+    static func headProducer(at address: String) throws(CommandError) -> String {
+        struct Info: Decodable {
+            var headBlockProducer: String
+        }
+        let url: ServiceURL
+        do { url = try ServiceURL(parsing: address) } catch { throw .usage("\(error)") }
+        do {
+            return (try call(url.appending("/v1/chain/get_info")) as Info).headBlockProducer
+        } catch {
+            let reason = error is DecodingError ? "its answer is not that of a nodeos" : plainReason(error)
+            throw .unreachable("cannot ask the nodeos at \(url): \(reason); it needs chain_api_plugin")
+        }
+    }
+
     private static func call<Answer: Decodable>(_ url: ServiceURL) throws -> Answer {
         let loop = MultiThreadedEventLoopGroup.singleton.next()
         let body = try loop.flatSubmit {

@@ -26,6 +26,8 @@ public struct Setup: Sendable {
     private(set) var nodeos: [GroupPlan.Machine: GuardedNodeos] = [:]
     /// The machine that the first `config.ini` is from, which is taken to be the one that produces now.
     private var producer: GroupPlan.Machine?
+    /// The files of `--nodeos-config` as they were.
+    private(set) var originals: [(file: String, text: String)] = []
     public private(set) var findings: [Diagnostic] = []
     public private(set) var notes: [SetupNote] = []
     /// False if a peer would not run with its files.
@@ -35,6 +37,7 @@ public struct Setup: Sendable {
     public init(_ plan: GroupPlan, nodeosFiles: [String], choices: Choices = Choices()) throws(CommandError) {
         self.plan = plan
         let files = try Self.read(nodeosFiles, choices)
+        originals = nodeosFiles.map { ($0, (try? NodeosConfigFile.text(of: $0)) ?? "") }
         if !files.isEmpty { try guardNodeos(files, choices) }
         var check = NodeosConfigCheck()
         check.reportsExposure = !choices.accepted.contains(.openAPI)
@@ -125,9 +128,8 @@ public struct Setup: Sendable {
     public var text: String {
         var lines: [String] = []
         for region in plan.regions {
-            let state = region == plan.regions[0] && nodeos.isEmpty ? "active" : "standby"
             lines.append(
-                "Region \(region.name), \(state): \(region.machines.count) peers, and \(region.quorum) must run")
+                "Region \(region.name), standby: \(region.machines.count) peers, and \(region.quorum) must run")
             lines += region.machines.map { "  \($0.name).tar  for \($0.address.host)" }
         }
         let first = plan.guarded.first ?? plan.machines[0]
@@ -143,31 +145,14 @@ public struct Setup: Sendable {
     }
 
     public func nextSteps(in folder: String) -> String {
-        let first = plan.guarded.first ?? plan.machines[0]
-        let unit = plan.name.map { "prodha@\($0)" } ?? "prodha@ID"
-        var lines = [
-            "Copy each archive to its machine, install the package there, and run as root"
-                + (plan.name == nil ? ", with the ID of the archive:" : ":"),
-            "  tar -xkf REGION-ID.tar -C \(UsualFile.folder)",
-        ]
-        if !nodeos.isEmpty {
-            lines += [
-                "  keep a copy of nodeos's config.ini, and put \(plan.folder)/nodeos.ini in its place",
-                "  make that file readable for nodeos's user only, and restart nodeos",
-            ]
+        let old = producer.map { machine in
+            InstallationSteps.Producer(
+                machine: machine, listener: nodeos[machine]?.formerListener, http: nodeos[machine]?.formerHTTP,
+                names: nodeos[machine]?.producers)
         }
-        lines += [
-            "  systemctl enable --now \(unit)",
-            "  prodha status" + (plan.name == nil ? "" : " --config \(plan.folder)/group.yaml"),
-        ]
-        if let producer {
-            lines += [
-                "If \(producer.address.host) produces now, do this there last, because it stops production.",
-                "When every nodeos of \(first.region) follows the chain and no other one produces, activate the region: write",
-                "is_active_raft_cluster: true in each group.yaml, and run `systemctl reload \(unit)`.",
-            ]
-        }
-        lines.append("Keep \(folder) where nobody else can read it: it has the group's keys.")
-        return lines.joinedLines
+        let steps = InstallationSteps(plan: plan, hasNodeos: !nodeos.isEmpty, configFile: originals.first?.file)
+        return
+            (steps.start(after: old) + ["", "Keep \(folder) where nobody else can read it: it has the group's keys."])
+            .joinedLines
     }
 }

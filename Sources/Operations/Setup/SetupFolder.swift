@@ -12,9 +12,9 @@ public struct SetupFolder: Sendable {
     /// Has the group's name, if there is one.
     private static let nameFile = "name"
 
-    private let authority: CertificateAuthority
+    let authority: CertificateAuthority
     public var path: String { authority.folder }
-    private var groupName: String? {
+    var groupName: String? {
         (try? authority.read(Self.nameFile)).map { String(decoding: $0, as: UTF8.self) }
             .flatMap { UsualFile.isGroupName($0) ? $0 : nil }
     }
@@ -26,11 +26,16 @@ public struct SetupFolder: Sendable {
         guard mkdir(path, 0o700) == 0 else {
             let why =
                 errno == EEXIST
-                ? "it already exists; choose another one with --directory" : errorText()
+                ? "it already exists; extend it with --add-peer or --add-region, or choose another one with --directory"
+                : errorText()
             throw .cannotWrite("cannot make the folder \(path): \(why)")
         }
         try authority.create()
         if let name = setup.plan.name { try NewFile.write(authority.file(Self.nameFile), Array(name.utf8)) }
+        for (index, original) in setup.originals.enumerated() where !original.text.isEmpty {
+            let name = setup.originals.count == 1 ? "config.ini" : "\(setup.plan.guarded[index].name)-config.ini"
+            try NewFile.write(authority.file("\(name).before-prodha"), Array(original.text.utf8))
+        }
         var random = SystemRandomNumberGenerator()
         let secret = Data((0..<24).map { _ in random.next() as UInt8 }).base64EncodedString()
         let root = try authority.read("ca.pem")
@@ -58,9 +63,24 @@ public struct SetupFolder: Sendable {
         }
     }
 
-    /// Creates a new key and certificate for a peer, and returns the path of the archive with them.
+    /// The names of all peers, such as `east-2`.
+    public func peerNames() throws(CommandError) -> [String] { try authority.enrolledPeers() }
+
+    public func renewAuthority() throws(CommandError) {
+        _ = try peerNames()
+        try authority.renew()
+    }
+
+    /// Creates a new key and certificate for a peer, and returns the path of an archive with them and the authority's
+    /// certificate. The peer's whole archive gets them, too.
     public func renew(_ name: String, days: Int) throws(CommandError) -> String {
-        let pair = try authority.issue(name, days: days)
+        var pair = try authority.issue(name, days: days)
+        pair.append(.init(name: "tls/ca.pem", bytes: try authority.read("ca.pem"), access: .everybody))
+        if access(authority.file("\(name).tar"), F_OK) == 0 {
+            var whole = try MachineArchive(reading: authority.file("\(name).tar"))
+            for entry in pair { whole.put(entry) }
+            try pack(whole.entries, "\(name).tar")
+        }
         let end = Date(timeIntervalSinceNow: Double(days) * 86_400).formatted(.iso8601.year().month().day())
         let archive = "\(name)-until-\(end).tar"
         try pack(pair, archive)
@@ -79,12 +99,12 @@ public struct SetupFolder: Sendable {
             """
     }
 
-    private func pack(_ entries: [Tar.Entry], _ name: String) throws(CommandError) {
+    func pack(_ entries: [Tar.Entry], _ name: String) throws(CommandError) {
         var entries = entries
         if let groupName {
             entries = [Tar.Entry(name: "", bytes: [], access: .folder)] + entries
             for index in entries.indices { entries[index].name = "\(groupName)/\(entries[index].name)" }
         }
-        try NewFile.write("\(path)/\(name)", Tar.archive(entries, modified: Int64(Date().timeIntervalSince1970)))
+        try NewFile.replace("\(path)/\(name)", Tar.archive(entries, modified: Int64(Date().timeIntervalSince1970)))
     }
 }

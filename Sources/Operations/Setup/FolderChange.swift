@@ -1,0 +1,184 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Configuration
+import FoundationEssentials
+import POSIX
+import Vocabulary
+
+/// Adds machines or a region to the folder of a group that runs, or takes a machine out. A new machine gets the files of
+/// an existing one, with its own addresses, secret and certificate. Repeating a change gives the same archives.
+public struct FolderChange {
+    /// The archives of removed machines keep their ids from being used again.
+    private static let removedSuffix = ".removed"
+
+    private let folder: SetupFolder
+    private var archives: [MachineArchive] = []
+    private var removed: [MachineArchive] = []
+    private var new: [GroupPlan.Machine] = []
+    /// The commands that bring the change to the machines.
+    public private(set) var steps = ""
+
+    public init(_ folder: SetupFolder) throws(CommandError) {
+        self.folder = folder
+        for name in try folder.peerNames() where access("\(folder.path)/\(name).tar", F_OK) == 0 {
+            archives.append(try MachineArchive(reading: "\(folder.path)/\(name).tar"))
+        }
+        guard let first = archives.first else {
+            throw .cannotWrite("\(folder.path) has none of the machines' archives any more: copy them back")
+        }
+        for name in (try? FileManager.default.contentsOfDirectory(atPath: folder.path)) ?? []
+        where name.hasSuffix(".tar" + Self.removedSuffix) {
+            removed.append(try MachineArchive(reading: "\(folder.path)/\(name)"))
+        }
+        if let missing = try folder.peerNames().first(where: { name in !archives.contains { $0.machine.name == name } }
+        ),
+            archives.contains(where: { $0.configuration.tls?.allowedSubjectNames.contains(missing) == true })
+        {
+            throw .cannotWrite("\(folder.path)/\(missing).tar is missing: copy it back")
+        }
+        let order = first.configuration.regions.map(\.name)
+        func place(_ machine: GroupPlan.Machine) -> (Int, Int) {
+            (order.firstIndex(of: machine.region) ?? order.count, machine.id)
+        }
+        archives.sort { place($0.machine) < place($1.machine) }
+    }
+
+    private var plan: GroupPlan {
+        let regions = archives.map(\.machine).grouped(by: \.region).map { GroupPlan.Region(name: $0, machines: $1) }
+        return GroupPlan(regions: regions, name: folder.groupName)
+    }
+
+    private var installation: InstallationSteps {
+        InstallationSteps(plan: plan, hasNodeos: archives.contains(where: \.hasNodeos))
+    }
+
+    /// - Parameter text: `HOST`, `SITE/HOST`, or either after `REGION=`.
+    public mutating func addPeer(_ text: String, witnesses: [String]) throws(CommandError) {
+        let regions = plan.regions.map(\.name)
+        guard text.contains("=") || regions.count == 1 else {
+            throw .usage("the group has the regions \(enumeration(regions)): write --add-peer \(regions[0])=\(text)")
+        }
+        let wanted = try GroupPlan([text.contains("=") ? text : "\(regions[0])=\(text)"], witnesses: witnesses).machines
+        guard wanted.count == 1, var machine = wanted.first else {
+            throw .usage("members change one at a time: give one host")
+        }
+        guard regions.contains(machine.region) else {
+            throw .usage("there is no region \(machine.region); make it with --add-region")
+        }
+        let ids = (archives + removed).map(\.machine).filter { $0.region == machine.region }.map(\.id)
+        (machine.id, machine.joins) = ((ids.max() ?? 0) + 1, true)
+        machine = try add(machine)
+        let others = plan.machines.filter { $0 != machine }
+        let member = others.first { $0.region == machine.region } ?? machine
+        let options = (machine.site.map { " --site \($0)" } ?? "") + (machine.isWitness ? " --witness" : "")
+        var lines = ["made \(folder.path)/\(machine.name).tar", "", "On \(member.address.host):"]
+        lines.append("  prodha member add \(machine.id) \(machine.address)\(options) --wait 1s\(plan.configOption)")
+        steps = (lines + updates(of: others) + installation(on: [machine])).joinedLines
+    }
+
+    /// - Parameter text: like `west=HOST,HOST,HOST`.
+    public mutating func addRegion(_ text: String, witnesses: [String]) throws(CommandError) {
+        let wanted = try GroupPlan([text], witnesses: witnesses).machines
+        let present = plan.machines.filter { $0.region == wanted[0].region }
+        guard present.isEmpty || present.map(\.address.host) == wanted.map(\.address.host) else {
+            throw .usage("the region \(wanted[0].region) exists with other machines; extend it with --add-peer")
+        }
+        var machines: [GroupPlan.Machine] = []
+        for machine in wanted { machines.append(try add(machine)) }
+        let made = machines.map { "made \(folder.path)/\($0.name).tar" }
+        steps =
+            (made + installation(on: machines) + updates(of: plan.machines.filter { !machines.contains($0) }))
+            .joinedLines
+    }
+
+    /// - Parameter name: like `east-1`.
+    public mutating func removePeer(_ name: String) throws(CommandError) {
+        guard let archive = (archives + removed).first(where: { $0.machine.name == name }) else {
+            throw .usage("\(folder.path) has no peer \(name); it has \(enumeration(plan.machines.map(\.name)))")
+        }
+        let machine = archive.machine
+        archives.removeAll { $0.machine == machine }
+        removed.append(archive)
+        let member = plan.machines.first { $0.region == machine.region } ?? machine
+        steps =
+            ([
+                "On \(member.address.host):", "  prodha member remove \(machine.id)\(plan.configOption)", "",
+                "On \(machine.address.host), if it still runs:",
+                "  systemctl disable --now \(plan.unit(of: machine))\(archive.hasNodeos ? " nodeos" : "")",
+            ] + updates(of: plan.machines)).joinedLines
+    }
+
+    /// Returns the machine as the folder has it now.
+    private mutating func add(_ wanted: GroupPlan.Machine) throws(CommandError) -> GroupPlan.Machine {
+        if let known = plan.machines.first(where: { $0.address.host.lowercased() == wanted.address.host.lowercased() })
+        {
+            guard known.region == wanted.region, known.site == wanted.site, known.isWitness == wanted.isWitness,
+                known.joins == wanted.joins, !wanted.isPortGiven || known.address == wanted.address
+            else {
+                throw .usage("\(known.address.host) is the machine of \(known.name) already; its archive reinstalls it")
+            }
+            return known
+        }
+        let producers = archives.filter { !$0.machine.isWitness }
+        // The first machine may have addresses that are its own only.
+        let model = producers.last { $0.machine.region == wanted.region } ?? producers.last ?? archives[0]
+        var machine = wanted
+        if !machine.isPortGiven { machine.address.port = model.machine.address.port }
+        archives.append(model.copy(for: machine))
+        new.append(machine)
+        return machine
+    }
+
+    private func installation(on machines: [GroupPlan.Machine]) -> [String] {
+        let notes = [
+            "",
+            "A new nodeos needs the chain: start it from a snapshot or its genesis. With Savanna, give it a finalizer key",
+            "of its own.",
+        ]
+        return [""] + installation.preface + machines.flatMap(installation.section)
+            + (installation.hasNodeos ? notes : [])
+    }
+
+    private func updates(of machines: [GroupPlan.Machine]) -> [String] {
+        let verb = plan.regions.count > 1 ? "restart" : "reload"
+        return machines.flatMap { machine in
+            [
+                "", "Copy \(machine.name).tar to \(machine.address.host), and run there:",
+                "  prodha setup --update \(machine.name).tar", "  systemctl \(verb) \(plan.unit(of: machine))",
+            ]
+        }
+    }
+
+    /// Writes all archives anew, unless one of them would not be valid.
+    public func write(isDryRun: Bool = false) throws(CommandError) {
+        var archives = archives
+        let gates = archives.map { $0.machine.isWitness ? nil : $0.gate }
+        for index in archives.indices {
+            let others = gates.indices.filter { $0 != index }.compactMap { gates[$0] }
+            archives[index].describe(in: plan, gates: others, formerGates: removed.compactMap(\.gate))
+            let errors = ConfigurationLoader.load(
+                bytes: Array((archives[index].text(of: MachineArchive.groupFile) ?? "").utf8),
+                file: "\(archives[index].machine.name)/group.yaml", environment: [:], purpose: .tool
+            ).diagnostics.filter { $0.severity == .error }
+            guard errors.isEmpty else {
+                throw .badConfiguration("the files would not be valid, so nothing was written", findings: errors)
+            }
+        }
+        guard !isDryRun else { return }
+        for var archive in archives.reversed() {
+            if new.contains(archive.machine) {
+                try folder.authority.enroll(archive.machine)
+                let days = CertificateAuthority.defaultPeerDays
+                for entry in try folder.authority.issue(archive.machine.name, days: days) { archive.put(entry) }
+            }
+            archive.put(.init(name: "tls/ca.pem", bytes: try folder.authority.read("ca.pem"), access: .everybody))
+            try folder.pack(archive.entries, "\(archive.machine.name).tar")
+        }
+        for file in removed.flatMap({ ["\($0.machine.name).tar", "\($0.machine.name).cnf"] }).map(folder.authority.file)
+        {
+            guard rename(file, file + Self.removedSuffix) == 0 || errno == ENOENT else {
+                throw .cannotWrite(file, number: errno)
+            }
+        }
+    }
+}

@@ -1,0 +1,77 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Configuration
+import FoundationEssentials
+import POSIX
+
+/// A `group.yaml` as text, so that single keys can be replaced while all other lines stay as they are.
+public struct GroupFile {
+    /// The keys that describe the members and regions.
+    private static let sharedKeys = ["leader_election_quorum_size", "peers", "regions", "allowed_ssl_subject_names"]
+
+    private var lines: [String]
+
+    init(_ text: String) {
+        lines = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).map(String.init)
+        if lines.last == "" { lines.removeLast() }
+    }
+
+    var text: String { lines.joinedLines }
+
+    private func range(of key: String) -> Range<Int>? {
+        guard let first = lines.firstIndex(where: { $0.hasPrefix("\(key):") }) else { return nil }
+        let body = lines[(first + 1)...].prefix { $0.first.map { " -#]".contains($0) } ?? true }
+        let last = body.lastIndex { !$0.hasPrefix("#") && !$0.allSatisfy(\.isWhitespace) } ?? first
+        return first..<last + 1
+    }
+
+    /// The lines of a key at the top level, with its own.
+    subscript(key: String) -> [String]? {
+        get { range(of: key).map { Array(lines[$0]) } }
+        set { lines.replaceSubrange(range(of: key) ?? lines.count..<lines.count, with: newValue ?? []) }
+    }
+
+    /// Takes the members and regions from `new`. With a first other region, the API must also be open to that.
+    mutating func takeMembers(from new: GroupFile) {
+        let gainsRegions = self["regions"] == nil && new["regions"] != nil
+        for key in Self.sharedKeys { if let section = new[key] { self[key] = section } }
+        guard gainsRegions, let wanted = new["api"] else { return }
+        guard let api = self["api"] else {
+            self["api"] = wanted
+            return
+        }
+        var own = GroupFile(api.dropFirst().map { String($0.trimmingPrefix("  ")) }.joinedLines)
+        let given = GroupFile(wanted.dropFirst().map { String($0.trimmingPrefix("  ")) }.joinedLines)
+        for key in ["listen", "tls"] where own[key] == nil { own[key] = given[key] }
+        self["api"] = [api[0]] + own.lines.map { "  \($0)" }
+    }
+
+    /// Updates this machine's file from its archive, and returns what to do next.
+    /// - Parameter root: the folder in which the archive was unpacked.
+    public static func update(from path: String, in root: String = UsualFile.folder) throws(CommandError) -> String {
+        let archive = try MachineArchive(reading: path)
+        let file = "\(root)/\(archive.groupName.map { "\($0)/" } ?? "")\(MachineArchive.groupFile)"
+        var status = stat()
+        guard let data = try? Data(contentsOf: URL(filePath: file)), stat(file, &status) == 0 else {
+            throw .cannotWrite("cannot read \(file); on a new machine, unpack the archive instead")
+        }
+        func load(_ bytes: [UInt8]) throws(CommandError) -> Configuration {
+            let result = ConfigurationLoader.load(bytes: bytes, file: file, environment: [:], purpose: .tool)
+            if let configuration = result.configuration { return configuration }
+            throw .badConfiguration("\(file) would not be valid, and stays as it is", findings: result.diagnostics)
+        }
+        var text = GroupFile(String(decoding: data, as: UTF8.self))
+        text.takeMembers(from: GroupFile(archive.text(of: MachineArchive.groupFile) ?? ""))
+        let (old, new) = (try load(Array(data)), try load(Array(text.text.utf8)))
+        guard old.regionName == archive.machine.region, old.selfID == archive.machine.id else {
+            throw .usage("\(path) is for \(archive.machine.name), and this machine is \(old.regionName)-\(old.selfID)")
+        }
+        guard old != new else { return "\(file) is up to date\n" }
+        try NewFile.replace(file, Array(text.text.utf8))
+        // Only root can give a file away, and any other user has written one of their own.
+        _ = chown(file, status.st_uid, status.st_gid)
+        guard chmod(file, status.st_mode & 0o777) == 0 else { throw .cannotWrite(file, number: errno) }
+        let verb = old.regions == new.regions ? "reload" : "restart"
+        return "updated \(file); now run: systemctl \(verb) prodha@\(archive.groupName ?? "\(new.selfID)")\n"
+    }
+}

@@ -1,0 +1,119 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Configuration
+import FoundationEssentials
+import Keys
+import Vocabulary
+
+/// One machine's archive from `prodha setup`. The archives are the folder's only record of the group.
+struct MachineArchive {
+    static let groupFile = "group.yaml"
+    private static let nodeosFile = "nodeos.ini"
+    private static let secretFile = "signer.secret"
+
+    /// Without the folder of a named group.
+    private(set) var entries: [Tar.Entry]
+    private(set) var groupName: String?
+    let configuration: Configuration
+    var machine: GroupPlan.Machine
+
+    init(reading path: String) throws(CommandError) {
+        guard let data = try? Data(contentsOf: URL(filePath: path)) else { throw .cannotWrite("cannot read \(path)") }
+        let foreign = CommandError.badConfiguration("\(path) is not a machine's archive as prodha setup wrote it")
+        guard var entries = Tar.entries(of: Array(data)),
+            let file = entries.first(where: { $0.name.hasSuffix(Self.groupFile) })
+        else { throw foreign }
+        let folder = file.name.dropLast(Self.groupFile.count)
+        if !folder.isEmpty { groupName = String(folder.dropLast()) }
+        for index in entries.indices { entries[index].name = String(entries[index].name.dropFirst(folder.count)) }
+        self.entries = entries.filter { !$0.name.isEmpty }
+        guard groupName.map(UsualFile.isGroupName) ?? true,
+            let configuration = ConfigurationLoader.load(
+                bytes: file.bytes, file: Self.groupFile, environment: [:], purpose: .tool
+            ).configuration, let peer = configuration.selfPeer
+        else { throw foreign }
+        self.configuration = configuration
+        machine = GroupPlan.Machine(
+            region: configuration.regionName, id: peer.id, address: peer.address, site: peer.site,
+            isWitness: peer.isWitness, joins: configuration.joins)
+    }
+
+    func text(of name: String) -> String? {
+        entries.first { $0.name == name }.map { String(decoding: $0.bytes, as: UTF8.self) }
+    }
+
+    mutating func put(_ entry: Tar.Entry) {
+        guard let index = entries.firstIndex(where: { $0.name == entry.name }) else { return entries.append(entry) }
+        entries[index] = entry
+    }
+
+    private mutating func edit(_ name: String, _ change: (String) -> String) {
+        guard let index = entries.firstIndex(where: { $0.name == name }), let old = text(of: name) else { return }
+        entries[index].bytes = Array(change(old).utf8)
+    }
+
+    var hasNodeos: Bool { text(of: Self.nodeosFile) != nil }
+
+    /// Where the group's other gates connect to this machine's.
+    var gate: HostPort? {
+        let p2p = configuration.nodeos.p2p
+        let listener = p2p?.groupListen ?? p2p?.listeners.first { $0.traffic == .all }?.address
+        return listener.map { HostPort(host: machine.address.host, port: $0.port) }
+    }
+
+    /// This machine's files for another one, with a signing secret of its own and without finalizer keys. It still needs
+    /// its certificate, and `describe`.
+    func copy(for new: GroupPlan.Machine) -> MachineArchive {
+        var copy = self
+        copy.machine = new
+        guard !new.isWitness else {
+            copy.entries.removeAll {
+                ![Self.groupFile, "operator.token"].contains($0.name) && !$0.name.hasPrefix("tls/")
+            }
+            return copy
+        }
+        let (secret, former) = (SigningSecret(), text(of: Self.secretFile)?.filter { !$0.isNewline })
+        copy.edit(Self.secretFile) { _ in "\(secret.text)\n" }
+        copy.edit(Self.nodeosFile) { text in
+            let finalizers = Set(
+                NodeosConfigFile.options(in: text)["signature-provider"]
+                    .filter { NodeosSignatureProvider($0.value)?.isFinalizer == true }.map(\.line))
+            let lines = text.split(separator: "\n", omittingEmptySubsequences: false).dropLast().enumerated()
+            return lines.filter { !finalizers.contains($0.offset + 1) }.map { _, line in
+                guard line.hasPrefix("signature-provider") else { return moved(line, to: new) }
+                let moved = line.replacing(":\(machine.signerPort)/", with: ":\(new.signerPort)/")
+                return String(former.map { moved.replacing($0, with: secret.text) } ?? moved)
+            }.joinedLines
+        }
+        copy.edit(Self.groupFile) { text in
+            text.split(separator: "\n").map {
+                $0.contains("listen:") || $0.contains("http:") ? moved($0, to: new) : String($0)
+            }
+            .joinedLines
+        }
+        return copy
+    }
+
+    /// Replaces this machine's host where it is the whole host of an address.
+    private func moved(_ line: Substring, to new: GroupPlan.Machine) -> String {
+        let hosts = [machine, new].map { String("\($0.address)".dropLast("\($0.address.port)".count)) }
+        return [" ", "=", ",", "\"", "/"].reduce(String(line)) { $0.replacing($1 + hosts[0], with: $1 + hosts[1]) }
+    }
+
+    /// Writes `group.yaml` anew, and keeps its `nodeos` section.
+    /// - Parameters:
+    ///   - gates: those of the other machines.
+    ///   - formerGates: those that must not be dialled any more.
+    mutating func describe(in plan: GroupPlan, gates: [HostPort], formerGates: [HostPort]) {
+        var text = plan.configuration(of: machine)
+        if !machine.isWitness, let section = GroupFile(self.text(of: Self.groupFile) ?? "")["nodeos"] {
+            let seeds = configuration.nodeos.p2p?.peers.filter { !formerGates.contains($0.address) } ?? []
+            let peers = P2PEndpoint.merged(gates.map { P2PEndpoint($0) } + seeds)
+            let before = section.prefix { !$0.hasPrefix("    peers:") }
+            let after = section.dropFirst(before.count + 1).drop { $0.hasPrefix("      - ") }
+            let list = ["    peers:\(peers.isEmpty ? " []" : "")"] + peers.map { "      - \(quoted("\($0)"))" }
+            text += ([""] + before + list + after).joinedLines
+        }
+        edit(Self.groupFile) { _ in text }
+    }
+}

@@ -1,0 +1,115 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Configuration
+import Foundation
+import Testing
+
+@testable import Operations
+
+@Suite struct FolderChangeTests {
+    private static let nodeosConfig = """
+        plugin = eosio::chain_api_plugin
+        p2p-listen-endpoint = 10.0.0.1:9876
+        p2p-peer-address = seed.example.org:9876:trx
+        producer-name = yourbp
+        signature-provider = EOS6MRyAjQq8ud7hVNYcfnVPJqcVpscN5So8BhtHuGYqET5GDW5CV=KEY:5KQwrPbwdL6PhXujxW37FSSQZ1JiwsST4cqQzDeyXtP79zkvFD3
+        signature-provider = PUB_BLS_tCPH=KEY:PVT_BLS_secret
+
+        """
+
+    private func withGroup(name: String? = nil, _ body: (SetupFolder, _ scratch: String) throws -> Void) throws {
+        let scratch = FileManager.default.temporaryDirectory.appending(path: "prodha-setup-\(UUID().uuidString)").path
+        try FileManager.default.createDirectory(atPath: scratch, withIntermediateDirectories: true)
+        defer { try? FileManager.default.removeItem(atPath: scratch) }
+        try Self.nodeosConfig.write(toFile: "\(scratch)/config.ini", atomically: true, encoding: .utf8)
+        let folder = SetupFolder("\(scratch)/group")
+        let plan = try GroupPlan(["east=10.0.0.1,10.0.0.2,10.0.0.3"], name: name)
+        try folder.create(Setup(plan, nodeosFiles: ["\(scratch)/config.ini"]))
+        try body(folder, scratch)
+    }
+
+    private func change(_ folder: SetupFolder, _ body: (inout FolderChange) throws -> Void) throws {
+        var change = try FolderChange(folder)
+        try body(&change)
+        try change.write()
+    }
+
+    private func archive(_ folder: SetupFolder, _ name: String) throws -> MachineArchive {
+        try MachineArchive(reading: "\(folder.path)/\(name).tar")
+    }
+
+    @Test(arguments: [nil, "wax"]) func aNewMachineGetsAWholeArchiveOfItsOwn(name: String?) throws {
+        try withGroup(name: name) { folder, _ in
+            try change(folder) { try $0.addPeer("10.0.0.30", witnesses: []) }
+            let (new, model) = (try archive(folder, "east-4"), try archive(folder, "east-3"))
+            #expect(new.entries.map(\.name) == model.entries.map(\.name) && new.groupName == name)
+            #expect(new.configuration.joins && !new.configuration.isActive && model.configuration.quorumSize == 3)
+            #expect(model.configuration.tls?.allowedSubjectNames.last == "east-4")
+            let p2p = try #require(new.configuration.nodeos.p2p)
+            #expect(p2p.listeners.map(\.description) == ["10.0.0.30:9876"])
+            #expect(p2p.peers.map(\.description) == (1...3).map { "10.0.0.\($0):9876" } + ["seed.example.org:9876:trx"])
+            let secret = try #require(new.text(of: "signer.secret")).dropLast()
+            #expect(
+                new.text(of: "nodeos.ini")?.contains(secret) == true
+                    && model.text(of: "nodeos.ini")?.contains(secret) == false)
+            #expect(new.text(of: "tls/peer.key") != model.text(of: "tls/peer.key"))
+
+            try change(folder) { try $0.addPeer("10.0.0.30", witnesses: []) }
+            #expect(try archive(folder, "east-4").entries.map(\.bytes) == new.entries.map(\.bytes))
+            #expect(throws: CommandError.self) { try change(folder) { try $0.addPeer("10.0.0.2", witnesses: []) } }
+        }
+    }
+
+    @Test func aCopyHasNoFinalizerKey() throws {
+        try withGroup { folder, _ in
+            let first = try archive(folder, "east-1")
+            let copy = first.copy(for: try archive(folder, "east-2").machine)
+            #expect([first, copy].map { $0.text(of: "nodeos.ini")?.contains("PVT_BLS") } == [true, false])
+        }
+    }
+
+    @Test func aRemovedMachineLeavesTheListsAndKeepsItsID() throws {
+        try withGroup { folder, _ in
+            #expect(throws: CommandError.self) { try change(folder) { try $0.removePeer("east-3") } }
+            try change(folder) { try $0.addPeer("10.0.0.4", witnesses: []) }
+            for _ in 0..<2 { try change(folder) { try $0.removePeer("east-4") } }
+            try change(folder) { try $0.addPeer("10.0.0.5", witnesses: ["10.0.0.5"]) }
+            #expect(try !archive(folder, "east-5").hasNodeos)
+            let file = try archive(folder, "east-1").configuration
+            #expect(file.peers.map(\.id) == [1, 2, 3, 5] && file.nodeos.p2p?.peers.count == 3)
+        }
+    }
+
+    @Test func anUpdateForANewRegionKeepsTheOperatorsEdits() throws {
+        try withGroup { folder, scratch in
+            let edited = try #require(archive(folder, "east-2").text(of: "group.yaml"))
+                .replacing("cluster: false", with: "cluster: true")
+                .replacing("api:\n", with: "# mine\napi:\n  host_names: [bp2]\n")
+            try edited.write(toFile: "\(scratch)/group.yaml", atomically: true, encoding: .utf8)
+            for _ in 0..<2 { try change(folder) { try $0.addRegion("west=10.1.0.1,10.1.0.2,10.1.0.3", witnesses: []) } }
+            #expect(try !archive(folder, "west-1").configuration.joins)
+            #expect(throws: CommandError.self) { try GroupFile.update(from: "\(folder.path)/east-1.tar", in: scratch) }
+            #expect(try GroupFile.update(from: "\(folder.path)/east-2.tar", in: scratch).contains("restart prodha@2"))
+            #expect(try GroupFile.update(from: "\(folder.path)/east-2.tar", in: scratch).contains("up to date"))
+            let loaded = ConfigurationLoader.load(file: "\(scratch)/group.yaml", environment: [:], purpose: .tool)
+            let file = try #require(loaded.configuration)
+            #expect(file.isActive && file.apiHostNames == ["bp2"] && file.apiTLS != nil && file.regions.count == 2)
+            #expect(try String(contentsOfFile: "\(scratch)/group.yaml", encoding: .utf8).contains("# mine"))
+        }
+    }
+
+    @Test func theProducersMachineComesLastAndItsOldFileIsKept() throws {
+        try withGroup { folder, scratch in
+            let setup = try Setup(
+                GroupPlan(["east=10.0.0.2,10.0.0.1,10.0.0.3"]), nodeosFiles: ["\(scratch)/config.ini"])
+            let steps = setup.nextSteps(in: "f")
+            let places = ["east-3.tar", "activate --take-over 10.0.0.1:9876", "east-2.tar", "after-turn"].compactMap {
+                steps.firstRange(of: $0)?.lowerBound
+            }
+            #expect(places.count == 4 && places == places.sorted(), "\(steps)")
+            #expect(
+                try String(contentsOfFile: "\(folder.path)/config.ini.before-prodha", encoding: .utf8)
+                    == Self.nodeosConfig)
+        }
+    }
+}
