@@ -60,13 +60,15 @@ sanitize-thread sanitize-address: sanitize-%: test-packages
 simulate: $(SOAK)
 	$(SOAK) --seeds $(SEEDS) $(if $(MEMBERS),--members)
 	$(SOAK) --seeds $(SEEDS) --regions
+	$(SOAK) --seeds $(SEEDS) --survivor
 
 soak: $(SOAK)
 	$(SOAK) --first $$(date +%s)000
 
 # One seed again, with everything that happens in it: make replay SEED=169, or, of two regions, SEED=169 REGIONS=1
 replay: $(SOAK)
-	PRODHA_TRACE=1 $(SOAK) --first $(SEED) --seeds 1 $(if $(REGIONS),--regions) $(if $(MEMBERS),--members)
+	PRODHA_TRACE=1 $(SOAK) --first $(SEED) --seeds 1 $(if $(REGIONS),--regions) $(if $(MEMBERS),--members) \
+	    $(if $(SURVIVOR),--survivor)
 
 .PHONY: $(SOAK)
 $(SOAK): packages

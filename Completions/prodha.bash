@@ -173,13 +173,13 @@ _prodha() {
     unset 'unparsed_words[0]'
     unparsed_words=("${unparsed_words[@]}")
     case "${subcommand}" in
-    run|status|failover|log|history|transfer|pause|resume|confirm|maintenance|member|validate|bundle|setup|certificate|reload|console|demo|bench|help)
+    run|status|failover|log|history|activate|deactivate|survive|rejoin|transfer|pause|resume|confirm|maintenance|member|validate|bundle|setup|certificate|after-turn|reload|console|demo|bench|help)
         # Offer subcommand argument completions
         "_prodha_${subcommand}"
         ;;
     *)
         # Offer subcommand completions
-        COMPREPLY+=($(compgen -W 'run status failover log history transfer pause resume confirm maintenance member validate bundle setup certificate reload console demo bench help' -- "${cur}"))
+        COMPREPLY+=($(compgen -W 'run status failover log history activate deactivate survive rejoin transfer pause resume confirm maintenance member validate bundle setup certificate after-turn reload console demo bench help' -- "${cur}"))
         ;;
     esac
 }
@@ -398,6 +398,208 @@ _prodha_history() {
         ;;
     '--region')
         __prodha_add_completions -W "$(__prodha_custom_complete ---completion history -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    esac
+}
+
+_prodha_activate() {
+    repeating_flags=()
+    non_repeating_flags=(--force --no-color --yes -y --version -h --help)
+    repeating_options=()
+    non_repeating_options=(--take-over --config --peer --cacert --cert --key --timeout --output -o --region --reason)
+    __prodha_offer_flags_options 0
+
+    # Offer option value completions
+    case "${prev}" in
+    '--take-over')
+        return
+        ;;
+    '--config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
+        return
+        ;;
+    '--peer')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion activate -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--cacert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--cert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--key')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
+        return
+        ;;
+    '--timeout')
+        return
+        ;;
+    '--output'|'-o')
+        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
+        return
+        ;;
+    '--region')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion activate -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--reason')
+        return
+        ;;
+    esac
+}
+
+_prodha_deactivate() {
+    repeating_flags=()
+    non_repeating_flags=(--no-color --yes -y --version -h --help)
+    repeating_options=()
+    non_repeating_options=(--config --peer --cacert --cert --key --timeout --output -o --region --reason)
+    __prodha_offer_flags_options 0
+
+    # Offer option value completions
+    case "${prev}" in
+    '--config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
+        return
+        ;;
+    '--peer')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion deactivate -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--cacert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--cert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--key')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
+        return
+        ;;
+    '--timeout')
+        return
+        ;;
+    '--output'|'-o')
+        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
+        return
+        ;;
+    '--region')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion deactivate -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--reason')
+        return
+        ;;
+    esac
+}
+
+_prodha_survive() {
+    repeating_flags=()
+    non_repeating_flags=(--force --no-color --yes -y --version -h --help)
+    repeating_options=()
+    non_repeating_options=(--confirm --config --peer --cacert --cert --key --timeout --output -o --region --reason)
+    __prodha_offer_flags_options 0
+
+    # Offer option value completions
+    case "${prev}" in
+    '--confirm')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion survive -- --confirm "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
+        return
+        ;;
+    '--peer')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion survive -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--cacert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--cert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--key')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
+        return
+        ;;
+    '--timeout')
+        return
+        ;;
+    '--output'|'-o')
+        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
+        return
+        ;;
+    '--region')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion survive -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--reason')
+        return
+        ;;
+    esac
+}
+
+_prodha_rejoin() {
+    repeating_flags=()
+    non_repeating_flags=(--no-color --yes -y --version -h --help)
+    repeating_options=()
+    non_repeating_options=(--wait --config --peer --cacert --cert --key --timeout --output -o --region --reason)
+    __prodha_offer_flags_options 1
+
+    # Offer option value completions
+    case "${prev}" in
+    '--wait')
+        return
+        ;;
+    '--config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
+        return
+        ;;
+    '--peer')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion rejoin -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--cacert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--cert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--key')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
+        return
+        ;;
+    '--timeout')
+        return
+        ;;
+    '--output'|'-o')
+        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
+        return
+        ;;
+    '--region')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion rejoin -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--reason')
+        return
+        ;;
+    esac
+
+    # Offer positional completions
+    case "${positional_number}" in
+    1)
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion rejoin -- positional@0 "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
         return
         ;;
     esac
@@ -665,13 +867,13 @@ _prodha_member() {
     unset 'unparsed_words[0]'
     unparsed_words=("${unparsed_words[@]}")
     case "${subcommand}" in
-    list|add|remove|replace)
+    list|add|remove|replace|set)
         # Offer subcommand argument completions
         "_prodha_member_${subcommand}"
         ;;
     *)
         # Offer subcommand completions
-        COMPREPLY+=($(compgen -W 'list add remove replace' -- "${cur}"))
+        COMPREPLY+=($(compgen -W 'list add remove replace set' -- "${cur}"))
         ;;
     esac
 }
@@ -721,7 +923,7 @@ _prodha_member_list() {
 
 _prodha_member_add() {
     repeating_flags=()
-    non_repeating_flags=(--witness --no-color --yes -y --version -h --help)
+    non_repeating_flags=(--witness --force --no-color --yes -y --version -h --help)
     repeating_options=()
     non_repeating_options=(--api --site --wait --config --peer --cacert --cert --key --timeout --output -o --region --reason)
     __prodha_offer_flags_options 2
@@ -831,7 +1033,7 @@ _prodha_member_remove() {
 
 _prodha_member_replace() {
     repeating_flags=()
-    non_repeating_flags=(--witness --now --no-color --yes -y --version -h --help)
+    non_repeating_flags=(--witness --force --now --no-color --yes -y --version -h --help)
     repeating_options=()
     non_repeating_options=(--api --site --wait --config --peer --cacert --cert --key --timeout --output -o --region --reason)
     __prodha_offer_flags_options 3
@@ -888,6 +1090,64 @@ _prodha_member_replace() {
     case "${positional_number}" in
     1)
         __prodha_add_completions -W "$(__prodha_custom_complete ---completion member replace -- positional@0 "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    esac
+}
+
+_prodha_member_set() {
+    repeating_flags=()
+    non_repeating_flags=(--witness --no-witness --force --now --no-color --yes -y --version -h --help)
+    repeating_options=()
+    non_repeating_options=(--site --config --peer --cacert --cert --key --timeout --output -o --region --reason)
+    __prodha_offer_flags_options 1
+
+    # Offer option value completions
+    case "${prev}" in
+    '--site')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion member set -- --site "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
+        return
+        ;;
+    '--peer')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion member set -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--cacert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--cert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--key')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
+        return
+        ;;
+    '--timeout')
+        return
+        ;;
+    '--output'|'-o')
+        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
+        return
+        ;;
+    '--region')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion member set -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--reason')
+        return
+        ;;
+    esac
+
+    # Offer positional completions
+    case "${positional_number}" in
+    1)
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion member set -- positional@0 "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
         return
         ;;
     esac
@@ -992,7 +1252,7 @@ _prodha_setup() {
     repeating_flags=()
     non_repeating_flags=(--sole-producer --dry-run --yes -y --version -h --help)
     repeating_options=(--nodeos-config --accept --witness)
-    non_repeating_options=(--nodeos-script --nodeos-arguments --nodeos-url --nodeos-version --name --directory)
+    non_repeating_options=(--nodeos-script --nodeos-arguments --nodeos-url --nodeos-version --name --add-peer --add-region --remove-peer --update --directory)
     __prodha_offer_flags_options -1
 
     # Offer option value completions
@@ -1024,6 +1284,19 @@ _prodha_setup() {
     '--witness')
         return
         ;;
+    '--add-peer')
+        return
+        ;;
+    '--add-region')
+        return
+        ;;
+    '--remove-peer')
+        return
+        ;;
+    '--update')
+        __prodha_add_completions -o plusdirs -fX '!*.@(tar)'
+        return
+        ;;
     '--directory')
         __prodha_add_completions -d
         return
@@ -1033,7 +1306,7 @@ _prodha_setup() {
 
 _prodha_certificate() {
     repeating_flags=()
-    non_repeating_flags=(--version -h --help)
+    non_repeating_flags=(--all --authority --version -h --help)
     repeating_options=()
     non_repeating_options=(--directory --days)
     __prodha_offer_flags_options 1
@@ -1048,6 +1321,14 @@ _prodha_certificate() {
         return
         ;;
     esac
+}
+
+_prodha_after-turn() {
+    repeating_flags=()
+    non_repeating_flags=(--version -h --help)
+    repeating_options=()
+    non_repeating_options=()
+    __prodha_offer_flags_options -1
 }
 
 _prodha_reload() {

@@ -32,6 +32,28 @@ public struct MemberRemoveRequest: Codable, Hashable, Sendable {
     }
 }
 
+/// The body of `member/set`. What is left out stays as it is.
+public struct MemberSetRequest: Codable, Hashable, Sendable {
+    public var id: Int
+    /// Empty for no site.
+    public var site: String?
+    public var witness: Bool?
+
+    public init(id: Int, site: String? = nil, witness: Bool? = nil) {
+        self.id = id
+        self.site = site
+        self.witness = witness
+    }
+}
+
+/// The body of `survive` and `rejoin`, which concern one peer and not its leader.
+public struct OwnPeerRequest: Codable, Hashable, Sendable {
+    /// The id of the peer that is called. Another one refuses.
+    public var id: Int
+
+    public init(id: Int) { self.id = id }
+}
+
 /// The members of a group, as this peer knows them.
 public struct MembersDocument: Document {
     public struct Member: Codable, Hashable, Sendable {
@@ -42,6 +64,8 @@ public struct MembersDocument: Document {
         public var witness: Bool
         /// False while a new member is catching up.
         public var voter: Bool
+        /// Why the answering peer has no link to this member, or withholds its vote.
+        public var problem: String?
 
         public init(id: Int, address: String, api: String, site: String? = nil, witness: Bool, voter: Bool) {
             self.id = id

@@ -57,6 +57,8 @@ public struct RegionRequest: Codable, Hashable, Sendable {
     @Nullable public var force: Bool?
     /// For a forced `activate`: what the caller knows about the lost region. The peer adds what it knows.
     @Nullable public var givenUp: GivenUpRegion?
+    /// For `activate`: the caller has seen the former producer end, so the chain's head need not stand still for long.
+    public var producerEnded: Bool?
 
     public init(
         expects: UInt64? = nil, epoch: UInt64? = nil, state: RegionActivity? = nil, base: String? = nil,

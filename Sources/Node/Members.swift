@@ -58,6 +58,7 @@ extension Node {
     func followMembers(_ change: MemberChange? = nil) {
         guard let members = replica.state.members else { return }
         if members.wasRemoved(id) { return removedFromGroup() }
+        membership.holdBackLearners()
         if change?.step == .release {
             // The removed peer keeps its link until it has had time to store the change.
             eventLoop.assumeIsolated().scheduleTask(in: .seconds(2)) { self.followMembers() }

@@ -42,6 +42,8 @@ final class Node {
     var distanceWarnings = OnceAMinute()
     var standstill = StandstillWatch()
     lazy var lastingProblems = LastingProblems(membersInFile: replica.options.members)
+    private(set) lazy var membership = Membership(self)
+    private(set) lazy var survivors = SurvivorWatch(self)
     var wrongTokens = WrongTokens()
     private(set) lazy var transactions = TransactionService(self)
     /// The alarm about another active region was raised.
@@ -132,6 +134,7 @@ final class Node {
         if !writes.isEmpty { store.write(writes) }
         writes = []
         scheduleWake()
+        survivors.follow()
         attachment?.follow(Clock.now())
         transactions.follow()
         considerHandOver(at: Clock.now())
@@ -284,16 +287,19 @@ final class Node {
         }
     }
 
-    /// Reports to the other peers and checks the conditions that no event announces. Runs once a second.
-    func runPeriodicTasks() {
-        replica.setWallClock(aheadBy: Clock.wallOffset())
+    func ownReport() -> PeerReport {
         let beginning = Clock.now()
-        let report = PeerReport(
+        return PeerReport(
             edit: replica.flagReport, nodeos: attachment.flatMap(PeerReport.Nodeos.init),
             // Only first-hand reports: each peer hears the others itself.
             regions: beacon?.watch.heard.values.map { PeerReport.SecondHandReport($0, at: beginning) } ?? [],
-            chain: PeerReport.Chain(self)
-        ).encoded()
+            chain: PeerReport.Chain(self))
+    }
+
+    /// Reports to the other peers and checks the conditions that no event announces. Runs once a second.
+    func runPeriodicTasks() {
+        replica.setWallClock(aheadBy: Clock.wallOffset())
+        let report = ownReport().encoded()
         for peer in others { links?.send(report: report, to: peer) }
         pollPeerStatuses()
         links?.flush()
@@ -306,6 +312,8 @@ final class Node {
         let now = Clock.now()
         warnOfDistantPeers(at: now)
         logStandstill(at: now)
+        membership.runPeriodicTasks(now)
+        survivors.runPeriodicTasks(now)
         logLastingProblems(at: now)
         watchPreferredSite(at: now)
         if let attachment {
@@ -350,6 +358,7 @@ extension Node: PeerLinksOwner {
     }
 
     func received(report: [UInt8], from peer: PeerID) {
+        if let news = MemberNews(encoded: report) { return membership.heard(news, from: peer) }
         guard let report = PeerReport(encoded: report) else { return }
         perform { replica, _ in
             replica.hear(report.edit, from: peer)

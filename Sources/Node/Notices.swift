@@ -123,7 +123,7 @@ extension Node {
         let what =
             switch change.step {
             case .join: "joins the group, and has no vote yet"
-            case .vote: "has caught up, and its vote counts"
+            case .vote: change.act == nil ? "has caught up, and its vote counts" : "has another site or witness"
             case .leave: "is removed from the group"
             case .release: "is no longer needed, and stops"
             }
@@ -170,6 +170,7 @@ extension LossReason {
         case .handOverFailed: "it had given up its lease, and its successor did not take over"
         case .storageBlocked: "its disk is full or hangs"
         case .resigned: "it is a witness, and the other peers need a new term"
+        case .renewed: "it begins a new term, in which another peer has its vote"
         case .retired: "it is shutting down"
         case .writesLost: "its disk has lost writes"
         case .notAMember: "it is not a member of the group any more"

@@ -9,6 +9,8 @@ extension Node {
         if let obstacle = replica.obstacle(at: now) {
             // A new group is waiting for nodeos to report the chain's head.
             if obstacle == .termNotApplied, replica.need != nil { return attachment?.obstacle ?? .nodeosBehind }
+            // The check of the chain waits for nodeos.
+            if obstacle == .askingMembers, attachment?.obstacle == .nodeosUnreachable { return .nodeosUnreachable }
             return obstacle
         }
         guard let attachment else { return nil }

@@ -40,6 +40,8 @@ struct NodeSettings: Sendable {
         // A witness cannot know the chain's head, so another peer has to bootstrap the group.
         replica.awaitsBootstrap = configuration.nodeos.http != nil || replica.members.isWitness(raft.id)
         if case .only = configuration.nodeos.producers { replica.producers = .several }
+        replica.checksReturn = true
+        replica.listensToChain = configuration.nodeos.p2p != nil
         replica.otherRegions = configuration.otherRegions.map(\.name)
         replica.returnGate = configuration.returnGate == .zero ? nil : configuration.returnGate
         atStart = configuration

@@ -4,6 +4,10 @@ import Raft
 
 // The key `is_active_raft_cluster` of the configuration files. A new group starts with its value. Later, the region
 // follows it if a quorum of files was edited to the same value since an operator or another region last changed it.
+//
+// A `false` that a peer never saw change is in doubt. The operator may have written it for a region that returns, or the
+// machine was reinstalled from its archive. So it counts while the region returns, and not while it runs. Once the peer
+// has seen the region run beside it, it is a leftover, and counts only together with another file's `false`.
 
 /// What this peer stores about its configuration file.
 public struct FlagRecord: Hashable, Sendable {
@@ -34,7 +38,16 @@ public struct FileFlags: Sendable {
     /// Stands for the present epoch in an edit that was read before this peer had caught up.
     static let currentEpoch = UInt64.max
 
+    /// Stands for the present epoch in the report of a `false` that is in doubt. Older versions take it for an edit.
+    static let doubtfulEpoch = UInt64.max - 1
+    /// A leftover `false` as it is stored, and as it is reported. Older versions take the first for an unedited `false`,
+    /// and ignore the second.
+    static let leftover = FlagRecord.Edit(isActive: false, epoch: 0)
+    static let leftoverReport = FlagRecord.Edit(isActive: true, epoch: 0)
+
     public fileprivate(set) var record: FlagRecord
+    /// The activation in which the files were seen to permit production, unless the region has been away since.
+    var runsSince: UInt64?
     /// The other peers' `flagReport`.
     fileprivate var reported: [PeerID: FlagRecord.Edit?] = [:]
 
@@ -44,6 +57,7 @@ public struct FileFlags: Sendable {
 
     /// If only files have changed the region since this peer's edit, the edit stays valid for the new epoch.
     mutating func follow(_ state: GroupState) {
+        guard record.edit != Self.leftover else { return }
         guard let edit = record.edit, edit.epoch < state.region.epoch, state.isChangedByFilesAlone(since: edit.epoch)
         else { return }
         record.edit?.epoch = state.region.epoch
@@ -81,34 +95,64 @@ extension Replica {
             flags.record.lastRead = isActive
         }
         if hasCaughtUp, flags.record.edit?.epoch == FileFlags.currentEpoch {
-            flags.record.edit?.epoch = state.region.epoch
+            flags.record.edit?.epoch = max(state.region.epoch, 1)
+        }
+        if flags.record == FlagRecord(lastRead: false), isRunning, raft.hardState.voterSince != 0 || wasActivatedByFiles
+        {
+            flags.record.edit = FileFlags.leftover
         }
         return flags.record == before ? nil : flags.record
     }
 
+    private var wasActivatedByFiles: Bool { state.region.authorship.isActiveByFiles }
+
+    /// The region is active, and this process has seen it run without an absence since.
+    private var isRunning: Bool {
+        state.region.activity == .active && [producesSince, flags.runsSince].contains(state.region.activatedEpoch)
+    }
+
+    /// This peer leads an active region, and the files permit it to produce. It tells the others.
+    public var isClearedByFiles: Bool {
+        raft.role == .leader && hasCaughtUp && state.region.activity == .active && obstacleOfFiles() == nil
+    }
+
+    /// Records that `isClearedByFiles` is true on that peer.
+    public mutating func hearThatFilesPermit(from peer: PeerID) {
+        guard peer == raft.leader, hasCaughtUp, state.region.activity == .active else { return }
+        flags.runsSince = state.region.activatedEpoch
+    }
+
     /// The edit that this peer reports to the others. A `false` that it never saw change is an edit of epoch 0.
     public var flagReport: FlagRecord.Edit? {
+        if flags.record.edit == FileFlags.leftover { return FileFlags.leftoverReport }
         guard flags.record.edit == nil, flags.record.lastRead == false else { return flags.record.edit }
         // A peer without data cannot know whether its file was edited.
-        guard raft.isVoter else { return .init(isActive: false, epoch: FileFlags.currentEpoch) }
+        guard raft.isVoter else { return .init(isActive: false, epoch: FileFlags.doubtfulEpoch) }
         // A region that has been active since its first start had `true` in its files. Only a founder with all its
         // data knows that its own file differed from the beginning.
         let region = state.region
         let mustBeEdited = region.activity == .active && region.activatedEpoch == 1 && raft.hardState.voterSince != 0
-        return .init(isActive: false, epoch: mustBeEdited ? region.epoch : 0)
+        return .init(isActive: false, epoch: mustBeEdited ? FileFlags.doubtfulEpoch : 0)
     }
 
     /// The peers, including this one, whose files were edited to this value since the region's state changed.
     ///
-    /// If edited files made the region active, every `false` counts. Its peer may have lost its disk, or may have been
+    /// If edited files made the region active, every `false` can count. Its peer may have lost its disk, or may have been
     /// down while the file said `true`; the region would then return and produce beside its successor.
     private func editors(to isActive: Bool) -> [PeerID] {
         var edits = flags.reported.compactMapValues { $0 }
         edits[raft.id] = raft.isVoter ? flagReport : flags.record.edit
-        let everyEditCounts = !isActive && state.region.authorship.isActiveByFiles
-        return edits.filter { _, edit in
+        let everyEditCounts = !isActive && wasActivatedByFiles
+        let candidates = edits.filter { _, edit in
             edit.isActive == isActive && (edit.epoch >= state.region.epoch || everyEditCounts)
-        }.keys.sorted()
+        }
+        guard !isActive else { return candidates.keys.sorted() }
+        let areAllInDoubt = candidates.values.allSatisfy { [0, FileFlags.doubtfulEpoch].contains($0.epoch) }
+        if candidates.isEmpty || areAllInDoubt && isRunning { return [] }
+        // Only files that said `true` can have made the region active.
+        let leftoversCount = wasActivatedByFiles || state.region.activatedEpoch == 1
+        let leftovers = edits.filter { $0.value == FileFlags.leftoverReport && leftoversCount }
+        return (Array(candidates.keys) + leftovers.keys).sorted()
     }
 
     /// Why the configuration files forbid this leader of an active region to produce.
@@ -128,6 +172,7 @@ extension Replica {
 
     /// Records another peer's report. The file of a member without a vote does not count.
     public mutating func hear(_ edit: FlagRecord.Edit?, from peer: PeerID) {
+        returnCheck.heard(peer)
         if raft.members.voters.contains(peer) { flags.reported[peer] = .some(edit) }
     }
 

@@ -67,11 +67,28 @@ public struct GroupMembers: Hashable, Sendable {
     public enum Step: UInt8, Hashable, Sendable, CaseIterable {
         /// A new member gets the log, and has no vote yet.
         case join = 1
-        /// It has caught up, and gets its vote.
+        /// It has caught up, and gets its vote. With an operator's act, its site or witness changes instead: released
+        /// versions refuse unknown steps, and take the members from any known one.
         case vote
         case leave
         /// A quorum knows that it has left, so it stops.
         case release
+    }
+
+    /// The same members, of whom only this one has a vote.
+    func reduced(to survivor: PeerID) -> GroupMembers {
+        var next = self
+        for index in members.indices { next.members[index].isLearner = members[index].id != survivor }
+        (next.quorum, next.departing) = (1, nil)
+        return next
+    }
+
+    func placing(_ peer: PeerID, site: String?, isWitness: Bool) -> GroupMembers {
+        var next = self
+        for index in members.indices where members[index].id == peer {
+            (next.members[index].site, next.members[index].isWitness) = (site, isWitness)
+        }
+        return next
     }
 
     /// The members after the step; nil if the step is not possible now.

@@ -9,11 +9,12 @@ public enum MemberRequest: Hashable, Sendable {
     case add(GroupMembers.Member)
     /// - Parameter isForced: remove it even if the remaining peers that answer are no quorum.
     case remove(PeerID, isForced: Bool)
+    case place(PeerID, site: String?, isWitness: Bool)
 
     public var peer: PeerID {
         switch self {
         case .add(let member): member.id
-        case .remove(let peer, _): peer
+        case .remove(let peer, _), .place(let peer, _, _): peer
         }
     }
 }
@@ -60,6 +61,11 @@ extension Replica {
                 return .member(.noQuorum(answering: answering, needed: next.quorum))
             }
             return propose(.leave, of: old, act, at: now, reply)
+        case .place(let peer, let site, let isWitness):
+            guard members[peer] != nil else { return .member(.unknownPeer) }
+            if isWitness, peer == raft.id { return .member(.leads) }
+            let next = members.placing(peer, site: site, isWitness: isWitness)
+            return propose(.vote, of: peer, leaving: next, act, at: now, reply)
         }
     }
 
@@ -67,12 +73,19 @@ extension Replica {
         _ step: GroupMembers.Step, of member: GroupMembers.Member, _ act: OperatorAct?, at now: Instant,
         _ reply: @escaping Reply<ChangeAnswer>
     ) -> ChangeRefusal? {
+        propose(step, of: member.id, leaving: groupMembers.after(step, of: member), act, at: now, reply)
+    }
+
+    private mutating func propose(
+        _ step: GroupMembers.Step, of peer: PeerID, leaving members: GroupMembers?, _ act: OperatorAct?,
+        at now: Instant, _ reply: @escaping Reply<ChangeAnswer>
+    ) -> ChangeRefusal? {
         guard let next = proposed else { return .termNotApplied }
         guard raft.acceptsProposals(), raft.lease(at: now).isHeld, next.membersAt == state.membersAt,
-            let members = groupMembers.after(step, of: member), members.raft.overlaps(raft.members)
+            let members, members.raft.overlaps(raft.members)
         else { return .busy }
         let change = MemberChange(
-            expects: state.membersAt, step: step, peer: member.id, members: members, at: regions.wall(at: now), act: act
+            expects: state.membersAt, step: step, peer: peer, members: members, at: regions.wall(at: now), act: act
         )
         return propose(Proposal(kind: .members, payload: change.encoded()), at: now, reply)
     }
@@ -93,7 +106,8 @@ extension Replica {
         // Each peer stores with this entry that the removal is committed.
         if let departing = members.departing { _ = propose(.release, of: departing, nil, at: now) { _ in } }
         // A new member that has all committed entries gets its vote, unless too few of the others answer.
-        guard let learner = members.members.first(where: \.isLearner), answers(learner.id, at: now),
+        let learners = members.members.filter { $0.isLearner && !poorlyLinkedLearners.contains($0.id) }
+        guard let learner = learners.first(where: { answers($0.id, at: now) }),
             raft.progress[learner.id]?.match ?? 0 >= raft.commitIndex, let next = members.after(.vote, of: learner),
             answering(of: next, at: now) >= next.quorum
         else { return }

@@ -48,6 +48,8 @@ extension Replica {
             if let index = blocks.index(ofHeight: block.number) { return .compareWithEntry(index, block) }
             return .refused(.stale)
         }
+        // Callers of the released versions know to send the block again after this reason.
+        if checksReturn(at: now), obstacle(at: now) == .askingMembers { return .refused(.init(.termNotApplied)) }
         if let obstacle = obstacle(at: now) { return .refused(.init(obstacle)) }
         guard let next = proposed else { return .refused(.init(.termNotApplied)) }
         // An uncommitted change of the region already counts: no block may follow it.
@@ -207,6 +209,18 @@ extension Replica {
         return takeActions()
     }
 
+    /// An active region that was rebuilt begins above the epochs of the others, if they are standby and have no later
+    /// block. Otherwise one that was active before, if only for a drill, would supersede it.
+    private func firstEpoch(at now: Instant) -> UInt64 {
+        let reports = regions.heard.values.map(\.report)
+        let base = pendingBootstrap?.base.flatMap { try? BlockHeader(parsingPrefixOf: $0).number } ?? .max
+        guard options.startsActive, reports.contains(where: { $0.activatedEpoch > 0 }),
+            regions.objection(toActivating: RegionState(), at: now) == nil,
+            reports.allSatisfy({ $0.activity == .standby && $0.head?.blockNumber ?? 0 <= base })
+        else { return 1 }
+        return regions.epochOfActivation(RegionState())
+    }
+
     /// Gives a new group its name and its region's state.
     mutating func bootstrapIfNew(at now: Instant) {
         if options.awaitsBootstrap && pendingBootstrap == nil { return }
@@ -217,7 +231,8 @@ extension Replica {
         }
         if let proposed, proposed.region.epoch == 0 {
             let change = RegionChange(
-                expects: 0, epoch: 1, activity: options.startsActive ? .active : .standby, isPaused: false,
+                expects: 0, epoch: firstEpoch(at: now), activity: options.startsActive ? .active : .standby,
+                isPaused: false,
                 base: options.startsActive ? pendingBootstrap?.base : nil)
             propose(Proposal(kind: .region, payload: change.encoded()), at: now)
         }

@@ -17,6 +17,12 @@ public struct Replica: Sendable {
         public var otherRegions: [String] = []
         /// As in `RegionWatch`.
         public var returnGate: Duration?
+        /// Turns `ReturnCheck` on. The driver must then report its failed attempts to reach the other members.
+        public var checksReturn = false
+        /// The driver also tells `ReturnCheck` when it has listened to the chain.
+        public var listensToChain = false
+        /// The group as which a survivor was last known to continue this one.
+        public var supersededBy: GroupID?
         /// The members according to the configuration file.
         public var members: GroupMembers
 
@@ -42,10 +48,17 @@ public struct Replica: Sendable {
     public internal(set) var flags: FileFlags
     /// The peers that report a healthy nodeos. They are preferred as successors.
     public var peersWithHealthyNodeos: Set<PeerID> = []
+    /// New members that must not get their vote yet, because they lack links.
+    public var poorlyLinkedLearners: Set<PeerID> = []
+    public var returnCheck = ReturnCheck()
+    /// A survivor continues this peer's group under this id, so this peer takes no part in anything.
+    public internal(set) var supersededBy: GroupID?
     /// The activation since which this process has seen its region produce.
     private(set) var producesSince: UInt64?
     /// When this peer last had current knowledge of its region.
     private var currentAt: Instant?
+    /// The time of the first step.
+    private var startedAt: Instant?
     var pendingBootstrap: Bootstrap?
     /// Blocks that fit and are proposed at the end of this call.
     var gathered: [Entry] = []
@@ -77,12 +90,14 @@ public struct Replica: Sendable {
         flags = FileFlags(flag)
         flags.follow(state)
         setPriority()
+        if let group = options.supersededBy { _ = supersede(by: group) }
     }
 
     // MARK: - What is true now
 
     /// Why this peer may not produce at this very moment; nil when it may. Ask at each use, never keep the answer.
     public func obstacle(at now: Instant) -> CanProduceReason? {
+        if supersededBy != nil { return .groupSuperseded }
         guard raft.role == .leader else {
             return raft.leader == nil ? .noLeader : .notLeader
         }
@@ -105,7 +120,8 @@ public struct Replica: Sendable {
             let isSilent = silence.map { $0 >= raft.settings.electionTimeout.lowerBound } ?? true
             return isSilent ? .noQuorum : .leaseExpired
         }
-        return state.term == raft.term && proposed != nil ? nil : .termNotApplied
+        guard state.term == raft.term && proposed != nil else { return .termNotApplied }
+        return checksReturn(at: now) ? .askingMembers : nil
     }
 
     public func canProduce(at now: Instant) -> Bool { obstacle(at: now) == nil }
@@ -162,7 +178,9 @@ public struct Replica: Sendable {
     // MARK: - What happens
 
     public mutating func step(_ event: Event, at now: Instant) -> [Action] {
+        if case .received(_, let peer) = event { returnCheck.heard(peer) }
         switch event {
+        case .received where supersededBy != nil: break
         case .transfer(let peer) where isInMaintenance(peer):
             actions.append(.notice(.transferEnded(to: peer, .targetInMaintenance)))
         case .transfer(let peer) where groupMembers.isWitness(peer):
@@ -178,6 +196,11 @@ public struct Replica: Sendable {
         handOverAsWitness(at: now)
         continueMemberChange(at: now)
         return takeActions()
+    }
+
+    /// A linked member has caught up, and has its vote from the next term on. `Event.renewTerm` begins that term.
+    public var voterAwaitsNextTerm: Bool {
+        raft.role == .leader && raft.progress.values.contains { $0.isLinked && $0.voterSince == raft.term + 1 }
     }
 
     /// A witness is elected only if it alone has all committed entries. It hands over once a quorum has them.
@@ -278,11 +301,24 @@ public struct Replica: Sendable {
     /// A region that had no leader for longer than several elections take may have been replaced by another one
     /// meanwhile.
     private mutating func detectAbsence(at now: Instant) {
-        if let currentAt {
-            let absence = now.passed(since: currentAt)
-            if absence > raft.settings.electionTimeout.upperBound * 4 + raft.settings.grant { producesSince = nil }
+        startedAt = startedAt ?? now
+        let isAway = isAway(at: now)
+        if isAway { (producesSince, flags.runsSince) = (nil, nil) }
+        guard isCurrent(at: now) else { return }
+        // A group that this process has just begun has no survivor.
+        if isAway || currentAt == nil && state.groupID != options.newGroupID, options.checksReturn {
+            returnCheck.begin(state, others: raft.members.voters.filter { $0 != raft.id }, at: now)
         }
-        if isCurrent(at: now) { currentAt = now }
+        currentAt = now
+        if flags.runsSince != state.region.activatedEpoch, isClearedByFiles {
+            flags.runsSince = state.region.activatedEpoch
+        }
+    }
+
+    /// This peer has had no current knowledge of its group for longer than several elections take.
+    func isAway(at now: Instant) -> Bool {
+        let longest = raft.settings.electionTimeout.upperBound * 4 + raft.settings.grant
+        return (currentAt ?? startedAt).map { now.passed(since: $0) > longest } ?? false
     }
 
     /// A leader whose active region was superseded makes it standby. If its region had stopped before, it records what

@@ -99,6 +99,27 @@ extension RaftCore {
         released = earlierLease.map { (term, now + $0) }
     }
 
+    /// A transfer to itself: the leader gives up its lease, and no earlier one runs while it holds its own.
+    mutating func renewTerm(at now: Instant) {
+        guard transfer == nil, mayLead, commitIndex == lastIndex, lease(at: now).isHeld else { return }
+        loseLeadership(.renewed, at: now)
+        takeOver(earlierLease: .zero, at: now)
+    }
+
+    /// Begins another group with this state. Its members arrive as `Event.members`.
+    mutating func survive(with snapshot: Snapshot, at now: Instant) {
+        invariant(snapshot.term > term && snapshot.index > lastIndex, "a survivor's state that is not the latest")
+        becomeFollower(term: snapshot.term, leader: nil, at: now)
+        changeHardState { $0.voterSince = min($0.voterSince ?? snapshot.term, snapshot.term) }
+        (transfer, links, electionsFailed) = (nil, [:], 0)
+        electionDeadline = now
+        forgetPersisted(from: commitIndex + 1)
+        log.reset(toBase: snapshot.index, term: snapshot.term)
+        commitIndex = snapshot.index
+        (firstUnwritten, unwrittenSnapshot) = (nil, snapshot)
+        effects.append(.restore(snapshot))
+    }
+
     private mutating func startElection(at now: Instant) {
         let id = settings.id
         changeHardState {

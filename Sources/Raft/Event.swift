@@ -26,6 +26,12 @@ public enum Event: Sendable {
     case retire
     /// Let a new term begin. Some peers get their vote only then.
     case resign
+    /// The leader stands for the next term at once, in which more peers have a vote. Ignored unless it holds the lease
+    /// and everything is committed.
+    case renewTerm
+    /// The group has lost its quorum for good. This state, of a later term and index, replaces the whole log without
+    /// anybody's agreement. The links to all peers must have been closed.
+    case survive(Snapshot)
     /// The disk is full, or has room again. While it is full, the peer does not lead.
     case storageBlocked(Bool)
 }
@@ -74,6 +80,8 @@ public enum LossReason: Hashable, Sendable {
     case storageBlocked
     /// It has no nodeos, and the peers that have one need a new term.
     case resigned
+    /// It stands for the next term, in which more peers have a vote.
+    case renewed
     /// The process is about to end.
     case retired
     case writesLost

@@ -216,6 +216,8 @@ public struct RaftCore: Sendable {
             if let leader, leader != settings.id { send(.transferRequest(term: term), to: leader) }
         case .retire: retire(at: now)
         case .resign: if role == .leader { loseLeadership(.resigned, at: now) }
+        case .renewTerm: renewTerm(at: now)
+        case .survive(let snapshot): survive(with: snapshot, at: now)
         case .storageBlocked(let isBlocked):
             storageIsBlocked = isBlocked
             if isBlocked && role == .leader { loseLeadership(.storageBlocked, at: now) }

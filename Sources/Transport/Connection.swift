@@ -165,6 +165,9 @@ final class Connection: ChannelInboundHandler {
         }
         wireVersion = version
         let theirs = try Greeting(head: head, reading: &reader)
+        if theirs.receiver == links.settings.id, let refusal = links.owner?.refusal(of: theirs) {
+            return refuse(refusal)
+        }
         if role == .accepted {
             // A peer of another group must not be stopped, so the groups are compared first.
             if links.settings.wasRemoved(theirs.sender), let group = theirs.group,

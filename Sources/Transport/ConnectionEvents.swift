@@ -96,13 +96,17 @@ extension PeerLinks {
             // An incoming connection without an accepted greeting could be anybody's, and must not stop this peer.
             let isMember = connection.isUp || connection.role != .accepted
             if isMember, reason == LinkSettings.removalNotice(for: settings.id) { owner?.removedFromGroup() }
+            if isMember, let peer = connection.peer { owner?.refused(by: peer, reason: reason) }
         }
     }
 
     func disconnected(_ connection: Connection) {
         guard case .dialed(let peer) = connection.role, let remote = remotes[peer] else { return }
         // Another program may listen at this address.
-        if connection.upSince == nil { remote.advanceAddress() }
+        if connection.upSince == nil {
+            remote.advanceAddress()
+            reportFailedAttempt(remote)
+        }
         dialLater(remote)
     }
 }

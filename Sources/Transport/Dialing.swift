@@ -10,6 +10,7 @@ extension PeerLinks {
         guard isRunning, !remote.isBusy, remotes[remote.id] === remote else { return }
         // Each attempt also looks the name up again, but uses a known address without waiting, in case the name service
         // is down.
+        remote.attemptBegan = .now()
         lookUp(remote)
         guard let address = remote.next else { return }
         remote.isBusy = true
@@ -65,6 +66,13 @@ extension PeerLinks {
             "peer \(remote.id) at \(remote.address) is not reached: \(reason)")
         remote.advanceAddress()
         dialLater(remote)
+        reportFailedAttempt(remote)
+    }
+
+    func reportFailedAttempt(_ remote: RemotePeer) {
+        let began = remote.attemptBegan
+        // Deferred, because an attempt can fail within the owner's own call.
+        eventLoop.assumeIsolated().execute { self.owner?.failedToReach(remote.id, after: Duration(.now() - began)) }
     }
 
     func dialLater(_ remote: RemotePeer) {

@@ -23,6 +23,18 @@ public protocol PeerLinksOwner: AnyObject {
     func received(call: [UInt8], from peer: PeerID) -> EventLoopFuture<[UInt8]>
     /// A member says that this peer was removed.
     func removedFromGroup()
+    /// A reason of the owner's own not to link with the sender of this greeting.
+    func refusal(of greeting: Greeting) -> String?
+    /// A member has refused this peer: it answered at its own address, or had a link.
+    func refused(by peer: PeerID, reason: String)
+    /// An attempt to connect has ended without a link.
+    func failedToReach(_ peer: PeerID, after length: Duration)
+}
+
+extension PeerLinksOwner {
+    public func refusal(of _: Greeting) -> String? { nil }
+    public func refused(by _: PeerID, reason _: String) {}
+    public func failedToReach(_: PeerID, after _: Duration) {}
 }
 
 /// The links from one peer to all others of its group. It connects again by itself. Used only on one event loop.
@@ -105,6 +117,20 @@ public final class PeerLinks {
         for remote in remotes.values where !remote.isDialed && remote.connection == nil {
             if remote.status.lastRefusal == nil, settings.peers[remote.id] != nil { dial(remote) }
         }
+    }
+
+    /// Connects once to a peer without a link, even if that is for the other side to do. Its refusal tells why it stays
+    /// away.
+    public func ask(_ peer: PeerID) {
+        eventLoop.preconditionInEventLoop()
+        guard let remote = remotes[peer], remote.connection == nil, settings.peers[peer] != nil else { return }
+        dial(remote)
+    }
+
+    /// Ends all connections, so that every peer greets again. Calls the owner's `linkDown` before it returns.
+    public func closeAll(because reason: String) {
+        eventLoop.preconditionInEventLoop()
+        for connection in Array(connections.values) { connection.end(reason) }
     }
 
     // MARK: - Starting and stopping

@@ -19,6 +19,7 @@ final class RemotePeer {
     var isLookingUp = false
     /// There is a connection, or an attempt.
     var isBusy = false
+    var attemptBegan = NIODeadline.now()
     var dial: EventLoopFuture<Void>?
     var redial: Scheduled<Void>?
     var pause: Duration

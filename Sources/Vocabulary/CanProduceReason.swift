@@ -62,6 +62,12 @@ public struct CanProduceReason: Word {
     public static let regionsInConflict = Self(
         "regions_in_conflict", .trouble, clause: "but two regions are active with the same epoch",
         "Two regions are active; if this lasts, choose one with failover --region NAME --accept-loss.")
+    public static let askingMembers = Self(
+        "asking_members", .passing, clause: "and checks that no absent peer has gone on alone",
+        "The group is back without some peers, and checks for a few seconds that none of them has gone on alone.")
+    public static let groupSuperseded = Self(
+        "group_superseded", .trouble, clause: "but a survivor has continued the group",
+        "A survivor has continued the group without this peer; run prodha rejoin on this machine.")
     public static let nodeosUnreachable = Self(
         "nodeos_unreachable", .trouble, clause: "but its nodeos does not answer",
         "The local nodeos does not answer; check its process and its address.")
@@ -102,7 +108,8 @@ public struct CanProduceReason: Word {
 
     public static let known: [Self] = [
         .notLeader, .noLeader, .noQuorum, .leaseExpired, .leaseWait, .termNotApplied, .regionStandby, .regionPaused,
-        .regionUnconfirmed, .regionsInConflict, .nodeosUnreachable, .nodeosBehind, .nodeosDiverged,
+        .regionUnconfirmed, .regionsInConflict, .askingMembers, .groupSuperseded, .nodeosUnreachable, .nodeosBehind,
+        .nodeosDiverged,
         .nodeosWrongChain, .nodeosClockOff, .nodeosPaused, .nodeosSignerFailed, .nodeosUnsupported,
         .nodeosWithoutVotes, .nodeosOtherProducers, .witness, .draining, .shuttingDown,
     ]

@@ -55,8 +55,8 @@ struct ActOptions: ParsableArguments {
     var isUnconfirmed: Bool { !yes && ask == nil && Invocation.current.ownsProcess }
 
     /// Performs the action, prints the outcome, and throws the exit code.
-    func carryOut(_ act: Act, isNow: Bool) throws {
-        try conclude(act.name) { runner, metadata, _ in
+    func carryOut(_ act: Act, isNow: Bool, skipsChecks: Bool = false) throws {
+        try conclude(act.name, skipsChecks: skipsChecks) { runner, metadata, _ in
             runner.carryOut(act, region: region, metadata, isNow: isNow)
         }
     }
@@ -65,7 +65,8 @@ struct ActOptions: ParsableArguments {
     ///   - name: the prefix of the operation id.
     ///   - body: does the work. It can print intermediate text through the closure that it receives.
     func conclude(
-        _ name: String, _ body: (ActRunner, RequestMetadata, _ show: (String) -> Void) throws -> ActOutcome
+        _ name: String, skipsChecks: Bool = false,
+        _ body: (ActRunner, RequestMetadata, _ show: (String) -> Void) throws -> ActOutcome
     ) throws {
         let progress = ProgressLine()
         let invocation = Invocation.current
@@ -79,7 +80,7 @@ struct ActOptions: ParsableArguments {
                 return answer
             }
         }
-        let runner = ActRunner(try target.inspector(), progress: progress.show, ask: question)
+        let runner = ActRunner(try target.inspector(), progress: progress.show, ask: question, skipsChecks: skipsChecks)
         let metadata = RequestMetadata(
             operation: "\(name)-\(String(UInt64.random(in: 0 ... .max), radix: 36))", who: Self.whoami(), reason: reason
         )

@@ -9,22 +9,25 @@ import Operations
 struct MemberCommand: SessionCommand {
     static let configuration = CommandConfiguration(
         commandName: "member",
-        abstract: "Show, add, remove or replace the peers of a group.",
+        abstract: "Show, add, remove, replace or change the peers of a group.",
         discussion: """
             The members change while the group produces, one at a time. With the first change they become part of the \
             replicated log, and `peers` and `leader_election_quorum_size` in the files are ignored. Each command can \
-            safely be repeated.
+            safely be repeated. A change needs --force if the group would no longer survive the loss of any one \
+            machine, or if its files would be invalid.
 
             Examples:
               prodha member list
               prodha member add 4 10.0.0.4 --site rome
               prodha member remove 1 --reason "bp1 is sold"
               prodha member replace 2 5 10.0.0.5
+              prodha member set 3 --site oslo --witness
 
             \(exitCodes)
             """,
         subcommands: [
             MemberListCommand.self, MemberAddCommand.self, MemberRemoveCommand.self, MemberReplaceCommand.self,
+            MemberSetCommand.self,
         ],
         defaultSubcommand: MemberListCommand.self)
 
@@ -84,6 +87,9 @@ struct NewMemberOptions: ParsableArguments {
             valueName: "time"))
     var wait = Timeout(.milliseconds(ActRunner.joiningMS))
 
+    @Flag(help: "Go on even if the group gets weaker or its files invalid.")
+    var force = false
+
     func validate() throws { _ = try request }
 
     var request: MemberAddRequest {
@@ -128,7 +134,7 @@ struct MemberAddCommand: ActCommand {
 
     func execute() throws {
         let request = try new.request
-        try options.conclude("member-add") { runner, metadata, show in
+        try options.conclude("member-add", skipsChecks: new.force) { runner, metadata, show in
             runner.add(request, region: options.region, metadata, waitMS: Int64(new.wait.milliseconds)) {
                 show(new.instructions($0, file: try? target.source().file))
             }
@@ -148,7 +154,7 @@ struct MemberRemoveCommand: ActCommand {
     @Argument(help: ArgumentHelp("The peer's id or API.", valueName: "peer"), completion: .peers)
     var peer: String
 
-    @Flag(help: "Remove it even if no quorum remains reachable. Production stops until more peers return.")
+    @Flag(help: "Remove it even if the group gets weaker. Without a reachable quorum, production stops.")
     var force = false
 
     @Flag(help: "Do not wait for the end of the producer's turn.")
@@ -192,11 +198,47 @@ struct MemberReplaceCommand: ActCommand {
 
     func execute() throws {
         let request = try new.request
-        try options.conclude("member-replace") { runner, metadata, show in
+        try options.conclude("member-replace", skipsChecks: new.force) { runner, metadata, show in
             runner.replace(
                 old, with: request, region: options.region, metadata, isNow: now,
                 waitMS: Int64(new.wait.milliseconds)
             ) { show(new.instructions($0, file: try? target.source().file)) }
         }
     }
+}
+
+struct MemberSetCommand: ActCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "set",
+        abstract: "Change a peer's site, or whether it is a witness.",
+        discussion: "The peer keeps its id, its data and its vote. A leader hands over before it becomes a witness.")
+
+    @Argument(help: ArgumentHelp("The peer's id or API.", valueName: "peer"), completion: .peers)
+    var peer: String
+
+    @Option(help: ArgumentHelp("The peer's site; '' for none.", valueName: "site"), completion: .sites)
+    var site: String?
+
+    @Flag(help: "The peer only votes and stores blocks from now on.")
+    var witness = false
+
+    @Flag(help: "The peer may produce from now on.")
+    var noWitness = false
+
+    @Flag(help: "Go on even if the group gets weaker or its files invalid.")
+    var force = false
+
+    @Flag(help: "Do not wait for the end of the producer's turn.")
+    var now = false
+
+    @OptionGroup var options: ActOptions
+
+    func validate() throws {
+        if witness, noWitness { throw ValidationError("--witness and --no-witness exclude each other") }
+        if site == nil, !witness, !noWitness { throw ValidationError("give --site, --witness or --no-witness") }
+    }
+
+    var act: Act { .setMember(peer, site: site, isWitness: witness || noWitness ? witness : nil) }
+
+    func execute() throws { try options.carryOut(act, isNow: now, skipsChecks: force) }
 }

@@ -20,9 +20,10 @@ struct Prodha: ParsableCommand {
         version: "prodha \(Version.current)",
         subcommands: [
             RunCommand.self, StatusCommand.self, FailoverCommand.self, LogCommand.self, HistoryCommand.self,
+            ActivateCommand.self, DeactivateCommand.self, SurviveCommand.self, RejoinCommand.self,
             TransferCommand.self, PauseCommand.self, ResumeCommand.self, ConfirmCommand.self, MaintenanceCommand.self,
             MemberCommand.self, ValidateCommand.self, BundleCommand.self, SetupCommand.self, CertificateCommand.self,
-            ReloadCommand.self, ConsoleCommand.self, DemoCommand.self, BenchCommand.self,
+            AfterTurnCommand.self, ReloadCommand.self, ConsoleCommand.self, DemoCommand.self, BenchCommand.self,
         ]
     )
 

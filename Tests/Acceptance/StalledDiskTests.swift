@@ -88,9 +88,8 @@ extension Acceptance {
                         try await load.advances()
                         // One has no vote in this term, and one in later terms.
                         try await latecomer.says("has a vote from term 2 on")
-                        try #require(try await !isReady(latecomer))
                         try await stall(victim, in: cluster, load)
-                        // Another leader counts all.
+                        // The next term counts all.
                         try await eventually("every peer's vote counts") {
                             for peer in cluster.peers where try await !isReady(peer) { return false }
                             return true

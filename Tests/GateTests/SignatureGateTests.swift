@@ -279,6 +279,19 @@ private struct Stage {
         }
     }
 
+    @Test func aReloadChangesTheKeysAndKeepsThePermit() async throws {
+        try await Stage().turn { bench in
+            bench.gate.confirmedPaused()
+            let first = bench.ask("a")
+            let key = try PrivateKey(text: otherKey)
+            bench.gate.setSigners([KeySigner(.local(key), client: HTTPClient(eventLoop: bench.loop))])
+            #expect(bench.gate.counters.keys == [otherPublicKey] && bench.ask("a").text.contains("wrong_key"))
+            #expect(bench.ask("b", key: otherPublicKey).text.contains("uncommitted_block"))
+            let second = bench.ask("a", key: otherPublicKey)
+            #expect(first.isSigned && second.isSigned && second.text != first.text)
+        }
+    }
+
     @Test func aKeyThatDoesNotSignIsTroubleUntilItDoes() async throws {
         try await Stage(isSlow: true).turn { bench in
             bench.gate.confirmedPaused()

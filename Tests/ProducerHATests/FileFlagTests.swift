@@ -156,6 +156,43 @@ import Vocabulary
         return trio
     }
 
+    /// Peers 1 and 2 of a region that its files made active are reinstalled, and read `false` as their first value.
+    private func reinstalled() throws -> Trio {
+        let trio = try reactivated(byFiles: true)
+        trio.lead(for: .milliseconds(100))
+        let old = trio.replicas[1]
+        trio.replicas[1] = Replica(
+            raft: old.raft, state: old.state, blocks: old.blocks, lastSnapshot: 0, options: old.options)
+        for id in 1...2 {
+            _ = trio.replicas[id].readFlag(false)
+            tell(trio, from: id)
+        }
+        return trio
+    }
+
+    @Test func archivesThatSayFalseDoNotStopARunningRegion() throws {
+        let trio = try reinstalled()
+        #expect(trio.obstacle(0) == nil && !trio.replicas[0].isForbidden(PeerID(1)))
+        #expect(try follow(trio) == nil)
+    }
+
+    @Test func aLeftoverFalseCountsAfterAReturnOnlyBesideAnEdit() throws {
+        let trio = try reinstalled()
+        for id in 1...2 {
+            trio.replicas[id].hearThatFilesPermit(from: PeerID(0))
+            #expect(trio.replicas[id].readFlag() != nil && !trio.replicas[id].isForbidden())
+            tell(trio, from: id)
+        }
+        trio.now = trio.now + .seconds(60)
+        trio.step(0, .tick)
+        trio.elect(0)
+        #expect(trio.obstacle(0) == nil)
+        edit(trio, 0, to: false)
+        #expect(try follow(trio) == .standby)
+        for id in 0..<3 { tell(trio, from: id) }
+        #expect(try follow(trio) == nil)
+    }
+
     /// Fills the history with maintenance, or with pauses, which also raise the epoch.
     private func operate(_ trio: Trio, times: Int, pausing: Bool = false) {
         for count in 0..<times {

@@ -49,7 +49,8 @@ final class Trio {
 
     init(
         startsActive: Bool = true, awaitsBootstrap: Bool = false, otherRegions: [String] = [],
-        returnGate: Duration? = nil, witnesses: Set<PeerID> = [], limits: Limits = Limits()
+        returnGate: Duration? = nil, witnesses: Set<PeerID> = [], limits: Limits = Limits(),
+        checksReturn: Bool = false, listensToChain: Bool = false
     ) throws {
         for id in 0..<3 {
             var settings = Settings(
@@ -64,6 +65,7 @@ final class Trio {
             options.awaitsBootstrap = awaitsBootstrap
             options.otherRegions = otherRegions
             options.returnGate = returnGate
+            (options.checksReturn, options.listensToChain) = (checksReturn, listensToChain)
             replicas.append(
                 Replica(raft: raft, state: GroupState(), blocks: BlockIndex(), lastSnapshot: 0, options: options))
         }

@@ -126,7 +126,7 @@ extension World {
         hosts[host].replica?.setWallClock(aheadBy: timeOfDay - reading)
     }
 
-    private func proposeBlock(at host: Int) {
+    func proposeBlock(at host: Int) {
         guard let replica = hosts[host].replica else { return }
         var builder: BlockBuilder
         let head = replica.state.head

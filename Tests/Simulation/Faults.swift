@@ -264,7 +264,7 @@ extension World {
             shortestLease: shortest,
             maxClockDrift: plan.maxClockDrift, heartbeatInterval: heartbeat, electionTimeout: election..<election * 2,
             limits: plan.limits)
-        settings.joins = isNew
+        settings.joins = isNew || hosts[host].mustJoin
         return settings
     }
 }

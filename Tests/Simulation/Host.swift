@@ -18,6 +18,9 @@ final class Host {
     var isStopped = false
     /// Its process is meant to run: it was there at first or was told to join, and was not removed.
     var isInService = true
+    /// The marks in its data directory.
+    var supersededBy: GroupID?
+    var mustJoin = false
     /// What the configuration file says of the region; nil: there is none.
     var file: Bool?
     /// The process was told to read it, and has not done so.

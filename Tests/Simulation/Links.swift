@@ -42,7 +42,7 @@ extension World {
         guard let one = hosts[a].replica, let other = hosts[b].replica, !hosts[a].isStopped, !hosts[b].isStopped,
             !network.isCut(a, b), mayMeet(a, b), mayMeet(b, a)
         else { return }
-        guard accepts(one, b, other), accepts(other, a, one) else {
+        guard accepts(one, b, other), accepts(other, a, one), !one.shuns(other), !other.shuns(one) else {
             return agenda.add(.connect(a, b), at: time + random.milliseconds(100...400))
         }
         if let there = network[a, b].established, there == network[b, a].established { return }

@@ -47,6 +47,8 @@ public struct Plan: Sendable {
     public var witnesses = 0
     /// Machines beside the first members, which operators add one by one; 0: the members never change.
     public var spares = 0
+    /// A group that returns looks for a survivor. Only `SurvivorRun` answers its questions.
+    var checksReturn = false
 
     public struct Region: Sendable {
         public var name: String

@@ -22,6 +22,8 @@ extension World {
         options.returnGate = plan.region?.returnGate
         options.snapshotDistance = plan.snapshotDistance
         options.producers = plan.producers
+        (options.checksReturn, options.listensToChain) = (plan.checksReturn, plan.checksReturn)
+        options.supersededBy = hosts[host].supersededBy
         hosts[host].life += 1
         hosts[host].isStopped = false
         hosts[host].inbox = []

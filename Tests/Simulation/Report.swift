@@ -139,12 +139,13 @@ public struct Violation: Error, Sendable, CustomStringConvertible {
     public var facts: String
     public var trace: [String] = []
     public var isOfRegions = false
+    public var isOfSurvivor = false
 
     public var description: String {
         """
         seed \(seed): \(checker): \(facts)
         \(trace.suffix(Trace.linesKept).joined(separator: "\n"))
-        replay: make replay SEED=\(seed)\(isOfRegions ? " REGIONS=1" : "")
+        replay: make replay SEED=\(seed)\(isOfRegions ? " REGIONS=1" : "")\(isOfSurvivor ? " SURVIVOR=1" : "")
         """
     }
 }

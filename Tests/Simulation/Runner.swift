@@ -37,6 +37,12 @@ public struct Runner: Sendable {
         runEach(RegionsReport(), +) { Self.runRegions($0, change) }
     }
 
+    /// The same of a group that loses its quorum for good.
+    public func runSurvivors() -> (SurvivorReport, Violation?) {
+        let isPrinted = ProcessInfo.processInfo.environment["PRODHA_TRACE"] == "1"
+        return runEach(SurvivorReport(), +) { SurvivorRun(seed: $0, isPrinted: isPrinted).run() }
+    }
+
     private func runEach<Result: Sendable>(
         _ nothing: Result, _ sum: @Sendable (Result, Result) -> Result,
         _ run: @Sendable (UInt64) -> (Result, Violation?)

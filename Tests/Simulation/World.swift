@@ -134,7 +134,7 @@ public final class World {
         checkers.standsAlone(hosts, leading: leading, at: next, canProduceToo: true)
     }
 
-    private func happen(_ happening: Happening) {
+    func happen(_ happening: Happening) {
         switch happening {
         case .wake(let host, let token): wake(host, token)
         case .reach(let host, let life, let event):

@@ -27,10 +27,14 @@ struct Run: ParsableCommand {
     @Flag(help: "Two regions, and operators who switch between them.") var regions = false
     @Flag(help: "Change the members in every seed, instead of in about half of them.") var members = false
 
+    @Flag(help: "A group loses its quorum, one peer goes on alone, and the others return.") var survivor = false
+
     private static let batch = 250
 
     func run() throws {
-        if regions {
+        if survivor {
+            try run(SurvivorReport(), +, \.runs, \.simulatedSeconds, SurvivorReport.shortfalls) { $0.runSurvivors() }
+        } else if regions {
             try run(RegionsReport(), +, \.runs, \.simulatedSeconds, RegionsReport.shortfalls) { [seconds] runner in
                 runner.runRegions { $0.duration = .seconds(seconds) }
             }

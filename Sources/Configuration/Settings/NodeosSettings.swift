@@ -118,7 +118,7 @@ extension NodeosSettings.P2P: FileObject {
             "group_listen", \.groupListen, .address,
             "Where the gate accepts only the hosts of the group, which are those of `peers` and `regions`."),
         FileKey(
-            "peers", \.peers, .p2pPeers,
+            "peers", \.peers, .p2pPeers, is: .reloaded,
             "The nodes outside that the gate connects to, each with `:blk` or `:trx` if wanted."),
         FileKey(
             "max_links", \.maxLinks, .integer(links),
@@ -141,11 +141,12 @@ extension NodeosSettings.Signer: FileObject {
         FileKey(
             "secret_file", \.secretFile, .file(),
             "The file with the secret that nodeos must send. Without it, every user of this machine gets signatures."),
-        FileKey("public_key", \.first.publicKey, .publicKey, required: Entry.sample, Entry.publicKeyHelp),
-        FileKey("key_file", \.first.keyFile, .file(), Entry.keyFileHelp),
-        FileKey("keosd_url", \.first.keosdURL, .urlWithPath, Entry.keosdHelp),
         FileKey(
-            "keys", \.others, .list(of: .object),
+            "public_key", \.first.publicKey, .publicKey, is: .reloaded, required: Entry.sample, Entry.publicKeyHelp),
+        FileKey("key_file", \.first.keyFile, .file(), is: .reloaded, Entry.keyFileHelp),
+        FileKey("keosd_url", \.first.keosdURL, .urlWithPath, is: .reloaded, Entry.keosdHelp),
+        FileKey(
+            "keys", \.others, .list(of: .object), is: .reloaded,
             "Further keys of this nodeos: the next one of a producer whose key is being changed, or those of other producers."
         ),
     ]

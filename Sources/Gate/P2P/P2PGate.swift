@@ -20,7 +20,7 @@ import NIOPosix
 ///   a link. nodeos accepts each address only once, so for n peers it needs n spellings (127.0.0.1, 127.0.0.2, ...). If
 ///   `node` is given, this only fills gaps.
 public final class P2PGate {
-    let settings: NodeosSettings.P2P
+    var settings: NodeosSettings.P2P
     /// Signs the gate's own handshakes with the local nodeos.
     let key: PrivateKey?
     let limits: P2PLimits
@@ -58,9 +58,9 @@ public final class P2PGate {
     /// By how much nodeos's clock was ahead, and when that was measured.
     private var nodeosClock: (ahead: Int64, at: NIODeadline)?
     /// See P2PGateDialling.swift.
-    let peers: [P2PGatePeer]
+    var peers: [P2PGatePeer]
     var nodeos = P2PNodeosState()
-    let names: P2PHostNames
+    var names: P2PHostNames
 
     /// `wallClock` returns milliseconds since 1970. The gate does not retain its owner; without an owner it passes no
     /// blocks.
@@ -80,8 +80,7 @@ public final class P2PGate {
         self.wallClock = wallClock
         heldIDs = RecentIDs(limit: limits.maxRememberedBlocks)
         peers = settings.peers.map { P2PGatePeer($0, pause: limits.redialPause.lowerBound) }
-        let listens = !settings.listeners.isEmpty || settings.groupListen != nil
-        names = P2PHostNames(hosts: listens ? settings.memberHosts + settings.peers.map(\.address.host) : [])
+        names = P2PHostNames(hosts: settings.hostsWithPlaces)
     }
 
     static let stoppedError = PlainError("the p2p gate was stopped")

@@ -69,6 +69,8 @@ extension P2PGate {
     private func dial(_ peer: P2PGatePeer) {
         peer.state = .dialling
         connect(to: peer.address, side: .outside) { result in
+            // The peer may have been taken off the list meanwhile.
+            guard self.peers.contains(where: { $0 === peer }) else { return (try? result.get())?.close() ?? () }
             switch result {
             case .success(let end): self.joinLocal(self.add(.dialedOut, peer, end, traffic: peer.traffic))
             case .failure(let error): self.redial(peer, reason: "cannot be dialled: \(plainReason(error))")

@@ -41,6 +41,7 @@ public final class SignatureGate {
 
     private struct Pending {
         let call: SignaturePermit.Call
+        let signer: any BlockSigner
         let answer: EventLoopPromise<Response>
         let startedAt: NIODeadline
         /// The end of its waiting time.
@@ -64,7 +65,9 @@ public final class SignatureGate {
     private var audit = SignatureAudit()
     private var auditTimer: Scheduled<Void>?
     private let eventLoop: any EventLoop
-    private let signers: [any BlockSigner]
+    private var signers: [any BlockSigner]
+    /// Every key since the start. The permit knows a key by its place here, which a reload must not change.
+    private var numberedKeys: [PublicKey]
     private let longestWait: TimeAmount
     private unowned let owner: any SignatureGateOwner
     private var calls: UInt64 = 0
@@ -85,11 +88,21 @@ public final class SignatureGate {
         self.waitCooldown = waitCooldown
         self.eventLoop = eventLoop
         self.signers = signers
+        numberedKeys = signers.map(\.publicKey)
         counters = .init(publicKeys: signers.map(\.publicKey.description))
         counters.unused = 0
         self.longestWait = longestWait
         self.owner = owner
         waitsAgainAt = eventLoop.now
+    }
+
+    /// Signs with these keys from the next request on. The permit is not affected.
+    public func setSigners(_ signers: [any BlockSigner]) {
+        self.signers = signers
+        numberedKeys += signers.map(\.publicKey).filter { !numberedKeys.contains($0) }
+        let listed = StatusDocument.Signer(publicKeys: signers.map(\.publicKey.description))
+        (counters.publicKey, counters.publicKeys) = (listed.publicKey, listed.publicKeys)
+        trouble = nil
     }
 
     /// Answers a request for `/v1/wallet/sign_digest`.
@@ -100,7 +113,9 @@ public final class SignatureGate {
             return eventLoop.makeSucceededFuture(
                 refusal(400, name: "malformed_request", "expected [\"<64 hexadecimal digits>\",\"<public key>\"]"))
         }
-        guard let key = signers.firstIndex(where: { $0.publicKey == asked.publicKey }) else {
+        guard let signer = signers.first(where: { $0.publicKey == asked.publicKey }),
+            let key = numberedKeys.firstIndex(of: signer.publicKey)
+        else {
             trouble = .wrongKey
             owner.sawRequest(isRefused: true)
             let keys = counters.keys.joined(separator: " and ")
@@ -114,7 +129,8 @@ public final class SignatureGate {
         let now = eventLoop.now
         let pending = Pending(
             call: SignaturePermit.Call(number: calls, digest: asked.digest, key: key, connection: request.connection),
-            answer: eventLoop.makePromise(), startedAt: now, until: now < waitsAgainAt ? now : now + longestWait)
+            signer: signer, answer: eventLoop.makePromise(), startedAt: now,
+            until: now < waitsAgainAt ? now : now + longestWait)
         request.over?.assumeIsolated().whenComplete { [weak self] _ in
             self?.permit.ended(pending.call)
             self?.scheduleRecheck()
@@ -172,7 +188,7 @@ public final class SignatureGate {
 
     private func sign(_ pending: Pending) {
         let call = pending.call
-        signers[call.key].sign(call.digest).hop(to: eventLoop).assumeIsolated().whenComplete { [self] result in
+        pending.signer.sign(call.digest).hop(to: eventLoop).assumeIsolated().whenComplete { [self] result in
             switch result {
             case .success(let signature):
                 // The lease may have ended while the signature was being made.

@@ -59,7 +59,7 @@ extension LogEntryDocument.Operation {
     init(_ change: MemberChange) {
         let ids = change.members.members.map(\.id.description).joined(separator: ", ")
         self.init(
-            event: HistoryEvent(change.step), peer: change.peer.value,
+            event: HistoryEvent(change.step, act: change.act), peer: change.peer.value,
             about: "peers \(ids), \(change.members.quorum) of them a quorum",
             at: UTCInstant(unixMilliseconds: change.at),
             act: change.act)
@@ -91,11 +91,11 @@ extension LogEntryDocument.Operation {
 }
 
 extension HistoryEvent {
-    init(_ step: GroupMembers.Step) {
+    init(_ step: GroupMembers.Step, act: OperatorAct?) {
         self =
             switch step {
             case .join: .memberAdded
-            case .vote: .memberVotes
+            case .vote: act == nil ? .memberVotes : .memberChanged
             case .leave: .memberRemoved
             case .release: .memberReleased
             }
@@ -141,7 +141,7 @@ extension HistoryEntry {
                 entry.about = begun.summary
                 entry.end(item)
             case .member(let peer, let step):
-                entry.event = HistoryEvent(step)
+                entry.event = HistoryEvent(step, act: item.act)
                 entry.peer = peer.value
             case .leftBehind(let name, let epoch, let fork):
                 entry.event = .leftBehind

@@ -14,15 +14,49 @@ extension NodeAPI {
         router.on([.GET, .POST], "/v1/prodha/members", guarded(.reading) { _ in answer(members) })
         router.on([.POST], "/v1/prodha/member/add", operation(addMember))
         router.on([.POST], "/v1/prodha/member/remove", operation(removeMember))
+        router.on([.POST], "/v1/prodha/member/set", operation(setMember))
+        routeSurvival(&router)
     }
 
-    private var members: Response { .document(MembersDocument(node.status())) }
+    var members: Response {
+        var document = MembersDocument(node.status())
+        for index in document.members.indices {
+            document.members[index].problem = problem(of: PeerID(document.members[index].id))
+        }
+        return .document(document)
+    }
+
+    private func problem(of peer: PeerID) -> String? {
+        guard let link = node.links?.links[peer] else { return nil }
+        guard link.connectedSince != nil else { return link.lastFailure }
+        guard node.replica.raft.members.learners.contains(peer), let missing = node.membership.missingLinks(of: peer),
+            !missing.isEmpty
+        else { return nil }
+        return "it has no link to peer \(idList(missing.map(\.value))); its log says why"
+    }
+
+    private func setMember(_ body: MemberSetRequest, _ act: OperatorAct) throws -> Answer {
+        try requireCurrentVersions(except: nil)
+        let peer = PeerID(body.id)
+        guard let old = node.replica.groupMembers[peer] else {
+            throw memberRefused(MemberRefusal.unknownPeer.message(about: peer))
+        }
+        guard body.site?.isLine(ofAtMost: 255) ?? true else {
+            throw Rejection.malformed("site is not one line of at most 255 bytes")
+        }
+        let site = body.site.map { $0.isEmpty ? nil : $0 } ?? old.site
+        return try change(.place(peer, site: site, isWitness: body.witness ?? old.isWitness), act)
+    }
 
     private func addMember(_ body: MemberAddRequest, _ act: OperatorAct) throws -> Answer {
         let peer = try Peer(body, hasTLS: node.configuration.apiTLS != nil)
         try requireCurrentVersions(except: nil)
         if let other = node.replica.groupMembers.members.first(where: { $0.address == peer.address.description }) {
-            throw memberRefused("peer \(other.id) has the address \(peer.address)")
+            throw memberRefused(
+                """
+                peer \(other.id) has the address \(peer.address): give the new peer another port, or change the site or \
+                witness of peer \(other.id) in place, with prodha member set
+                """)
         }
         return try change(.add(.init(peer)), act)
     }
@@ -56,7 +90,7 @@ extension NodeAPI {
         }.nonisolated()
     }
 
-    private func memberRefused(_ why: String) -> Rejection { rejection(.memberRefused, "\(why); nothing was done") }
+    func memberRefused(_ why: String) -> Rejection { rejection(.memberRefused, "\(why); nothing was done") }
 }
 
 extension MemberRefusal {

@@ -96,7 +96,8 @@ extension NodeAPI {
             change.base = bytes
         } else if body.switch == nil || isForced, let attachment = node.attachment {
             // With a nodeos, the region starts at the chain's head. Only a rollback continues from the region's own.
-            return answer(to: act, attachment.begin(with: change, isForced: isForced))
+            let begun = attachment.begin(with: change, isForced: isForced, hasProducerEnded: body.producerEnded == true)
+            return answer(to: act, begun)
         } else if body.switch == nil {
             do { change.base = try node.baseWithoutNodeos() } catch {
                 if !isForced { throw rejection(.baseRefused, "\(error)") }

@@ -74,6 +74,11 @@ extension NodeosAttachment: P2PGateOwner {
     func incoming(block: SignedBlockView) -> P2PIncomingVerdict {
         let state = node.replica.state
         let isActive = state.head != nil && state.region.activity != .standby
+        if !isAmongOthers, node.survivors.admitsUncommittedBlocks, production == .paused {
+            publicBlocks.received(
+                .init(id: block.id, previous: block.header.previous, wasUncommitted: false), signature: block.signature)
+            return .pass
+        }
         let isGuarded = settings.producers.contains(block.header.producer)
         let height = height(of: block.id)
         let nodeosHasIt =

@@ -19,16 +19,18 @@ extension NodeosAttachment {
     ///
     /// - Parameters:
     ///   - isForced: the heads need not stand still, because another region that cannot be asked may still make blocks.
+    ///   - hasProducerEnded: the former producer is known to have ended, so heads that agree need not stand still.
     ///   - limit: when to give up; nil: only if the region's state changes otherwise.
     func begin(
-        with change: RegionChange, isForced: Bool, within limit: TimeAmount? = activationTime
+        with change: RegionChange, isForced: Bool, hasProducerEnded: Bool = false,
+        within limit: TimeAmount? = activationTime
     ) -> EventLoopFuture<ChangeAnswer> {
         if let activation, activation.change.expects == change.expects, activation.change.epoch == change.epoch {
             return activation.promise.futureResult
         }
         end(.refused(.busy))
         let new = Activation(
-            change: change, isForced: isForced, isByFiles: limit == nil,
+            change: change, isForced: isForced, isByFiles: limit == nil, hasProducerEnded: hasProducerEnded,
             promise: node.eventLoop.makePromise(of: ChangeAnswer.self))
         activation = new
         bootstrapGroup(Clock.now())
@@ -52,6 +54,7 @@ extension NodeosAttachment {
     /// The leader looks for the block at which the group starts: the highest one that a quorum's nodeos have.
     func bootstrapGroup(_ now: Instant) {
         let state = node.replica.state
+        node.membership.reportNewHeadOfStandby(driver.status.head)
         if let change = activation?.change {
             if !node.isLeader {
                 end(.refused(.notLeader))
@@ -72,7 +75,8 @@ extension NodeosAttachment {
         bootstrap.observe(Set(heads), at: now)
         guard driver.isKnownPaused else { return }
         // All nodeos of the group are paused. If heads still move, somebody else makes blocks.
-        guard settings.producers != .all || activation?.isForced == true || bootstrap.areHeadsStable(now) else {
+        let isStill = bootstrap.areHeadsStable(now) || activation?.hasProducerEnded == true && Set(heads).count == 1
+        guard settings.producers != .all || activation?.isForced == true || isStill else {
             if bootstrap.shouldWarn(now) {
                 node.logger.warning(
                     """
@@ -126,6 +130,7 @@ struct Activation {
     var change: RegionChange
     var isForced: Bool
     var isByFiles: Bool
+    var hasProducerEnded = false
     var promise: EventLoopPromise<ChangeAnswer>
 }
 

@@ -45,7 +45,7 @@ extension NodeosAttachment {
         let state = node.replica.state
         guard let head = state.head?.block, state.region.activity == .active else { return }
         // A leader with a lease has applied everything that was ever committed.
-        let completeUpTo = node.replica.obstacle(at: now) == nil ? .max : head.number
+        let completeUpTo = [nil, .askingMembers].contains(node.replica.obstacle(at: now)) ? .max : head.number
         guard let id = signedElsewhere.judge(completeUpTo: completeUpTo, committed: { committedIDs[$0] }, at: now)
         else { return }
         node.announce(

@@ -8,6 +8,7 @@ import NIOPosix
 import Raft
 import Storage
 import Transport
+import Vocabulary
 
 /// Runs one peer until a signal ends it. The exit codes are those of sysexits.h.
 public struct Daemon {
@@ -38,7 +39,7 @@ public struct Daemon {
         umask(0o027)
         raiseOpenFileLimit()
         let signals = blockSignals()
-        let settings = NodeSettings(configuration, versions: versions)
+        var settings = NodeSettings(configuration, versions: versions)
         let attachment: AttachmentSettings?
         let security: Security
         do {
@@ -50,6 +51,10 @@ public struct Daemon {
         }
         do {
             let directory = try DataDirectory(path: configuration.dataDirectory)
+            let marks = DataMarks(directory: directory.path)
+            try marks.setDataAsideIfMarked()
+            if marks.mustJoin { settings.raft.joins = true }
+            settings.replica.supersededBy = marks.supersededBy
             let shape = GroupShape(id: settings.raft.id, peers: settings.raft.peers, quorum: settings.raft.quorum)
             let store = try Store(directory: directory, shape: shape, format: versions.store)
             let recovery = try Recovery(
@@ -76,7 +81,7 @@ public struct Daemon {
             // The store's thread reports to the node, which can only be created after it.
             let receiver = NIOLoopBoundBox.makeEmptyBox(valueType: Node.self, eventLoop: eventLoop)
             let thread = StoreThread(store: store) { report in eventLoop.execute { receiver.value?.stored(report) } }
-            let services = try eventLoop.submit {
+            let services = try eventLoop.submit { [settings] in
                 let node = Node(
                     eventLoop: eventLoop, settings: settings, access: security.access, replica: recovery.replica,
                     store: thread, logger: logger)
@@ -95,13 +100,24 @@ public struct Daemon {
             defer { store.stop(withinSeconds: Self.stopSeconds) }
             try onEventLoop { $0.start() }.wait()
             handleSignalsUntilShutdown(reload)
-            try onEventLoop { $0.systemd }.stopping()
+            // For systemd, a peer that rejoins keeps running.
+            if try !onEventLoop({ $0.node.survivors.isRejoining }) { try onEventLoop { $0.systemd }.stopping() }
             logger.notice("shutting down")
             try onEventLoop { $0.stop() }.wait()
         }
         logger.notice("stopped")
+        if try onEventLoop({ $0.node.survivors.isRejoining }) { throw Self.startAgain() }
         // After this exit code, systemd does not start the peer again.
         return try onEventLoop { $0.node.wasRemoved } ? Exit.badConfiguration : 0
+    }
+
+    /// Replaces this process with a new one of the same id and arguments. Returns only if that fails.
+    private static func startAgain() -> any Error {
+        let arguments = CommandLine.arguments.map { strdup($0) } + [nil]
+        // The link works even after an upgrade has replaced the program, but would name the process "exe".
+        if let path = realpath("/proc/self/exe", nil) { execv(path, arguments) }
+        execv("/proc/self/exe", arguments)
+        return PlainError("this peer could not start again by itself: start it")
     }
 
     private func onEventLoop<Value: Sendable>(_ work: @escaping @Sendable (Services) -> Value) throws -> Value {
@@ -141,6 +157,13 @@ public struct Daemon {
             services.eventLoop.execute { [services] in services.value.renew(security, configuration) }
         } catch {
             logger.error("\(error); the previous tokens and certificates remain in force")
+        }
+        do {
+            if let keys = try AttachmentSettings(configuration)?.signer?.keys {
+                services.eventLoop.execute { [services] in services.value.renew(keys, configuration) }
+            }
+        } catch {
+            logger.error("\(error); the previous signing keys remain in force")
         }
         services.eventLoop.execute { [services] in services.value.node.reload(configuration) }
     }

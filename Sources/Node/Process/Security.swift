@@ -35,7 +35,7 @@ extension Daemon {
     /// Why this peer would not start although its configuration file is valid: problems with the keys, tokens,
     /// certificates and paths that it names.
     public static func refusals(of configuration: Configuration) -> [String] {
-        var problems = [refusalOfReload(of: configuration)].compactMap { $0 }
+        var problems = problemsOfFiles(configuration)
         // These need not exist yet, and may be closed to this user. But nothing else may be in their place.
         let paths = [
             ("data_dir", configuration.dataDirectory, S_IFDIR, "directory"),
@@ -48,14 +48,19 @@ extension Daemon {
                 problems.append("\(key) \(path): a file is in the way of this \(noun); choose another path")
             }
         }
-        do { _ = try AttachmentSettings(configuration) } catch { problems.append("\(error)") }
         return problems
     }
 
-    /// Why a running peer would keep its previous tokens and certificates.
+    /// Why a running peer would keep its previous tokens, certificates or keys.
     public static func refusalOfReload(of configuration: Configuration) -> String? {
-        do { _ = try Security(configuration) } catch { return "\(error)" }
-        return nil
+        problemsOfFiles(configuration).first
+    }
+
+    private static func problemsOfFiles(_ configuration: Configuration) -> [String] {
+        var problems: [String] = []
+        do { _ = try Security(configuration) } catch { problems.append("\(error)") }
+        do { _ = try AttachmentSettings(configuration) } catch { problems.append("\(error)") }
+        return problems
     }
 }
 

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Configuration
+import Gate
 import Glibc
 import HTTP
 import NIOCore
@@ -67,7 +68,21 @@ final class Services {
         for (use, certificate) in node.certificates.byUse {
             node.logger.notice("the certificate for \(use.audience) is \(certificate.subject)")
         }
+        // The keys are in force only once their files have been read.
+        let signer = node.configuration.nodeos.signer
         node.configuration = node.configuration.reloaded(from: configuration)
+        node.configuration.nodeos.signer = signer
+        node.membership.adoptList(of: configuration)
+        node.membership.followWithGate()
+    }
+
+    /// Applies the reloaded signing keys. Turning the signature gate on or off needs a restart.
+    func renew(_ keys: [SigningKey], _ configuration: Configuration) {
+        guard let attachment = node.attachment, let gate = attachment.signatures else { return }
+        gate.setSigners(keys.map { KeySigner($0, client: attachment.http) })
+        attachment.soleCheck.ownKeys = Set(keys.flatMap { [$0.publicKey.text, "\($0.publicKey)"] })
+        node.configuration.nodeos.signer = node.configuration.reloaded(from: configuration).nodeos.signer
+        node.logger.notice("the signature gate signs for \(keys.map(\.publicKey.description).joined(separator: ", "))")
     }
 
     private var done: EventLoopFuture<Void> { node.eventLoop.makeSucceededVoidFuture() }

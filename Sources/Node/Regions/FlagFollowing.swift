@@ -36,7 +36,7 @@ extension Node {
         lastingProblems.membersInFile = GroupMembers(configuration)
         // The others need not wait for the next second.
         runPeriodicTasks()
-        if settings.atStart.reloaded(from: configuration) != configuration {
+        if self.configuration.reloaded(from: configuration) != configuration {
             logger.warning("other settings of the file have changed too; they take effect at the next start")
         }
     }

@@ -5,6 +5,9 @@ import API
 /// A change that an operator requests from one group. `ActRunner` carries it out.
 public enum Act: Hashable, Sendable {
     case pause, resume
+    /// - Parameter takeOver: where the nodeos that produces now listens. The region becomes active when that one ends.
+    case activate(takeOver: HostPort? = nil)
+    case deactivate
     /// Without a peer, the leader chooses the best one, within `site` if that is given.
     case transfer(to: PeerName?, site: String? = nil)
     case maintenance(PeerName, isOn: Bool)
@@ -14,11 +17,16 @@ public enum Act: Hashable, Sendable {
     case addMember(MemberAddRequest, replacing: PeerName? = nil)
     /// - Parameter isForced: proceeds even if the remaining reachable peers are not a quorum.
     case removeMember(PeerName, isForced: Bool = false)
+    /// An empty site means none; nil leaves a value as it is.
+    case setMember(PeerName, site: String?, isWitness: Bool?)
 
     public var name: String {
         switch self {
         case .pause: "pause"
         case .resume: "resume"
+        case .activate: "activate"
+        case .deactivate: "deactivate"
+        case .setMember: "member-set"
         case .transfer: "transfer"
         case .maintenance: "maintenance"
         case .confirm: "confirm"

@@ -28,6 +28,11 @@ extension Act {
         switch self {
         case .pause: return ActQuestion(text: "Pause \(region)? It produces nothing until it is resumed.")
         case .resume: return ActQuestion(text: "Resume \(region)? It produces again if it is active.")
+        case .activate(nil):
+            return ActQuestion(text: "Activate \(region)? No nodeos outside the group may produce with its key.")
+        case .activate(let old?): return ActQuestion(text: "Activate \(region) as soon as the nodeos at \(old) ends?")
+        case .deactivate: return ActQuestion(text: "Make \(region) standby? It produces nothing until it is activated.")
+        case .setMember(let peer, _, _): return ActQuestion(text: "Change \(named(peer)) of \(region)?")
         case .transfer(let peer, let site):
             let to =
                 peer.map(named) ?? site.map { "site \(printable($0, limit: 80))" } ?? "the peer that is closest behind"

@@ -30,6 +30,21 @@ extension ActRunner {
             return run.outcome(
                 .done, "\(region.label) \(state) now (epoch \(document.epoch))\(document.paused ? head : "")\(undo)",
                 facts)
+        case .activate, .deactivate:
+            let document = try RegionDocument(json: bytes)
+            let facts: Tree = [
+                "epoch": document.epoch, "region_active": document.regionActive, "paused": document.paused,
+                "index": document.index, "head_block_num": document.head?.blockNum,
+            ]
+            let head = document.head.map {
+                document.regionActive ? ", from block \($0.blockNum)" : ", after block \($0.blockNum)"
+            }
+            let pause = document.regionActive && document.paused ? "; it is paused until prodha resume" : ""
+            let state = document.regionActive ? "active" : "standby"
+            return run.outcome(
+                document.changed ? .done : .unchanged,
+                "\(region.label) is \(state) now (epoch \(document.epoch))\(head ?? "")\(pause)", facts)
+        case .setMember(let peer, _, _): return run.changed(peer, try MembersDocument(json: bytes))
         case .confirm:
             let document = try RegionDocument(json: bytes)
             let facts: Tree = [

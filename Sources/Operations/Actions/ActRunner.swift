@@ -18,14 +18,18 @@ public final class ActRunner: Sendable {
     let clock = ContinuousClock()
     let patienceMS: Int64
     let progress: @Sendable (String) -> Void
-    private let ask: (@Sendable (String) -> String?)?
+    let ask: (@Sendable (String) -> String?)?
+    /// The operator has given `--force`, so what the checks before an act find does not stop it.
+    let skipsChecks: Bool
 
     /// - Parameter progress: receives a short description of each wait.
     /// - Parameter ask: asks the operator for confirmation. If nil, acts need none.
     public init(
         _ inspector: Inspector, patienceMS: Int64 = ActRunner.patienceMS,
-        progress: @escaping @Sendable (String) -> Void = { _ in }, ask: (@Sendable (String) -> String?)? = nil
+        progress: @escaping @Sendable (String) -> Void = { _ in }, ask: (@Sendable (String) -> String?)? = nil,
+        skipsChecks: Bool = false
     ) {
+        self.skipsChecks = skipsChecks
         self.ask = ask
         self.inspector = inspector
         self.patienceMS = patienceMS
@@ -68,6 +72,8 @@ public final class ActRunner: Sendable {
         var waits: Int
         /// How often a peer that is to be removed has handed over.
         var handOvers = 0
+        /// The nodeos that is taken over has ended.
+        var hasProducerEnded = false
         /// A reply was lost, or reported an unknown outcome.
         var mayBeApplied = false
         /// Why the last attempt failed.
@@ -139,10 +145,16 @@ public final class ActRunner: Sendable {
         }
         if run.mayBeApplied, let entry = findInHistory(region, run) { return outcome(of: entry, run) }
         if let settled = settled(region, run) { return settled }
-        let request: Call
+        if let settled = settledActivity(region, run) { return settled }
+        var request: Call
         do { request = try call(for: run.act, in: region) } catch {
             // This very request may have removed the peer.
             return run.mayBeApplied ? nil : run.outcome(.usage, reason: "unknown_peer", error.description)
+        }
+        if !run.mayBeApplied, !run.hasProducerEnded, let findings = check(region, in: view, run) {
+            // Peers that have just started are well within seconds.
+            run.obstacle = ("needs_force", findings)
+            return run.act.isActivation ? nil : run.giveUp(view)
         }
         if !run.isConfirmed, region.up > 0 { return confirm(region, &run) }
         // A request to a leader that did not answer just now would only time out.
@@ -150,8 +162,14 @@ public final class ActRunner: Sendable {
             run.obstacle = ("no_leader", region.headline)
             return nil
         }
-        if case .removeMember(let peer, _) = run.act, region.peer(named: peer) == leader.id {
+        if let peer = run.act.peerThatMustNotLead, region.peer(named: peer) == leader.id {
             return handOver(region, &run)
+        }
+        if case .activate(let old?) = run.act {
+            if let failure = awaitEnd(of: old, &run) { return failure }
+            var change = RegionRequest(expects: region.epoch)
+            change.producerEnded = true
+            request.change = change
         }
         if waitForTurn(region, leader.id, &run) { return nil }
         if run.before == nil { run.before = region }
@@ -175,7 +193,8 @@ public final class ActRunner: Sendable {
         switch run.act {
         case .transfer: break
         case .maintenance(let peer, isOn: true) where region.peer(named: peer) == leader: break
-        case .maintenance, .pause, .resume, .confirm, .addMember, .removeMember: return false
+        case .maintenance, .pause, .resume, .confirm, .addMember, .removeMember, .setMember, .activate, .deactivate:
+            return false
         }
         guard !run.mayBeApplied, run.waits < TurnWait.maxWaits, let wait = TurnWait(region) else { return false }
         run.waits += 1
@@ -198,6 +217,10 @@ public final class ActRunner: Sendable {
         switch act {
         case .pause: return ("region/pause", RegionRequest())
         case .resume: return ("region/resume", RegionRequest())
+        case .activate: return ("region/activate", RegionRequest(expects: region.epoch))
+        case .deactivate: return ("region/deactivate", RegionRequest(expects: region.epoch))
+        case .setMember(let name, let site, let isWitness):
+            return ("member/set", MemberSetRequest(id: try id(name), site: site, witness: isWitness))
         case .confirm: return ("region/confirm", RegionRequest(expects: region.epoch))
         case .transfer(nil, let site?): return ("transfer", TransferRequest(site: try fullName(ofSite: site, region)))
         case .transfer(let name, _): return ("transfer", TransferRequest(to: try name.map(id)))
@@ -224,12 +247,15 @@ public final class ActRunner: Sendable {
     private func send(_ call: Call, to target: PeerTarget, _ region: RegionView, _ run: inout Run) -> ActOutcome? {
         let body = run.metadata.body(requesting: call.change)
         progress("\(target.name) leads: waiting for its answer to \(run.act.name)")
-        let rest = min(Self.answerMS, Int64(Milliseconds(run.deadline - clock.now).value))
+        let sentAt = clock.now
+        let longest = run.act.isActivation ? Self.searchMS + Self.answerMS : Self.answerMS
+        let rest = min(longest, Int64(Milliseconds(run.deadline - clock.now).value))
         // A request just before the deadline could not be answered in time, and would leave the outcome unknown.
         guard rest >= Self.shortestTimeoutMS else { return nil }
         do {
             let answer = try inspector.wait(
                 for: inspector.send(.POST, "/v1/prodha/" + call.route, to: target, body: body, timeoutMS: rest))
+            if let failure = failedSearch(answer, took: clock.now - sentAt, run) { return failure }
             return interpret(answer, from: target, region, &run)
         } catch is Inspector.Stopped {
             run.mayBeApplied = true

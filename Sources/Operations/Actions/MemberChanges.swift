@@ -40,7 +40,7 @@ extension ActRunner {
                 case false?:
                     if !hasShownLines { show(MemberLines(members: members, new: (region.label, member.id))) }
                     hasShownLines = true
-                    text = status.progress(ofLearner: member.id)
+                    text = problem(of: member.id, in: region) ?? status.progress(ofLearner: member.id)
                     unknown = 0
                 case nil where unknown < Self.maxMissingPolls: unknown += 1
                 case nil:
@@ -62,6 +62,17 @@ extension ActRunner {
             progress("waiting: \(text)")
             Pause.until(min(deadline, clock.now + .milliseconds(Self.pollIntervalMS)))
         }
+    }
+
+    /// What the leader knows about a newcomer that does not get on.
+    private func problem(of id: Int, in region: RegionView) -> String? {
+        guard let leader = region.leader, let target = region.target(of: leader.id),
+            let members = try? inspector.document(MembersDocument.self, "/v1/prodha/members", of: target).members,
+            let problem = members.first(where: { $0.id == id })?.problem
+        else { return nil }
+        let isLinked = region.leaderStatus?.peers.contains { $0.id == id && $0.connected } == true
+        let state = isLinked ? "must reach all members first" : "does not run yet, or has no link to peer \(leader.id)"
+        return "peer \(id) \(state): \(printable(problem, limit: 300))"
     }
 
     /// Adds a peer, waits for its vote, and only then removes another one.
@@ -103,6 +114,12 @@ extension ActRunner {
         {
             return run.outcome(.unchanged, "peer \(id) is not a member of \(region.label) any more; nothing was done")
         }
+        if case .setMember(let peer, let site, let isWitness) = run.act,
+            let member = members.members.first(where: { $0.id == region.peer(named: peer) }),
+            site.map({ $0 == member.site ?? "" }) ?? true, isWitness ?? member.witness == member.witness
+        {
+            return run.outcome(.unchanged, "peer \(member.id) is \(member.placement) already; nothing was done")
+        }
         guard case .addMember(let new, _) = run.act else { return nil }
         guard let member = members.members.first(where: { $0.id == new.id }) else { return nil }
         guard member.address == new.address else {
@@ -114,10 +131,10 @@ extension ActRunner {
         return run.added(new.id, members, .unchanged)
     }
 
-    /// The leader cannot be removed, so another peer takes over first.
+    /// The leader cannot be removed or become a witness, so another peer takes over first.
     func handOver(_ region: RegionView, _ run: inout Run) -> ActOutcome? {
         let voters = region.leaderStatus.map { MembersDocument($0).members.count(where: \.voter) } ?? 0
-        guard voters > Self.fewestVoters else {
+        if case .removeMember = run.act, voters <= Self.fewestVoters {
             return run.outcome(
                 .refused, reason: ErrorKind.memberRefused.name,
                 "a group has at least \(Self.fewestVoters) peers with a vote: add another one first; nothing was done")
@@ -133,7 +150,7 @@ extension ActRunner {
             .transfer(to: nil), region: region.name, run.metadata.with(suffix: "transfer-\(run.handOvers)"),
             isNow: run.isNow, isConfirmed: true)
         guard outcome.kind.exitCode == 0 else {
-            outcome.message = "the peer leads and could not hand over, so it was not removed: \(outcome.message)"
+            outcome.message = "the peer leads and could not hand over, so nothing changed: \(outcome.message)"
             return outcome
         }
         run.deadline = clock.now + .milliseconds(patienceMS)
@@ -141,7 +158,7 @@ extension ActRunner {
     }
 
     /// The group enforces the same limit.
-    private static let fewestVoters = 3
+    static let fewestVoters = 3
 }
 
 extension ActRunner.Run {
@@ -154,12 +171,35 @@ extension ActRunner.Run {
             members.facts.updated(with: ["peer": id, "voter": votes]))
     }
 
+    func changed(_ peer: PeerName, _ members: MembersDocument) -> ActOutcome {
+        let member = members.members.first { $0.id == region?.peer(named: peer) }
+        return outcome(
+            .done,
+            "peer \(printable(peer)) is \(member?.placement ?? "changed") now; for the files, prodha validate --live prints the lines",
+            members.facts)
+    }
+
     func removed(_ peer: PeerName, _ members: MembersDocument) -> ActOutcome {
         outcome(
             .done,
             "peer \(printable(peer)) is removed from \(region?.label ?? "the group") and its process ends: disable its service "
                 + "(systemctl disable); \(members.text)",
             members.facts)
+    }
+}
+
+extension Act {
+    var peerThatMustNotLead: PeerName? {
+        switch self {
+        case .removeMember(let peer, _), .setMember(let peer, _, isWitness: true?): peer
+        default: nil
+        }
+    }
+}
+
+extension MembersDocument.Member {
+    fileprivate var placement: String {
+        (witness ? "a witness " : "a producer ") + (site.map { "in site \(printable($0))" } ?? "without a site")
     }
 }
 
@@ -172,7 +212,7 @@ extension ActOutcome {
 
 extension RequestMetadata {
     /// Derives the operation id for a further request of the same command.
-    fileprivate func with(suffix: String) -> RequestMetadata {
+    func with(suffix: String) -> RequestMetadata {
         var result = self
         result.operation = operation.map { "\($0)-\(suffix)" }
         return result

@@ -96,6 +96,7 @@ extension HistoryEntry {
         case .leftBehind: return "left behind" + (about.map { ": \(printable($0))" } ?? "")
         case .memberAdded: return "\(peer) joins"
         case .memberVotes: return "\(peer) has a vote"
+        case .memberChanged: return "\(peer) has another site or witness"
         case .memberRemoved: return "\(peer) is removed"
         case .memberReleased: return "\(peer) may stop"
         default: return printable(event.rawValue, limit: 40)

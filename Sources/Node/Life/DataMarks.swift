@@ -1,0 +1,69 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import POSIX
+import Raft
+import Vocabulary
+
+/// Small files beside the database that a peer leaves for its next start.
+struct DataMarks {
+    /// Has the id of the group as which a survivor continues this one.
+    private static let superseded = "superseded"
+    /// The next start moves the database to `formerFolder`, and renames this file to `joins`.
+    private static let rejoin = "rejoin"
+    /// The peer never begins a group, whatever its configuration says.
+    private static let joins = "joins"
+    static let formerFolder = "former"
+    private static let dataFiles = ["prodha.db", "prodha.db-wal", "prodha.db-journal", superseded]
+
+    let directory: String
+
+    var mustJoin: Bool { exists(Self.joins) }
+
+    var supersededBy: GroupID? {
+        var file = GrowingFile(path(Self.superseded), fromStart: true)
+        return file.takeLines().first.flatMap { try? Hex.decode($0) }.flatMap(GroupID.init)
+    }
+
+    func markSuperseded(by group: GroupID) throws { try write(Self.superseded, "\(group)\n") }
+
+    func markForRejoining() throws {
+        // Only the latest former data is kept.
+        for name in Self.dataFiles { unlink(path("\(Self.formerFolder)/\(name)")) }
+        try write(Self.rejoin, "")
+    }
+
+    /// Call this with the directory locked, before the database is opened. After a crash, the next call finishes it.
+    func setDataAsideIfMarked() throws {
+        guard exists(Self.rejoin) else { return }
+        try require(mkdir(path(Self.formerFolder), 0o750) == 0 || errno == EEXIST, Self.formerFolder)
+        for name in Self.dataFiles {
+            try require(rename(path(name), path("\(Self.formerFolder)/\(name)")) == 0 || errno == ENOENT, name)
+        }
+        try sync(".")
+        try require(rename(path(Self.rejoin), path(Self.joins)) == 0, Self.joins)
+        try sync(".")
+    }
+
+    private func path(_ name: String) -> String { "\(directory)/\(name)" }
+    private func exists(_ name: String) -> Bool { access(path(name), F_OK) == 0 }
+
+    private func write(_ name: String, _ text: String) throws {
+        let descriptor = open(path(name), O_WRONLY | O_CREAT | O_CLOEXEC, 0o600)
+        try require(descriptor >= 0, name)
+        defer { close(descriptor) }
+        try require(pwrite(descriptor, text, text.utf8.count, 0) == text.utf8.count && fsync(descriptor) == 0, name)
+        try sync(".")
+    }
+
+    private func sync(_ name: String) throws {
+        let descriptor = open(path(name), O_RDONLY | O_CLOEXEC)
+        try require(descriptor >= 0, name)
+        defer { close(descriptor) }
+        try require(fsync(descriptor) == 0, name)
+    }
+
+    private func require(_ hasSucceeded: Bool, _ name: String) throws {
+        guard !hasSucceeded else { return }
+        throw PlainError("cannot write \(path(name)): \(errorText()); check the disk and the directory's permissions")
+    }
+}

@@ -1,0 +1,188 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import Gate
+import Glibc
+import ProducerHA
+import Raft
+import Transport
+import Vocabulary
+
+/// Finds out whether another member has gone on alone, and tells returning members if this one has. `Survival.swift` and
+/// `ReturnCheck` have the rules.
+final class SurvivorWatch {
+    /// How long the local nodeos gets to fetch a survivor's first blocks: connections, handshakes and one request.
+    static let listeningTime = Duration.seconds(3)
+    /// How often a member without a link is asked.
+    private static let askingInterval = Duration.seconds(2)
+
+    private unowned let node: Node
+    private var unlinkedSince: [PeerID: Instant] = [:]
+    private var askedAtReturn: ReturnCheck.Return?
+    private var listeningSince: Instant?
+    private var takenAlong: Set<PeerID> = []
+    private var warnings = OnceAMinute()
+    /// The process ends in order to start again without its data.
+    private(set) var isRejoining = false
+
+    init(_ node: Node) { self.node = node }
+
+    private var marks: DataMarks { DataMarks(directory: node.settings.atStart.dataDirectory) }
+
+    /// Call this after each step of the replica.
+    func follow() {
+        let check = node.replica.returnCheck
+        guard check.latest != askedAtReturn else { return }
+        (askedAtReturn, listeningSince) = (check.latest, nil)
+        for peer in check.unasked { node.links?.ask(peer) }
+    }
+
+    func runPeriodicTasks(_ now: Instant) {
+        askUnlinkedMembers(now)
+        listenToChain(now)
+        if node.replica.supersededBy != nil, warnings.isDue(now) {
+            node.logger.error("\(CanProduceReason.groupSuperseded.message)")
+        }
+    }
+
+    // MARK: - Word from members
+
+    private func askUnlinkedMembers(_ now: Instant) {
+        let known = unlinkedSince
+        unlinkedSince = [:]
+        for peer in node.others where !node.isLinked(to: peer) {
+            let isDue = known[peer].map { now - $0 >= Self.askingInterval } ?? false
+            unlinkedSince[peer] = isDue ? now : known[peer] ?? now
+            // Lower ids are dialled all the time.
+            if isDue, peer > node.id { node.links?.ask(peer) }
+        }
+    }
+
+    func refusal(of greeting: Greeting) -> String? {
+        let (own, latest) = (node.replica.state.groupID, node.replica.supersededBy)
+        if let group = latest ?? own, let theirs = greeting.group, group.supersedes(theirs) {
+            // The released version knows only this way to stop.
+            if greeting.wireVersion == LinkSettings.firstWithMembers {
+                return LinkSettings.removalNotice(for: greeting.sender)
+            }
+            return SurvivorNotice(group: group, takesAlong: latest == nil && takenAlong.contains(greeting.sender)).text
+        }
+        return latest == nil ? nil : "peer \(node.id) has data that a survivor has superseded: run prodha rejoin there"
+    }
+
+    func refused(by peer: PeerID, reason: String) {
+        guard let notice = SurvivorNotice(text: reason), node.replica.state.groupID.map(notice.group.supersedes) == true
+        else { return }
+        node.perform { [self] replica, _ in
+            guard replica.supersede(by: notice.group) else { return [] }
+            node.eventLoop.assumeIsolated().execute { self.wasSuperseded(by: notice.group, source: peer) }
+            return []
+        }
+        guard notice.takesAlong else { return }
+        do { try rejoin() } catch { node.logger.error("\(error)") }
+    }
+
+    private func wasSuperseded(by group: GroupID, source: PeerID) {
+        node.announce(
+            .member, "peer \(source) reports that a survivor continues the group; this peer stops until prodha rejoin",
+            ["peer": .integer(Int64(source.value))], level: .critical)
+        do { try marks.markSuperseded(by: group) } catch { node.logger.error("\(error)") }
+        node.links?.closeAll(because: "a survivor continues the group")
+    }
+
+    // MARK: - Blocks
+
+    /// The gate lets blocks of the group's producers in that the log lacks, for the paused nodeos to verify.
+    var admitsUncommittedBlocks: Bool {
+        listeningSince != nil && node.replica.obstacle(at: Clock.now()) == .askingMembers
+    }
+
+    private func listenToChain(_ now: Instant) {
+        let replica = node.replica
+        guard let attachment = node.attachment, node.isLeader, replica.isCurrent(at: now),
+            !replica.possibleSurvivors.isEmpty
+        else {
+            listeningSince = nil
+            return
+        }
+        let isListening = replica.listensToChain(at: now) && replica.obstacle(at: now) == .askingMembers
+        if let block = survivorsBlock(attachment, isListening: isListening) { return standBy(because: block) }
+        guard isListening, attachment.driver.isKnownPaused else {
+            listeningSince = nil
+            return
+        }
+        guard let since = listeningSince else {
+            listeningSince = now
+            return attachment.p2p?.relink() ?? ()
+        }
+        guard now - since >= Self.listeningTime else { return }
+        node.perform { replica, _ in
+            replica.returnCheck.listened()
+            return []
+        }
+    }
+
+    /// A block of the group's producers that came from outside, that the local nodeos has accepted, and that is above
+    /// all that the group had committed when it returned.
+    private func survivorsBlock(_ attachment: NodeosAttachment, isListening: Bool) -> BlockID? {
+        let height = node.replica.returnCheck.latest?.height ?? 0
+        if let id = attachment.signedElsewhere.finding(at: Clock.now()), id.blockNumber > height { return id }
+        let status = attachment.driver.status
+        guard isListening, let head = status.head, head.blockNumber > height,
+            status.headProducer.map(attachment.settings.producers.contains) == true
+        else { return nil }
+        // The signature gate keeps a sole producer's nodeos within one block of the group's head.
+        let isFarAhead = attachment.settings.producers == .all && head.blockNumber > height + 1
+        return isFarAhead || attachment.publicBlocks.hasArrived(head) ? head : nil
+    }
+
+    private func standBy(because block: BlockID) {
+        let region = node.replica.state.region
+        let absent = idList(node.replica.possibleSurvivors.map(\.value))
+        let reason =
+            "another nodeos signed block \(block.blockNumber) while peers were absent (\(absent)). When it is behind "
+            + "its gates again or stopped, run prodha activate"
+        node.logger.critical("the region becomes standby: \(reason)")
+        let act = OperatorAct(
+            operation: "survivor-\(region.epoch)", who: OperatorAct.prodha, from: "peer \(node.id)", reason: reason,
+            at: Clock.unixMilliseconds())
+        node.changeRegion(
+            RegionChange(
+                expects: region.epoch, epoch: region.epoch + 1, activity: .standby, isPaused: region.isPaused, act: act)
+        )
+    }
+
+    // MARK: - The operator's commands
+
+    /// `Replica.refusalOfSurvival` must be nil.
+    func survive(_ act: OperatorAct) {
+        takenAlong = Set(node.others.filter(node.isLinked))
+        node.links?.closeAll(because: "peer \(node.id) goes on alone")
+        node.perform { $0.survive(act, at: $1) }
+        node.announce(.member, "peer \(node.id) continues the group as its only voter", act.details, level: .warning)
+    }
+
+    func rejoin() throws {
+        guard !isRejoining else { return }
+        try marks.markForRejoining()
+        isRejoining = true
+        node.logger.warning("starts again without data, which moves to \(marks.directory)/\(DataMarks.formerFolder)")
+        kill(getpid(), SIGTERM)
+    }
+}
+
+extension Node {
+    func refusal(of greeting: Greeting) -> String? { survivors.refusal(of: greeting) }
+
+    func refused(by peer: PeerID, reason: String) { survivors.refused(by: peer, reason: reason) }
+
+    func failedToReach(_ peer: PeerID, after length: Duration) {
+        guard replica.returnCheck.unasked.contains(peer) else { return }
+        perform { replica, now in
+            replica.returnCheck.failedToReach(peer, attemptBegan: now + (.zero - length))
+            return []
+        }
+        // The attempt was older than the return.
+        if replica.returnCheck.unasked.contains(peer) { links?.ask(peer) }
+    }
+}

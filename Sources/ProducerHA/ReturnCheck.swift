@@ -1,0 +1,77 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Raft
+
+/// After a time without a quorum, one of the members that are still absent may have gone on alone. So the group does
+/// not produce until it has tried to reach each of them and, beside nodeos, has listened to the chain.
+///
+/// Both waits are bounded: a survivor that cannot be heard cannot be told from a dead machine.
+public struct ReturnCheck: Sendable {
+    /// Limit for the attempts to reach absent members: twice the time limit of a connection.
+    public static let longestWait = Duration.seconds(2)
+
+    /// The latest return to an active region.
+    public struct Return: Hashable, Sendable {
+        public var at: Instant
+        /// The region's `activatedEpoch`. Whoever activates it again vouches that nobody else produces.
+        var activation: UInt64
+        /// The height of the group's last block at that time.
+        public var height: UInt32
+    }
+
+    public private(set) var latest: Return?
+    /// The voters that have not been heard since the return.
+    private var unheard: Set<PeerID> = []
+    /// Those of them that no attempt has failed to reach yet.
+    public private(set) var unasked: Set<PeerID> = []
+    private var hasListened = false
+
+    mutating func begin(_ state: GroupState, others: [PeerID], at now: Instant) {
+        self = ReturnCheck()
+        guard state.region.activity == .active else { return }
+        latest = Return(at: now, activation: state.region.activatedEpoch, height: state.head?.block.number ?? 0)
+        (unheard, unasked) = (Set(others), Set(others))
+    }
+
+    mutating func heard(_ peer: PeerID) {
+        guard unheard.remove(peer) != nil else { return }
+        unasked.remove(peer)
+    }
+
+    /// An attempt to reach the peer has ended without word of a survivor.
+    public mutating func failedToReach(_ peer: PeerID, attemptBegan: Instant) {
+        if let latest, attemptBegan >= latest.at { unasked.remove(peer) }
+    }
+
+    /// The local nodeos has had the time to get a survivor's blocks, and has none.
+    public mutating func listened() { hasListened = true }
+
+    fileprivate func absent(_ state: GroupState, voters: [PeerID]) -> [PeerID] {
+        guard !unheard.isEmpty, state.region.activity == .active, latest?.activation == state.region.activatedEpoch
+        else { return [] }
+        return voters.filter(unheard.contains)
+    }
+
+    fileprivate func isAsking(at now: Instant) -> Bool {
+        !unasked.isEmpty && latest.map { now - $0.at < Self.longestWait } ?? false
+    }
+
+    fileprivate var mustListen: Bool { !hasListened }
+}
+
+extension Replica {
+    /// The voters that have not been heard since this group's last return. Any of them may have gone on alone.
+    public var possibleSurvivors: [PeerID] { returnCheck.absent(state, voters: raft.members.voters) }
+
+    /// The absent members cannot be reached, and only the chain can still show that one of them has gone on.
+    public func listensToChain(at now: Instant) -> Bool {
+        options.listensToChain && mayHaveSurvivor && returnCheck.mustListen && !returnCheck.isAsking(at: now)
+    }
+
+    func checksReturn(at now: Instant) -> Bool {
+        mayHaveSurvivor && (returnCheck.isAsking(at: now) || options.listensToChain && returnCheck.mustListen)
+    }
+
+    /// A block since the return shows that a leader has made the check.
+    private var mayHaveSurvivor: Bool { producesSince != state.region.activatedEpoch && !possibleSurvivors.isEmpty }
+}

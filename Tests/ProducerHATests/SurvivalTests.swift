@@ -1,0 +1,104 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Raft
+import Testing
+import Vocabulary
+
+@testable import ProducerHA
+
+@Suite struct SurvivalTests {
+    private func act(at time: Int64 = 1000) -> OperatorAct {
+        OperatorAct(operation: "survive", who: "somebody", from: "here", reason: "", at: time)
+    }
+
+    /// Peer 0 has a committed block and an uncommitted one, and has been alone for a minute.
+    private func deserted() throws -> (trio: Trio, last: BlockRef) {
+        let trio = try Trio.serving()
+        let first = try Chain.block(on: nil, slot: 1)
+        _ = try trio.answer(to: first, at: 0)
+        trio.cut = [1, 2]
+        let second = try Chain.block(on: Chain.ref(first), slot: 2)
+        _ = try trio.answer(to: second, at: 0)
+        #expect(trio.replicas[0].refusalOfSurvival(at: trio.now) == .hasQuorum)
+        trio.now = trio.now + .seconds(60)
+        trio.step(0, .tick)
+        return (trio, try Chain.ref(second))
+    }
+
+    @Test func aSurvivorKeepsEveryBlockOfItsLogAndLeadsAStandbyRegion() throws {
+        let (trio, last) = try deserted()
+        trio.perform(trio.replicas[0].survive(act(), at: trio.now), 0)
+        trio.elect(0)
+        trio.lead(for: .seconds(2))
+        let state = trio.replicas[0].state
+        #expect(state.head?.block == last)
+        #expect(state.members?.raft == Members(voters: [PeerID(0)], learners: [PeerID(1), PeerID(2)], quorum: 1))
+        #expect(GroupState(state.snapshot()) == state)
+        #expect(trio.obstacle(0) == .regionStandby)
+        #expect(trio.change(0))
+        #expect(trio.obstacle(0) == nil)
+    }
+
+    @Test func anOldMemberStopsForASurvivorOfItsOwnGroupOnly() throws {
+        let trio = try Trio.serving()
+        let own = try #require(trio.replicas[0].state.groupID)
+        let foreign = try #require(GroupID(bytes: Array(repeating: 9, count: 16))?.successor(by: PeerID(1), at: 5))
+        let successor = try #require(own.successor(by: PeerID(1), at: 5))
+        #expect([foreign, own].map { trio.replicas[0].supersede(by: $0) } == [false, false])
+        #expect(trio.obstacle(0) == nil)
+        #expect([successor, successor].map { trio.replicas[0].supersede(by: $0) } == [true, false])
+        #expect(trio.obstacle(0) == .groupSuperseded)
+    }
+
+    @Test func theLaterOfTwoSurvivorsWinsEvenWithASlowClock() throws {
+        let first = try #require(GroupID(bytes: Array(1...16)))
+        let second = try #require(first.successor(by: PeerID(3), at: 9000))
+        let third = try #require(second.successor(by: PeerID(1), at: 10))
+        #expect(second.supersedes(first) && third.supersedes(second) && third.supersedes(first))
+        #expect(!first.supersedes(second) && !second.supersedes(third) && !third.supersedes(third))
+    }
+
+    /// Peers 0 and 1 come back after a minute, without peer 2.
+    private func returned(listensToChain: Bool) throws -> Trio {
+        let trio = try Trio(checksReturn: true, listensToChain: listensToChain)
+        trio.elect(0)
+        trio.lead(for: .milliseconds(1500))
+        try #require(trio.obstacle(0) == nil)
+        trio.cut = [2]
+        trio.now = trio.now + .seconds(60)
+        trio.step(0, .tick)
+        trio.elect(0)
+        trio.lead(for: .milliseconds(100))
+        return trio
+    }
+
+    @Test func aGroupThatReturnsAsksItsAbsentMembersFirst() throws {
+        let trio = try returned(listensToChain: false)
+        #expect(trio.obstacle(0) == .askingMembers)
+        trio.replicas[0].returnCheck.failedToReach(PeerID(2), attemptBegan: trio.now + .seconds(-30))
+        #expect(trio.obstacle(0) == .askingMembers)
+        trio.replicas[0].returnCheck.failedToReach(PeerID(2), attemptBegan: trio.now)
+        #expect(trio.obstacle(0) == nil)
+    }
+
+    @Test func aGroupBesideNodeosAlsoListensToTheChainUnlessAllMembersAreBack() throws {
+        let trio = try returned(listensToChain: true)
+        trio.lead(for: ReturnCheck.longestWait)
+        #expect(trio.obstacle(0) == .askingMembers && trio.replicas[0].listensToChain(at: trio.now))
+        var listener = trio.replicas[0]
+        listener.returnCheck.listened()
+        #expect(listener.obstacle(at: trio.now) == nil)
+        trio.cut = []
+        trio.lead(for: .milliseconds(100))
+        #expect(trio.obstacle(0) == nil)
+    }
+
+    @Test func aLeaderRenewsItsTermWithoutWaitingForItsOwnLease() throws {
+        let trio = try Trio.serving()
+        let term = trio.replicas[0].raft.term
+        trio.step(1, .renewTerm)
+        trio.step(0, .renewTerm)
+        trio.deliver()
+        #expect(trio.replicas[0].raft.term == term + 1 && trio.obstacle(0) == nil)
+    }
+}

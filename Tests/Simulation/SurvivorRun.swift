@@ -1,0 +1,347 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import ProducerHA
+import Raft
+import Vocabulary
+
+/// What happened in runs with a survivor.
+public struct SurvivorReport: Sendable, CustomStringConvertible {
+    public var runs = 0
+    public var simulatedSeconds = 0.0
+    public var counts: [String: Int] = [:]
+
+    public init() {}
+
+    public static func + (a: Self, b: Self) -> Self {
+        var sum = a
+        sum.runs += b.runs
+        sum.simulatedSeconds += b.simulatedSeconds
+        sum.counts.merge(b.counts, uniquingKeysWith: +)
+        return sum
+    }
+
+    /// What a hundred runs must have shown.
+    public func shortfalls() -> [String] {
+        [
+            "terms renewed", "survivors that lagged", "returns from a freeze", "returns that heard a member",
+            "returns that heard the chain", "returns that heard neither", "groups that outlived their survivor",
+        ].filter { counts[$0, default: 0] == 0 }
+    }
+
+    public var description: String {
+        counts.sorted { $0.key < $1.key }.map { "\($0.value) \($0.key)" }.joined(separator: ", ")
+    }
+}
+
+extension Replica {
+    /// As `SurvivorWatch` refuses a greeting.
+    func shuns(_ other: Replica) -> Bool { supersededBy != nil || notice(for: other) != nil }
+
+    fileprivate func notice(for other: Replica) -> GroupID? {
+        guard let group = supersededBy ?? state.groupID, let theirs = other.state.groupID else { return nil }
+        return group.supersedes(theirs) ? group : nil
+    }
+}
+
+/// After bad times, a group loses its quorum for good, and one peer goes on alone. The others return, must not produce
+/// beside it, and rejoin.
+///
+/// A survivor rewrites the log, so `Checkers` holds only until then. This type has the promises for the time after it.
+final class SurvivorRun {
+    /// What the returning members can hear of the survivor.
+    private enum Hearing: String, CaseIterable {
+        case member = "a member"
+        case chain = "the chain"
+        case neither
+    }
+
+    private struct Attempt {
+        var host: Int
+        var other: Int
+        var life: Int
+        var began: Instant
+        var ends: TrueTime
+    }
+
+    private static let tick: Int64 = 50_000_000
+    private static let askingInterval: Int64 = 2_000_000_000
+    private static let listeningTime: Int64 = 3_000_000_000
+
+    private let world: World
+    private var report = SurvivorReport()
+    private var broken: (checker: String, facts: String)?
+    private var hasFaults = true
+    private var survivor: Int?
+    private var group: GroupID?
+    private var hearsChain = false
+    /// The old group can hear nothing of the survivor, so nothing is promised of it.
+    private var isDeaf = false
+    private var attempts: [Attempt] = []
+    private var listeningSince: [Int: TrueTime] = [:]
+    private var nextTick: TrueTime = 0
+
+    init(seed: UInt64, isPrinted: Bool) {
+        var plan = Plan(seed: seed)
+        (plan.spares, plan.checksReturn) = (0, true)
+        world = World(plan, isPrinted: isPrinted)
+    }
+
+    func run() -> (SurvivorReport, Violation?) {
+        try? play()
+        (report.runs, report.simulatedSeconds) = (1, Double(world.time) / 1e9)
+        return (
+            report,
+            broken.map { Violation(seed: world.plan.seed, checker: $0.checker, facts: $0.facts, isOfSurvivor: true) }
+        )
+    }
+
+    private struct Ended: Error {}
+
+    private func play() throws {
+        world.begin()
+        try pass(world.random.milliseconds(2000...10000))
+        hasFaults = false
+        world.calmDown()
+        try require("all peers vote and have a block") {
+            self.world.hosts.allSatisfy { $0.replica?.raft.isVoter == true && $0.replica?.state.head != nil }
+                && self.producer != nil
+        }
+        let survivor = world.random.pick(world.hosts.indices.filter { !world.plan.isWitness($0) })
+        let lost = try loseQuorum(around: survivor)
+        try survive(survivor)
+        try letReturn(lost, to: survivor)
+        try rejoin(survivor)
+    }
+
+    // MARK: - The plot
+
+    private func loseQuorum(around survivor: Int) throws -> [Int] {
+        let others = world.hosts.indices.filter { $0 != survivor }.shuffled(using: &world.random)
+        if world.random.chance(1, in: 2) {
+            let length = world.random.milliseconds(100...1500)
+            world.cut(ways(survivor, others), "the survivor lags", for: length + Self.tick)
+            try pass(length)
+        }
+        let lost = Array(others.dropFirst(Int.random(in: 0...world.plan.quorum - 2, using: &world.random)))
+        let isFrozen = world.random.chance(1, in: 3)
+        if isFrozen { count("returns from a freeze") }
+        for host in lost {
+            if isFrozen {
+                world.stop(host, for: 3600_000_000_000, isFrozen: world.random.chance(1, in: 2))
+                for other in world.hosts.indices where other != host { world.disconnect(host, other, within: 0...500) }
+            } else {
+                world.crash(host, restartsAfter: nil)
+            }
+            world.hosts[host].isInService = false
+        }
+        // No operator is faster than the longest absence that a peer could overlook.
+        try pass((world.longestElection * 4 + world.longestLease * 2 + .seconds(3)).inNanoseconds)
+        return lost
+    }
+
+    private func survive(_ host: Int) throws {
+        guard let before = world.hosts[host].replica else { return try fail("the simulator itself", "no survivor") }
+        if before.state.head?.block != world.checkers.lastBlock { count("survivors that lagged") }
+        let tail = before.raft.entriesInMemory(from: before.state.index + 1, through: before.raft.lastIndex)
+        let height = tail.compactMap(\.blockNumber).last ?? before.state.head?.block.number
+        closeLinks(of: host)
+        let act = OperatorAct(operation: "survive", who: "simulator", from: "here", reason: "", at: world.timeOfDay)
+        survivor = host
+        world.perform(world.hosts[host].replica?.survive(act, at: now(host)) ?? [], host)
+        let state = world.hosts[host].replica?.state
+        group = state?.groupID
+        if group == before.state.groupID { try fail("a survivor goes on", "peer \(host + 1) refuses") }
+        if state?.head?.block.number != height {
+            try fail("a survivor keeps its blocks", "its head is not \(height ?? 0)")
+        }
+        try require("the survivor produces") { self.producer == host }
+        if world.random.chance(1, in: 2) {
+            world.crash(host, restartsAfter: world.random.milliseconds(0...500))
+            try require("the survivor produces after a restart") { self.producer == host }
+        }
+        try pass(world.random.milliseconds(100...1000))
+    }
+
+    private func letReturn(_ lost: [Int], to survivor: Int) throws {
+        let hearing = world.random.pick(Hearing.allCases)
+        count("returns that heard \(hearing.rawValue)")
+        (hearsChain, isDeaf) = (hearing == .chain, hearing == .neither)
+        let length = world.recoveryBound.inNanoseconds / 2
+        if hearing != .member {
+            let rest = world.hosts.indices.filter { !lost.contains($0) }
+            world.cut(rest.flatMap { ways($0, lost) }, "those who return are cut off", for: length)
+        }
+        for host in lost {
+            world.hosts[host].isInService = true
+            if world.hosts[host].isStopped {
+                world.agenda.add(
+                    .resume(host: host, token: world.hosts[host].stopToken),
+                    at: world.time + world.random.milliseconds(0...300))
+            } else {
+                world.agenda.add(.start(host: host), at: world.time + world.random.milliseconds(0...2000))
+            }
+        }
+        try pass(length)
+        try require("every old member learns of the survivor") {
+            self.world.hosts.indices.allSatisfy { $0 == survivor || self.world.hosts[$0].supersededBy != nil }
+        }
+        isDeaf = false
+        // What they have learnt outlasts a restart, also while the survivor cannot be heard.
+        world.cut(ways(survivor, world.hosts.indices.filter { $0 != survivor }), "the survivor alone", for: length)
+        hearsChain = false
+        for host in lost { world.crash(host, restartsAfter: world.random.milliseconds(0...300)) }
+        try pass(length)
+    }
+
+    private func rejoin(_ survivor: Int) throws {
+        for host in world.hosts.indices.shuffled(using: &world.random) where host != survivor {
+            world.crash(host, restartsAfter: world.random.milliseconds(0...500))
+            world.hosts[host].disk.replace(seed: world.random.next())
+            (world.hosts[host].supersededBy, world.hosts[host].mustJoin) = (nil, true)
+            try pass(world.random.milliseconds(0...700))
+        }
+        try require("all peers have their vote again") {
+            self.world.hosts.allSatisfy {
+                $0.replica?.raft.members.learners == [] && $0.replica?.state.groupID == self.group
+            }
+        }
+        guard let head = world.hosts[survivor].replica?.state.head?.block else { return }
+        world.crash(survivor, restartsAfter: nil)
+        world.hosts[survivor].isInService = false
+        try require("the group outlives its survivor") { self.producer != nil }
+        if let producer, world.hosts[producer].replica?.state.head?.block.number ?? 0 < head.number {
+            try fail("nothing is lost", "peer \(producer + 1) lacks block \(head.number)")
+        }
+        count("groups that outlived their survivor")
+    }
+
+    // MARK: - Time, and the promises
+
+    private func now(_ host: Int) -> Instant { world.hosts[host].clock.reading(at: world.time) }
+    private func count(_ what: String) { report.counts[what, default: 0] += 1 }
+    private func ways(_ host: Int, _ others: [Int]) -> [(from: Int, to: Int)] {
+        others.flatMap { [(host, $0), ($0, host)] }
+    }
+
+    private var producers: [Int] { world.leading.filter { world.hosts[$0].replica?.canProduce(at: now($0)) == true } }
+    private var producer: Int? { producers.first { group == nil || world.hosts[$0].replica?.state.groupID == group } }
+
+    private func fail(_ checker: String, _ facts: String) throws {
+        broken = (checker, "at \(world.time) ns: \(facts)")
+        throw Ended()
+    }
+
+    private func pass(_ length: Int64) throws {
+        let end = world.time + length
+        while world.time < end { try step() }
+    }
+
+    private func require(_ what: String, _ holds: () -> Bool) throws {
+        let end = world.time + 3 * world.recoveryBound.inNanoseconds
+        while !holds() {
+            if world.time > end { try fail("recovery", "never came: \(what)") }
+            try step()
+        }
+    }
+
+    private func step() throws {
+        if let earliest = world.agenda.earliest, earliest < nextTick, let (time, happening) = world.agenda.next() {
+            world.time = max(world.time, time)
+            switch happening {
+            case .client, .fault, .act, .phase: if hasFaults { world.happen(happening) }
+            default: world.happen(happening)
+            }
+        } else {
+            world.time = nextTick
+            nextTick += Self.tick
+            actAsDaemons()
+        }
+        guard survivor != nil else {
+            world.check()
+            if let (checker, facts) = world.checkers.broken { try fail(checker, facts) }
+            return
+        }
+        let (new, old) = (producers.filter { world.hosts[$0].replica?.state.groupID == group }, producers)
+        if new.count > 1 { try fail("one producer", "peers \(new.map { $0 + 1 }) may produce") }
+        if !isDeaf, let host = old.first(where: { !new.contains($0) }) {
+            try fail("no old member produces beside a survivor", "peer \(host + 1) may produce")
+        }
+    }
+
+    // MARK: - What the daemon and the operator do
+
+    private func actAsDaemons() {
+        let running = world.hosts.indices.filter { world.hosts[$0].replica != nil && !world.hosts[$0].isStopped }
+        for host in running { beginAttempts(of: host) }
+        let ended = attempts.filter { $0.ends <= world.time }
+        attempts.removeAll { $0.ends <= world.time }
+        for attempt in ended where running.contains(attempt.host) { end(attempt) }
+        listeningSince = listeningSince.filter { world.leading.contains($0.key) }
+        for host in world.leading where running.contains(host) {
+            guard let replica = world.hosts[host].replica else { continue }
+            listen(host, replica)
+            if replica.voterAwaitsNextTerm && world.random.chance(1, in: 10)
+                || hasFaults && world.random.chance(1, in: 60)
+            {
+                world.operate(host, .renewTerm)
+                if world.hosts[host].replica?.raft.term != replica.raft.term { count("terms renewed") }
+            } else if !hasFaults, group == nil || replica.state.groupID == group,
+                replica.state.region.activity != .active || replica.state.region.isPaused
+            {
+                world.changeRegion(host, toActive: true)
+            } else if !hasFaults, replica.canProduce(at: now(host)), world.random.chance(1, in: 5) {
+                replica.state.head == nil ? world.proposeBlock(at: host) : world.proposeChain(of: 1, at: host)
+            }
+        }
+    }
+
+    private func beginAttempts(of host: Int) {
+        guard let replica = world.hosts[host].replica else { return }
+        for other in world.hosts.indices where other != host && world.network[other, host].established == nil {
+            let isDue = world.time % Self.askingInterval == 0 || replica.returnCheck.unasked.contains(PeerID(other + 1))
+            guard isDue, !attempts.contains(where: { $0.host == host && $0.other == other }) else { continue }
+            let ends = world.time + world.random.milliseconds(0...600)
+            attempts.append(
+                Attempt(host: host, other: other, life: world.hosts[host].life, began: now(host), ends: ends))
+        }
+    }
+
+    private func end(_ attempt: Attempt) {
+        let (host, other) = (attempt.host, attempt.other)
+        guard world.hosts[host].life == attempt.life, let own = world.hosts[host].replica else { return }
+        let answers = !world.hosts[other].isStopped && !world.network.isCut(host, other)
+        guard answers, let group = world.hosts[other].replica?.notice(for: own) else {
+            world.hosts[host].replica?.returnCheck.failedToReach(PeerID(other + 1), attemptBegan: attempt.began)
+            return
+        }
+        guard world.hosts[host].replica?.supersede(by: group) == true else { return }
+        world.trace.add(world.time, host) { "learns of the survivor from \(other + 1)" }
+        world.hosts[host].supersededBy = group
+        closeLinks(of: host)
+    }
+
+    private func listen(_ host: Int, _ replica: Replica) {
+        guard replica.listensToChain(at: now(host)) else {
+            listeningSince[host] = nil
+            return
+        }
+        let since = listeningSince[host] ?? world.time
+        listeningSince[host] = since
+        if hearsChain, replica.state.groupID != group {
+            let region = replica.state.region
+            let change = RegionChange(
+                expects: region.epoch, epoch: region.epoch + 1, activity: .standby, isPaused: false)
+            world.hand(.region(change), to: host, at: now(host))
+        } else if hasFaults || world.time - since >= Self.listeningTime {
+            // In bad times, the bound for a recovery has no room for this wait.
+            world.hosts[host].replica?.returnCheck.listened()
+        }
+    }
+
+    private func closeLinks(of host: Int) {
+        for other in world.hosts.indices where other != host {
+            world.disconnect(host, other, within: 0...50)
+            if let connection = world.network[other, host].established { world.disconnected(host, other, connection) }
+        }
+    }
+}
