@@ -21,6 +21,7 @@ let layers: [Target] = [
     .target(name: "POSIX"),
     .target(name: "Vocabulary"),
     .target(name: "API", dependencies: ["Vocabulary"]),
+    .target(name: "Checks", dependencies: ["API"]),
     .target(name: "Raft", dependencies: [product("DequeModule", "swift-collections")]),
     .target(name: "Antelope", dependencies: ["Vocabulary", product("Crypto", "swift-crypto")]),
     .systemLibrary(name: "CSecp256k1", providers: [.apt(["libsecp256k1-dev"])]),
@@ -83,8 +84,8 @@ let layers: [Target] = [
     .target(
         name: "Node",
         dependencies: [
-            "AMQP", "API", "Antelope", "Configuration", "Gate", "HTTP", "Keys", "Leadership", "POSIX", "ProducerHA",
-            "Queue", "Raft", "Storage", "Transactions", "Transport", "Vocabulary",
+            "AMQP", "API", "Antelope", "Checks", "Configuration", "Gate", "HTTP", "Keys", "Leadership", "POSIX",
+            "ProducerHA", "Queue", "Raft", "Storage", "Transactions", "Transport", "Vocabulary",
             product("DequeModule", "swift-collections"),
             product("Logging", "swift-log"),
             product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"), product("NIOSSL", "swift-nio-ssl"),
@@ -94,7 +95,7 @@ let layers: [Target] = [
     .target(
         name: "Operations",
         dependencies: [
-            "API", "CZlib", "Configuration", "Failover", "HTTP", "Keys", "POSIX", "Vocabulary",
+            "API", "CZlib", "Checks", "Configuration", "Failover", "HTTP", "Keys", "POSIX", "Transport", "Vocabulary",
             product("Crypto", "swift-crypto"),
             product("NIOConcurrencyHelpers", "swift-nio"), product("NIOCore", "swift-nio"),
             product("NIOPosix", "swift-nio"), product("NIOHTTP1", "swift-nio"), product("NIOSSL", "swift-nio-ssl"),
@@ -186,6 +187,7 @@ let tests: [Target] = [
         ], path: "Fuzz/Targets", exclude: ["Main.swift"]),
     .testTarget(name: "FuzzTests", dependencies: ["FuzzTargets"]),
     .testTarget(name: "APITests", dependencies: ["API", "Raft", "Vocabulary"]),
+    .testTarget(name: "ChecksTests", dependencies: ["API", "Checks", "Operations", "StatusFixtures"]),
     .testTarget(name: "FailoverTests", dependencies: ["Failover", "Raft", "Vocabulary"]),
     .target(name: "Harness", dependencies: ["Antelope", "Lab", "Vocabulary"], path: "Tests/Harness"),
     .testTarget(name: "HarnessTests", dependencies: ["Harness"]),

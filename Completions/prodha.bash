@@ -173,13 +173,13 @@ _prodha() {
     unset 'unparsed_words[0]'
     unparsed_words=("${unparsed_words[@]}")
     case "${subcommand}" in
-    run|status|failover|log|history|activate|deactivate|survive|rejoin|transfer|pause|resume|confirm|maintenance|member|validate|bundle|setup|certificate|after-turn|reload|console|demo|bench|help)
+    run|status|doctor|failover|log|history|activate|deactivate|survive|rejoin|transfer|pause|resume|confirm|maintenance|member|validate|bundle|setup|certificate|after-turn|reload|console|demo|bench|help)
         # Offer subcommand argument completions
         "_prodha_${subcommand}"
         ;;
     *)
         # Offer subcommand completions
-        COMPREPLY+=($(compgen -W 'run status failover log history activate deactivate survive rejoin transfer pause resume confirm maintenance member validate bundle setup certificate after-turn reload console demo bench help' -- "${cur}"))
+        COMPREPLY+=($(compgen -W 'run status doctor failover log history activate deactivate survive rejoin transfer pause resume confirm maintenance member validate bundle setup certificate after-turn reload console demo bench help' -- "${cur}"))
         ;;
     esac
 }
@@ -223,6 +223,45 @@ _prodha_status() {
         ;;
     '--peer')
         __prodha_add_completions -W "$(__prodha_custom_complete ---completion status -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--cacert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--cert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--key')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
+        return
+        ;;
+    '--timeout')
+        return
+        ;;
+    '--output'|'-o')
+        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
+        return
+        ;;
+    esac
+}
+
+_prodha_doctor() {
+    repeating_flags=()
+    non_repeating_flags=(--no-color --version -h --help)
+    repeating_options=()
+    non_repeating_options=(--config --peer --cacert --cert --key --timeout --output -o)
+    __prodha_offer_flags_options 0
+
+    # Offer option value completions
+    case "${prev}" in
+    '--config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
+        return
+        ;;
+    '--peer')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion doctor -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
         return
         ;;
     '--cacert')
@@ -1250,7 +1289,7 @@ _prodha_bundle() {
 
 _prodha_setup() {
     repeating_flags=()
-    non_repeating_flags=(--sole-producer --dry-run --yes -y --version -h --help)
+    non_repeating_flags=(--sole-producer --remote-prometheus --dry-run --yes -y --version -h --help)
     repeating_options=(--nodeos-config --accept --witness)
     non_repeating_options=(--nodeos-script --nodeos-arguments --nodeos-url --nodeos-version --name --add-peer --add-region --remove-peer --update --directory)
     __prodha_offer_flags_options -1

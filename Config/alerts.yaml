@@ -81,6 +81,13 @@ groups:
         annotations:
           summary: "region {{ $labels.region }} may produce and has committed no block for three minutes"
           action: "look at the nodeos of the peer that leads"
+      # A counter sees a turn that was missed between two scrapes, and also while the group had no quorum.
+      - alert: ProdhaTurnMissed
+        expr: max by (region) (increase(prodha_missed_turns_total[10m])) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "region {{ $labels.region }} has missed a whole turn in the last ten minutes"
+          action: "prodha doctor says what is wrong now, and prodha history what happened"
       - alert: ProdhaKeyUsedElsewhere
         expr: max by (region) (increase(prodha_nodeos_signed_elsewhere_total[10m])) > 0
         labels: {severity: critical}
@@ -94,62 +101,303 @@ groups:
         annotations:
           summary: "peer {{ $labels.instance }} does not answer"
           action: "the group has one peer less to lose: bring it back"
-      - alert: ProdhaLinksDown
-        expr: prodha_links_up < prodha_links_configured
-        for: 1m
-        labels: {severity: warning}
-        annotations:
-          summary: "peer {{ $labels.region }}/{{ $labels.peer }} has {{ $value }} links"
-          action: "prodha status shows which are missing"
-      - alert: ProdhaNoVote
-        expr: prodha_raft_votes == 0
-        for: 10m
-        labels: {severity: warning}
-        annotations:
-          summary: "the vote of peer {{ $labels.region }}/{{ $labels.peer }} does not count"
-          action: "after a replaced disk: transfer leadership once, so that a new term begins"
-      - alert: ProdhaPeerBehind
-        expr: max by (region) (prodha_raft_commit_index) - on (region) group_right () prodha_raft_commit_index > 100
-        for: 1m
-        labels: {severity: warning}
-        annotations:
-          summary: "peer {{ $labels.region }}/{{ $labels.peer }} is {{ $value }} entries behind"
-      - alert: ProdhaDiskFull
-        expr: prodha_store_blocked == 1
-        labels: {severity: critical}
-        annotations:
-          summary: "peer {{ $labels.region }}/{{ $labels.peer }} has no room on its disk"
-          action: "free some space; it goes on by itself"
       - alert: ProdhaLeaderChanges
         expr: sum by (region) (increase(prodha_elections_won_total[10m])) > 3
         labels: {severity: warning}
         annotations:
           summary: "region {{ $labels.region }} changes its leader again and again"
           action: "slow disks, slow links or a starved machine: prodha history, prodha_store_write_seconds_max"
-      - alert: ProdhaNodeosUnwell
-        expr: prodha_nodeos_well == 0
-        for: 1m
-        labels: {severity: warning}
-        annotations:
-          summary: "the nodeos of peer {{ $labels.region }}/{{ $labels.peer }} is not well"
-          action: "prodha status says why; see 'can_produce reasons' in Documentation/operations.md"
-      - alert: ProdhaCertificateExpires
-        expr: min by (region, peer) ({__name__=~"prodha_(peers|api)_certificate_expiry_timestamp_seconds"}) - time() < 14 * 86400
-        labels: {severity: warning}
-        annotations:
-          summary: "a certificate of peer {{ $labels.region }}/{{ $labels.peer }} expires in {{ $value | humanizeDuration }}"
-          action: "put a new one in its place and send SIGHUP; prodha status tells which"
-      - alert: ProdhaQueueFailing
-        expr: prodha_queue_failing == 1
+
+  # One rule for each check that the peers make; see Documentation/checks.md. They are generated from the table of checks.
+  - name: prodha-checks
+    rules:
+# begin of the checks
+      - alert: ProdhaNothingProduces
+        expr: max by (region) (prodha_check_failed{check="region_active"} and on (region, peer) prodha_is_leader == 1) == 1
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "peer {{ $labels.region }}/{{ $labels.peer }} cannot consume its message queue"
-          action: "prodha status says why"
+          summary: "region {{ $labels.region }}: nothing produces"
+          description: "prodha doctor has the finding. Expected: a region is active."
+          action: "when no other nodeos produces with the key: prodha activate"
+      - alert: ProdhaHeadIsOld
+        expr: max by (region) (prodha_check_failed{check="chain_advances"} and on (region, peer) prodha_is_leader == 1) == 1
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "region {{ $labels.region }}: chain stands still"
+          description: "prodha doctor has the finding. Expected: the chain's head is recent."
+          action: "check the p2p links of every nodeos, and compare the head with a node outside"
+      - alert: ProdhaNoFinality
+        expr: max by (region) (prodha_check_failed{check="chain_final"} and on (region, peer) prodha_is_leader == 1) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "region {{ $labels.region }}: no finality"
+          description: "prodha doctor has the finding. Expected: blocks become irreversible."
+          action: "compare the head with a node outside: the group may be on a fork of its own, or finalizers are down"
+      - alert: ProdhaLastTurnEmpty
+        expr: max by (region) (prodha_check_failed{check="last_turn"} and on (region, peer) prodha_is_leader == 1) == 1
+        for: 0s
+        labels: {severity: warning}
+        annotations:
+          summary: "region {{ $labels.region }}: turn missed"
+          description: "prodha doctor has the finding. Expected: the chain has kept blocks of the last turn."
+          action: "prodha history says why"
+      - alert: ProdhaProducerNotRegistered
+        expr: max by (region) (prodha_check_failed{check="producer_registered"} and on (region, peer) prodha_is_leader == 1) == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "region {{ $labels.region }}: not registered"
+          description: "prodha doctor has the finding. Expected: the system contract knows the producer."
+          action: "correct nodeos.producers, or register it: cleos system regproducer"
+      - alert: ProdhaFinalizerSilent
+        expr: max by (region) (prodha_check_failed{check="finalizer_active"} and on (region, peer) prodha_is_leader == 1) == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "region {{ $labels.region }}: no finalizer"
+          description: "prodha doctor has the finding. Expected: the producer's active finalizer key is on a living machine, and votes."
+          action: "set nodeos.finalizer in every file, or activate the leader's key: cleos push action eosio actfinkey"
+      - alert: ProdhaNoSuccessor
+        expr: max by (region) (prodha_check_failed{check="successor"} and on (region, peer) prodha_is_leader == 1) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "region {{ $labels.region }}: no successor"
+          description: "prodha doctor has the finding. Expected: a peer besides the leader is ready to take over."
+          action: "mend the findings of the followers: prodha doctor"
+      - alert: ProdhaNodeosVersionsDiffer
+        expr: max by (region) (prodha_check_failed{check="nodeos_versions"} and on (region, peer) prodha_is_leader == 1) == 1
+        for: 24h
+        labels: {severity: info}
+        annotations:
+          summary: "region {{ $labels.region }}: versions differ"
+          description: "prodha doctor has the finding. Expected: all nodeos have the same version."
+          action: "finish the upgrade"
+      - alert: ProdhaNodeosListsDiffer
+        expr: max by (region) (prodha_check_failed{check="nodeos_lists"} and on (region, peer) prodha_is_leader == 1) == 1
+        for: 1h
+        labels: {severity: info}
+        annotations:
+          summary: "region {{ $labels.region }}: lists differ"
+          description: "prodha doctor has the finding. Expected: all nodeos have the same whitelists and blacklists."
+          action: "compare them: curl -X POST NODEOS/v1/producer/get_whitelist_blacklist"
+      - alert: ProdhaPeerStopping
+        expr: prodha_check_failed{check="running"} == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "peer {{ $labels.region }}/{{ $labels.peer }}: shutting down"
+          description: "prodha doctor has the finding. Expected: the peer is not shutting down."
+          action: "systemctl start prodha@{{ $labels.peer }}"
+      - alert: ProdhaGroupSuperseded
+        expr: prodha_check_failed{check="group_current"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "peer {{ $labels.region }}/{{ $labels.peer }}: superseded"
+          description: "prodha doctor has the finding. Expected: no survivor has continued the group without the peer."
+          action: "on its machine: prodha rejoin"
+      - alert: ProdhaDiskFull
+        expr: prodha_check_failed{check="disk_writes"} == 1
+        for: 0s
+        labels: {severity: critical}
+        annotations:
+          summary: "peer {{ $labels.region }}/{{ $labels.peer }}: disk blocked"
+          description: "prodha doctor has the finding. Expected: the disk takes writes."
+          action: "free some space or repair the disk; the peer then continues by itself"
+      - alert: ProdhaNoVote
+        expr: prodha_check_failed{check="vote"} == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "peer {{ $labels.region }}/{{ $labels.peer }}: no vote"
+          description: "prodha doctor has the finding. Expected: the peer's vote counts."
+          action: "wait: it gets its vote a few seconds after it has caught up. Under a leader of version 0.1.0: prodha transfer"
+      - alert: ProdhaPeerCutOff
+        expr: prodha_check_failed{check="in_quorum"} == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "peer {{ $labels.region }}/{{ $labels.peer }}: cut off"
+          description: "prodha doctor has the finding. Expected: the peer follows a leader, or leads a quorum."
+          action: "start the other peers, or repair the network to them"
+      - alert: ProdhaForbiddenByFile
+        expr: prodha_check_failed{check="file_allows"} == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "peer {{ $labels.region }}/{{ $labels.peer }}: file says false"
+          description: "prodha doctor has the finding. Expected: the peer's file lets it produce."
+          action: "write is_active_raft_cluster: true into its file, then: systemctl reload prodha@{{ $labels.peer }}"
       - alert: ProdhaMaintenance
-        expr: prodha_in_maintenance == 1
+        expr: prodha_check_failed{check="maintenance"} == 1
         for: 12h
         labels: {severity: info}
         annotations:
-          summary: "peer {{ $labels.region }}/{{ $labels.peer }} has been in maintenance for twelve hours"
-          action: "prodha status says by whom and why; prodha maintenance off ends it"
+          summary: "peer {{ $labels.region }}/{{ $labels.peer }}: maintenance"
+          description: "prodha doctor has the finding. Expected: the peer is not in maintenance."
+          action: "prodha maintenance off {{ $labels.peer }}"
+      - alert: ProdhaNoSpareQuorum
+        expr: prodha_check_failed{check="spare_quorum"} == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "peer {{ $labels.region }}/{{ $labels.peer }}: too few links"
+          description: "prodha doctor has the finding. Expected: the peer has links to a quorum without the leader."
+          action: "start the other peers, or repair the network to them"
+      - alert: ProdhaLinksDown
+        expr: prodha_check_failed{check="peer_links"} == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "peer {{ $labels.region }}/{{ $labels.peer }}: link down"
+          description: "prodha doctor has the finding. Expected: the peer has a link to every peer that runs."
+          action: "repair the network between them; the reason is in: journalctl -u prodha@{{ $labels.peer }}"
+      - alert: ProdhaPeerBehind
+        expr: prodha_check_failed{check="log"} == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "peer {{ $labels.region }}/{{ $labels.peer }}: log behind"
+          description: "prodha doctor has the finding. Expected: the peer has applied the group's log."
+          action: "wait until it has caught up; if this lasts, check its disk and its network"
+      - alert: ProdhaNodeosDown
+        expr: prodha_check_failed{check="nodeos_answers"} == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "peer {{ $labels.region }}/{{ $labels.peer }}: nodeos down"
+          description: "prodha doctor has the finding. Expected: nodeos answers."
+          action: "start nodeos, and compare its address with nodeos.http"
+      - alert: ProdhaNodeosWrong
+        expr: prodha_check_failed{check="nodeos_fits"} == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "peer {{ $labels.region }}/{{ $labels.peer }}: wrong nodeos"
+          description: "prodha doctor has the finding. Expected: nodeos is of a supported version, and on the chain that the file describes."
+          action: "correct nodeos.http and nodeos.producers, or run Spring 1.x, Leap 4 or Leap 5"
+      - alert: ProdhaNodeosDiverged
+        expr: prodha_check_failed{check="nodeos_branch"} == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "peer {{ $labels.region }}/{{ $labels.peer }}: diverged"
+          description: "prodha doctor has the finding. Expected: nodeos is on the group's branch."
+          action: "if this lasts, restore nodeos from a snapshot of the chain"
+      - alert: ProdhaNodeosBehind
+        expr: prodha_check_failed{check="nodeos_head"} == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "peer {{ $labels.region }}/{{ $labels.peer }}: nodeos behind"
+          description: "prodha doctor has the finding. Expected: nodeos is at the chain's head."
+          action: "wait until nodeos has caught up; if this lasts, check its p2p links and its load"
+      - alert: ProdhaNoP2PLinks
+        expr: prodha_check_failed{check="p2p_links"} == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "peer {{ $labels.region }}/{{ $labels.peer }}: no p2p link"
+          description: "prodha doctor has the finding. Expected: nodeos has p2p links that need no other peer."
+          action: "list nodes outside the group in nodeos.p2p.peers, then: systemctl restart prodha@{{ $labels.peer }}"
+      - alert: ProdhaP2PPeerDown
+        expr: prodha_check_failed{check="p2p_peers"} == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "peer {{ $labels.region }}/{{ $labels.peer }}: p2p peer down"
+          description: "prodha doctor has the finding. Expected: all of nodeos.p2p.peers are linked."
+          action: "start that node, or take it out of nodeos.p2p.peers; if the local nodeos closes links, give it max-clients = 0"
+      - alert: ProdhaLinkPastGate
+        expr: prodha_check_failed{check="p2p_gate"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "peer {{ $labels.region }}/{{ $labels.peer }}: link past gate"
+          description: "prodha doctor has the finding. Expected: nodeos has no p2p link past the gate."
+          action: "remove p2p-peer-address from nodeos's file and command line, let it listen for p2p on loopback only, and restart it"
+      - alert: ProdhaSignerFails
+        expr: prodha_check_failed{check="signer"} == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "peer {{ $labels.region }}/{{ $labels.peer }}: cannot sign"
+          description: "prodha doctor has the finding. Expected: every key of the signer makes a test signature."
+          action: "start keosd and unlock its wallet, or compare nodeos.signer with nodeos's signature-provider"
+      - alert: ProdhaWrongKey
+        expr: prodha_check_failed{check="producer_key"} == 1
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "peer {{ $labels.region }}/{{ $labels.peer }}: wrong key"
+          description: "prodha doctor has the finding. Expected: the signer's keys satisfy the producer's active, pending and registered authority."
+          action: "add that key to nodeos.signer.keys and to nodeos's signature-provider, or register the signer's key: cleos system regproducer"
+      - alert: ProdhaFinalizerKey
+        expr: prodha_check_failed{check="finalizer_key"} == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "peer {{ $labels.region }}/{{ $labels.peer }}: finalizer key"
+          description: "prodha doctor has the finding. Expected: nodeos's finalizer key is registered, and no other nodeos uses it."
+          action: "give each nodeos a key of its own, and register it: cleos push action eosio regfinkey"
+      - alert: ProdhaNoFinalizerVotes
+        expr: prodha_check_failed{check="finalizer_votes"} == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "peer {{ $labels.region }}/{{ $labels.peer }}: no votes arrive"
+          description: "prodha doctor has the finding. Expected: the other finalizers' votes arrive."
+          action: "link nodeos to nodes that pass votes on, which need vote-threads"
+      - alert: ProdhaClockOff
+        expr: prodha_check_failed{check="clock"} == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "peer {{ $labels.region }}/{{ $labels.peer }}: clock off"
+          description: "prodha doctor has the finding. Expected: the clock is within 250 ms of most peers' clocks."
+          action: "timedatectl set-ntp true"
+      - alert: ProdhaNodeosUnwell
+        expr: prodha_check_failed{check="nodeos_obeys"} == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "peer {{ $labels.region }}/{{ $labels.peer }}: nodeos stuck"
+          description: "prodha doctor has the finding. Expected: nodeos pauses and produces when it is told to."
+          action: "read nodeos's log, and restart it if it hangs"
+      - alert: ProdhaDiskNearlyFull
+        expr: prodha_check_failed{check="disk_space"} == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "peer {{ $labels.region }}/{{ $labels.peer }}: disk nearly full"
+          description: "prodha doctor has the finding. Expected: the disk has 1 GiB or a tenth of its size free."
+          action: "free some space on the disk of the data directory"
+      - alert: ProdhaCertificateExpires
+        expr: prodha_check_failed{check="certificates"} == 1
+        for: 0s
+        labels: {severity: warning}
+        annotations:
+          summary: "peer {{ $labels.region }}/{{ $labels.peer }}: certificate"
+          description: "prodha doctor has the finding. Expected: the certificates and their authorities are valid for 14 more days."
+          action: "make new ones with prodha certificate, then: systemctl reload prodha@{{ $labels.peer }}"
+      - alert: ProdhaFilesDiffer
+        expr: prodha_check_failed{check="files"} == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "peer {{ $labels.region }}/{{ $labels.peer }}: files differ"
+          description: "prodha doctor has the finding. Expected: what runs is what the files say."
+          action: "prodha validate, then systemctl reload prodha@{{ $labels.peer }}, or restart where the finding says so"
+      - alert: ProdhaQueueFailing
+        expr: prodha_check_failed{check="queue"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "peer {{ $labels.region }}/{{ $labels.peer }}: queue fails"
+          description: "prodha doctor has the finding. Expected: the message queue can be consumed."
+          action: "check the broker and the keys under amqp"
+# end of the checks

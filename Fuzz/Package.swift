@@ -34,12 +34,12 @@ let package = Package(
         .systemLibrary(name: "CYAML", path: "Layers/CYAML", providers: [.apt(["libyaml-dev"])]),
         layer("Configuration", ["API", "Antelope", "CYAML", "Keys", "POSIX", "Vocabulary"]),
         layer("ProducerHA", ["Antelope", "Raft", "Vocabulary"]),
-        // What reads bytes, without the links themselves: those would bring TLS, and double the time to build.
+        // What reads bytes, without the links themselves, which would double the time to build.
         layer(
             "Transport", ["Configuration", "POSIX", "Raft", "Vocabulary"],
             without: [
-                "Calls.swift", "Connection.swift", "LinkStatus.swift", "PeerCertificate.swift",
-                "PeerLinks.swift", "ConnectionEvents.swift", "Dialing.swift", "RemotePeer.swift",
+                "Calls.swift", "Connection.swift", "PeerLinks.swift", "ConnectionEvents.swift", "Dialing.swift",
+                "RemotePeer.swift",
             ]),
         layer("HTTP", ["POSIX", "Vocabulary"]),
         layer(
@@ -49,8 +49,11 @@ let package = Package(
         layer("Transactions", ["API", "Antelope", "CZlib", "Raft"]),
         layer("Queue", ["API", "Antelope", "Keys", "Raft", "Transactions", "Vocabulary"]),
         layer("API", ["Vocabulary"]),
+        layer("Checks", ["API"]),
         layer("Failover", ["API", "Vocabulary"]),
-        layer("Operations", ["API", "CZlib", "Configuration", "Failover", "HTTP", "Keys", "POSIX", "Vocabulary"]),
+        layer(
+            "Operations",
+            ["API", "CZlib", "Checks", "Configuration", "Failover", "HTTP", "Keys", "POSIX", "Transport", "Vocabulary"]),
         .executableTarget(
             name: "fuzz",
             dependencies: [

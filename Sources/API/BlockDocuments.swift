@@ -99,8 +99,11 @@ public struct HealthDocument: Document {
     public var healthy: Bool
     /// Null when healthy, or when no reason has a name.
     @Nullable public var reason: CanProduceReason?
+    /// The check that keeps the peer from being ready; null in other answers.
+    @Nullable public var check: String?
 
-    public init(healthy: Bool, reason: CanProduceReason? = nil) {
+    public init(healthy: Bool, reason: CanProduceReason? = nil, check: String? = nil) {
+        self.check = check
         self.healthy = healthy
         self.reason = reason
     }

@@ -14,6 +14,8 @@ public struct StatusDocument: Document {
     /// Null when no nodeos is attached.
     @Nullable public var nodeos: Nodeos?
     @Nullable public var transactions: Transactions?
+    /// Null from peers of version 0.1.0.
+    @Nullable public var evidence: Evidence?
     /// The last known status of the other peers. Null unless requested with `group=true`.
     @Nullable public var group: [KnownStatus]?
 
@@ -293,7 +295,7 @@ public struct StatusDocument: Document {
 extension StatusDocument {
     /// The members that `prodha status` shows. Add new ones at the end, because scripts count the fields of the TSV.
     public static let columns: [StatusColumn<Self>] = [
-        .init("term", title: "term", isNumber: true, dropOrder: 9) { $0.raft.term },
+        .init("term", title: "term", isNumber: true, dropOrder: 7) { $0.raft.term },
         .init("leader_id") { $0.raft.leaderID },
         .init("lease_held") { $0.raft.lease.held },
         .init(
@@ -303,7 +305,7 @@ extension StatusDocument {
         .init("applied_index") { $0.raft.appliedIndex },
         .init("head_block_num", title: "head", isNumber: true, dropOrder: 6) { $0.production.head?.blockNum },
         .init("head_block_id") { $0.production.head?.blockID },
-        .init("can_produce", title: "produce", cell: { $0.produceText }, value: { $0.production.canProduce }),
+        .init("can_produce") { $0.production.canProduce },
         .init("reason") { $0.production.reason },
         .init("region_active") { $0.production.regionActive },
         .init("epoch") { $0.production.epoch },
@@ -312,8 +314,11 @@ extension StatusDocument {
             "version", title: "version", dropOrder: 1, cell: { printable($0.peer.version, limit: 24) },
             value: { $0.peer.version }),
         .init("uptime_ms", title: "uptime", isNumber: true, dropOrder: 2) { $0.peer.uptimeMS },
-        .init("nodeos", title: "nodeos", dropOrder: 8, cell: { $0.nodeosText }, value: { $0.nodeos?.condition }),
-        .init("nodeos_head_block_num") { $0.nodeos?.head?.blockNum },
+        .init("nodeos") { $0.nodeos?.condition },
+        .init(
+            "nodeos_head_block_num", title: "nodeos", isNumber: true,
+            cell: { $0.nodeos.map { $0.head.map { "\($0.blockNum)" } ?? "-" } ?? "" },
+            value: { $0.nodeos?.head?.blockNum }),
         .init("region_state") { $0.production.state },
         .init("activated_epoch") { $0.production.activatedEpoch },
         .init("switch") { $0.production.switch?.id },
@@ -321,17 +326,6 @@ extension StatusDocument {
 
     public var produceText: String {
         production.canProduce ? "yes" : production.reason.map { printable($0.rawValue, limit: 40) } ?? "no"
-    }
-
-    /// Empty without an attached nodeos.
-    private var nodeosText: String {
-        guard let nodeos else { return "" }
-        switch nodeos.condition {
-        case .unreachable: return "down"
-        case .behind: return "behind \(nodeos.distance.map(String.init) ?? "?")"
-        case .well: return nodeos.production == "resumed" ? "produces" : printable(nodeos.production, limit: 16)
-        default: return printable(nodeos.condition.rawValue, limit: 16)
-        }
     }
 }
 

@@ -25,6 +25,13 @@ public enum UsualFile {
         return (files(in: folder) + files(in: groupFolder(name))).contains(file)
     }
 
+    /// The systemd unit that runs a peer with this file.
+    public static func service(of file: String, peer: Int) -> String {
+        let name = file.split(separator: "/").dropLast().last.map(String.init)
+        return "prodha@"
+            + (name.flatMap { file.hasPrefix(groupFolder($0) + "/") && isGroupName($0) ? $0 : nil } ?? "\(peer)")
+    }
+
     /// Both files exist.
     public struct Ambiguous: Error, Hashable, Sendable, CustomStringConvertible {
         public let description: String

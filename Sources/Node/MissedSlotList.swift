@@ -1,47 +1,176 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import API
+import Antelope
+import Gate
 import ProducerHA
 import Raft
 
-/// The latest time slots in which the group made no block, and their count by cause since the process started.
+/// The time slots in which the chain has no block of the group. The list has the latest gaps of the log, also those from
+/// before this process started. The counts start with the process.
 struct MissedSlotList: MetricValue {
     static let kept = 100
+    /// A commit may take this many slots.
+    static let patience: UInt32 = 6
+    private static let causes = MissedSlots.Cause.allCases.map(\.rawValue) + [SlotLedger.dropped]
 
     var watch: MissedSlotWatch
+    var ledger: SlotLedger
     private(set) var latest: [MissedSlots] = []
-    private(set) var counts: [MissedSlots.Cause: UInt64] = [:]
+    /// The heights of dropped blocks, and the index and term of the log's head when that was found.
+    fileprivate var drops: [(heights: ClosedRange<UInt32>, index: LogIndex, term: Term, at: UTCInstant)] = []
+    fileprivate var isVerifying = false
+    /// The term of the last block, and whether a transfer was recorded since.
+    fileprivate var last: (term: Term, isHandedOver: Bool)?
+    /// Since when this peer has been in a working quorum of a producing region without getting a block.
+    fileprivate var idleSince: Instant?
 
-    init(_ producers: ChainProducers, after head: Head? = nil) { watch = MissedSlotWatch(producers, after: head) }
+    init(_ producers: ChainProducers, after head: Head? = nil, isDue: Bool = false) {
+        watch = MissedSlotWatch(producers, after: head)
+        ledger = SlotLedger(start: Self.presentSlot, duty: producers == .sole ? .all : .unknown, isDue: isDue)
+        last = head.map { ($0.term, false) }
+    }
 
+    static var presentSlot: UInt32 { BlockTimestamp(containingUnixMilliseconds: Clock.unixMilliseconds())?.slot ?? 0 }
+
+    /// Lists the gap before this entry, if there is one.
     mutating func saw(_ entry: Entry, _ block: BlockRef?) {
         guard let missed = watch.saw(entry, block) else { return }
         latest = (latest + [missed]).suffix(Self.kept)
-        counts[missed.cause, default: 0] += UInt64(missed.count)
+    }
+
+    /// A snapshot has replaced entries that this peer never saw.
+    mutating func skip(to head: Head?) {
+        let ownTurns = watch.ownTurns
+        watch = MissedSlotWatch(watch.producers)
+        watch.ownTurns = ownTurns
+        ledger.suspend()
+        (last, idleSince) = (head.map { ($0.term, false) }, nil)
     }
 
     /// Adds slots that were missed before this process started. They are listed but not counted.
     mutating func add(older: MissedSlotList) { latest = (older.latest + latest).suffix(Self.kept) }
 
     var countsByName: [String: UInt64] {
-        Dictionary(uniqueKeysWithValues: MissedSlots.Cause.allCases.map { ($0.rawValue, counts[$0] ?? 0) })
+        Dictionary(uniqueKeysWithValues: Self.causes.map { ($0, ledger.counts[$0] ?? 0) })
     }
 
     func samples(_ name: String, _ labels: String) -> String {
-        MissedSlots.Cause.allCases.map { "\(name){\(labels),cause=\"\($0.rawValue)\"} \(counts[$0] ?? 0)\n" }.joined()
+        Self.causes.map { "\(name){\(labels),cause=\"\($0)\"} \(ledger.counts[$0] ?? 0)\n" }.joined()
     }
 }
 
 extension Node {
+    /// Call this for each applied entry, after its block has been released.
+    func countSlots(_ entry: Entry, _ block: BlockRef?) {
+        missedSlots.saw(entry, block)
+        switch entry.kind {
+        case .block:
+            guard let block else { return }
+            missedSlots.ledger.committed(
+                block.id, slot: block.slot.slot, cause: causeOfGap(before: entry.term).rawValue,
+                mayBeDropped: attachment?.isAmongOthers ?? false)
+            (missedSlots.last, missedSlots.idleSince) = ((entry.term, false), nil)
+        // A region that is paused or standby makes no blocks on purpose.
+        case .region:
+            missedSlots.ledger.suspend()
+            missedSlots.idleSince = nil
+        case .operation: if case .transfer = Record(encoded: entry.payload) { missedSlots.last?.isHandedOver = true }
+        default: break
+        }
+    }
+
+    /// Counts the slots that have passed without a block. Call this once a second.
+    func countIdleSlots(at now: Instant) {
+        guard let attachment else { return }
+        let present = MissedSlotList.presentSlot
+        let ownTurns = missedSlots.watch.ownTurns
+        if !ownTurns.isEmpty { missedSlots.ledger.follow(.turns(ownTurns), from: present) }
+        // A peer that is cut off, or does not hear another region, cannot tell whether blocks are made.
+        let region = replica.state.region
+        let isAlone =
+            regionsHeard(at: now) == replica.regions.others.count
+            && replica.regions.heard.values.allSatisfy { $0.report.activity != .active }
+        guard region.activity == .active, !region.isPaused, isInQuorum, isAlone else {
+            missedSlots.idleSince = nil
+            return
+        }
+        let since = missedSlots.idleSince ?? now
+        missedSlots.idleSince = since
+        guard now - since > .seconds(2), abs(clockLead?.inSeconds ?? 0) < 1 else { return }
+        missedSlots.ledger.expect(from: present)
+        // Among others, the schedule is only as recent as nodeos's head.
+        let head = attachment.isAmongOthers ? attachment.driver.status.headTime?.slot ?? 0 : present
+        let end = min(head, present)
+        missedSlots.ledger.pass(
+            end - min(end, MissedSlotList.patience), cause: causeOfGap(before: replica.raft.term).rawValue)
+    }
+
+    private func causeOfGap(before term: Term) -> MissedSlots.Cause {
+        guard let last = missedSlots.last, last.term != term else { return .production }
+        return last.isHandedOver || departures[last.term]?.isHandOver == true ? .transfer : .failover
+    }
+
     var missedSlotEntries: [HistoryEntry] {
         let history = replica.state.history.items
-        return missedSlots.latest.map { missed in
+        func entry(_ index: LogIndex, _ term: Term, at: UTCInstant, base: UInt32?, count: Int, _ why: String)
+            -> HistoryEntry
+        {
             HistoryEntry(
-                index: missed.index, term: missed.term,
-                epoch: history.last { $0.index < missed.index }?.epoch ?? replica.state.region.epoch,
-                at: missed.next.slot.instant, event: .missedSlots,
-                base: missed.next.number,
-                about: counted(Int(missed.count), "time slot"), outcome: missed.cause.text)
+                index: index, term: term, epoch: history.last { $0.index < index }?.epoch ?? replica.state.region.epoch,
+                at: at, event: .missedSlots, base: base, about: counted(count, "time slot"), outcome: why)
         }
+        var entries = missedSlots.latest.map { missed in
+            let ended = history.last { $0.term < missed.term }?.term
+            let wasHandedOver = missed.cause == .failover && ended.flatMap { departures[$0]?.isHandOver } == true
+            return entry(
+                missed.index, missed.term, at: missed.next.slot.instant, base: missed.next.number,
+                count: Int(missed.count), (wasHandedOver ? .transfer : missed.cause).text)
+        }
+        entries += missedSlots.drops.map {
+            entry(
+                $0.index, $0.term, at: $0.at, base: $0.heights.lowerBound, count: $0.heights.count,
+                "the chain dropped the group's blocks")
+        }
+        if missedSlots.ledger.openGap > 0 {
+            entries.append(
+                entry(
+                    replica.state.index + 1, replica.raft.term,
+                    at: UTCInstant(unixMilliseconds: Clock.unixMilliseconds()),
+                    base: nil, count: missedSlots.ledger.openGap, "no block has been made since"))
+        }
+        return entries.sorted { $0.index < $1.index }.suffix(MissedSlotList.kept)
+    }
+}
+
+extension NodeosAttachment {
+    /// Asks nodeos which of the group's blocks the chain has kept, from the newest backwards: one call for a whole turn,
+    /// and one more for each dropped block.
+    func verifyBlocks() {
+        let status = driver.status
+        guard !node.missedSlots.isVerifying, status.headProducer.map(settings.producers.contains) == false,
+            let own = node.missedSlots.ledger.unverified, status.head?.blockNumber ?? 0 > own.blockNumber + 1
+        else { return }
+        node.missedSlots.isVerifying = true
+        client.call(.blockID(own.blockNumber)).assumeIsolated().whenComplete { [weak self] answer in
+            guard let self else { return }
+            node.missedSlots.isVerifying = false
+            guard case .success(.blockID(let found)) = answer else { return }
+            node.missedSlots.ledger.verified(own, chainHas: found)
+            if let found, found != own { node.listDropped(own.blockNumber) }
+            verifyBlocks()
+        }
+    }
+}
+
+extension Node {
+    fileprivate func listDropped(_ height: UInt32) {
+        if let last = missedSlots.drops.last, last.heights.lowerBound == height + 1 {
+            missedSlots.drops[missedSlots.drops.count - 1].heights = height...last.heights.upperBound
+            return
+        }
+        let now = UTCInstant(unixMilliseconds: Clock.unixMilliseconds())
+        missedSlots.drops.append((height...height, replica.state.index, replica.raft.term, now))
+        missedSlots.drops = missedSlots.drops.suffix(MissedSlotList.kept)
     }
 }

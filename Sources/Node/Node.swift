@@ -68,6 +68,8 @@ final class Node {
     /// This peer is no longer a member, and its process is ending.
     var wasRemoved = false
     var missedSlots: MissedSlotList
+    var departures = Departures()
+    var readiness: Readiness?
 
     private var lastNodeosText = ""
     /// The last term in which this peer recorded its leadership.
@@ -96,7 +98,9 @@ final class Node {
             hook: configuration.onChange.isEmpty ? nil : ChangeHook(configuration.onChange, logger: logger))
         self.logger = logger
         handOverPolicy = HandOverPolicy(preferredSite: PreferredSite(configuration))
-        missedSlots = MissedSlotList(replica.options.producers, after: replica.state.head)
+        let region = replica.state.region
+        missedSlots = MissedSlotList(
+            replica.options.producers, after: replica.state.head, isDue: region.activity == .active && !region.isPaused)
     }
 
     var id: PeerID { settings.raft.id }
@@ -251,6 +255,7 @@ final class Node {
             case .applied(let entry, let applied, let block): note(entry, applied, block)
             case .restored:
                 counters.snapshotsInstalled += 1
+                missedSlots.skip(to: replica.state.head)
                 headChanged(appliedAt: nil)
                 followMembers()
                 attachment?.restored(replica.state.head)
@@ -293,14 +298,18 @@ final class Node {
             edit: replica.flagReport, nodeos: attachment.flatMap(PeerReport.Nodeos.init),
             // Only first-hand reports: each peer hears the others itself.
             regions: beacon?.watch.heard.values.map { PeerReport.SecondHandReport($0, at: beginning) } ?? [],
-            chain: PeerReport.Chain(self))
+            chain: PeerReport.Chain(self), departures: departures.latest)
+    }
+
+    func sendReport() {
+        let report = ownReport().encoded()
+        for peer in others { links?.send(report: report, to: peer) }
     }
 
     /// Reports to the other peers and checks the conditions that no event announces. Runs once a second.
     func runPeriodicTasks() {
         replica.setWallClock(aheadBy: Clock.wallOffset())
-        let report = ownReport().encoded()
-        for peer in others { links?.send(report: report, to: peer) }
+        sendReport()
         pollPeerStatuses()
         links?.flush()
         readFlag()
@@ -315,6 +324,8 @@ final class Node {
         membership.runPeriodicTasks(now)
         survivors.runPeriodicTasks(now)
         logLastingProblems(at: now)
+        countIdleSlots(at: now)
+        readiness?.runPeriodicTasks(now)
         watchPreferredSite(at: now)
         if let attachment {
             attachment.runPeriodicTasks(now)
@@ -365,12 +376,15 @@ extension Node: PeerLinksOwner {
             return []
         }
         nodeosReports[peer] = report.nodeos
+        for departure in report.departures { departures.add(departure) }
         attachment?.peerChains[peer] = report.chain
         for heard in report.regions {
             hear(heard.report, from: heard.sourcePeer, age: .milliseconds(heard.ageMS))
         }
         attachment?.bootstrapGroup(Clock.now())
     }
+
+    func statusForInquiry() -> [UInt8]? { readiness?.admitsInquiry() == true ? status().json() : nil }
 
     func received(call: [UInt8], from peer: PeerID) -> EventLoopFuture<[UInt8]> {
         switch PeerCall(encoded: call) {

@@ -22,10 +22,12 @@ extension Node {
         switch notice {
         case .becameLeader(let term):
             counters.electionsWon += 1
+            noteLossOfLastLeader()
             announce(.role, "peer \(id) leads", ["term": JSONValue(term), "leader_id": JSONValue(id)])
             leadershipWaiters.resume(with: .leads)
         case .lostLeadership(let term, let reason):
             counters.leadershipsLost += 1
+            noteDeparture(reason)
             announce(.role, "peer \(id) stepped down: \(reason.text)", ["term": JSONValue(term)])
         case .leaderChanged(let peer, let term):
             counters.leaderChanges += 1
@@ -70,7 +72,7 @@ extension Node {
                 ["index": JSONValue(entry.index), "term": JSONValue(entry.term)], level: .warning)
             return
         }
-        missedSlots.saw(entry, block)
+        defer { countSlots(entry, block) }
         // Use the entry's own content, because the state may already include later entries.
         if let turn = entry.turn {
             attachment?.committedIDs.follow(turn)

@@ -18,8 +18,8 @@ final class Connection: ChannelInboundHandler {
         case opening
         case greeting
         case up(PeerID)
-        /// One side has refused the other. After its own refusal, this side waits until the other closes the
-        /// connection.
+        /// One side has refused the other, or an inquiry was answered. After its own last frame, this side waits until
+        /// the other closes the connection.
         case refusing
         case ended
     }
@@ -198,6 +198,9 @@ final class Connection: ChannelInboundHandler {
     private func handle(_ frame: FrameReader.Frame) throws(FrameError) {
         if frame.type == .refusal { return receive(refusal: frame.body) }
         guard case .up(let peer) = phase else {
+            if frame.type == .call, phase == .greeting, role == .accepted, frame.body == StatusInquiry.question {
+                return answerInquiry()
+            }
             guard frame.type == .greeting, phase == .greeting else { throw .unexpected(frame.type) }
             return try receive(greetingIn: frame.body)
         }
@@ -219,6 +222,14 @@ final class Connection: ChannelInboundHandler {
             .timeoutNow, .transferRequest:
             links.owner?.received(try links.settings.wire.read(frame.type, frame.body, wireVersion), from: peer)
         }
+    }
+
+    private func answerInquiry() {
+        guard let status = links.owner?.statusForInquiry() else { return refuse("it is asked too often") }
+        write(.frame(.callAnswer) { $0.writeBytes(status) })
+        flush()
+        phase = .refusing
+        schedule(after: limits.refusalTimeout) { $0.end("the inquiry is answered") }
     }
 
     private func receive(refusal body: ByteBuffer) {

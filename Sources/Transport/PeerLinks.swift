@@ -29,12 +29,15 @@ public protocol PeerLinksOwner: AnyObject {
     func refused(by peer: PeerID, reason: String)
     /// An attempt to connect has ended without a link.
     func failedToReach(_ peer: PeerID, after length: Duration)
+    /// The answer to a `StatusInquiry`; nil declines it.
+    func statusForInquiry() -> [UInt8]?
 }
 
 extension PeerLinksOwner {
     public func refusal(of _: Greeting) -> String? { nil }
     public func refused(by _: PeerID, reason _: String) {}
     public func failedToReach(_: PeerID, after _: Duration) {}
+    public func statusForInquiry() -> [UInt8]? { nil }
 }
 
 /// The links from one peer to all others of its group. It connects again by itself. Used only on one event loop.

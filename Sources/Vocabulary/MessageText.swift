@@ -21,6 +21,24 @@ public func enumeration(_ items: [String]) -> String {
 /// "1, 2 and 3", in ascending order.
 public func idList(_ ids: some Sequence<Int>) -> String { enumeration(ids.sorted().map(String.init)) }
 
+/// "peer 1", "peers 1 and 3".
+public func peerNames(_ ids: [Int]) -> String {
+    (ids.count == 1 ? "peer " : "peers ") + enumeration(ids.map(String.init))
+}
+
+/// A duration for people: "312 ms", "5.2 s", "12 min", "3 h", "2 d".
+public func span(_ duration: Double) -> String {
+    let milliseconds = max(0, duration)
+    switch milliseconds {
+    case ..<1000: return "\(Int(milliseconds)) ms"
+    case ..<10_000: return "\(Int(milliseconds / 1000)).\(Int(milliseconds / 100) % 10) s"
+    case ..<120_000: return "\(Int(milliseconds / 1000)) s"
+    case ..<7_200_000: return "\(Int(milliseconds / 60_000)) min"
+    case ..<172_800_000: return "\(Int(milliseconds / 3_600_000)) h"
+    default: return "\(Int(min(milliseconds / 86_400_000, 1e9))) d"
+    }
+}
+
 /// A number that is not negative, with leading zeros up to `width` digits.
 public func padded(_ number: some BinaryInteger, _ width: Int, radix: Int = 10) -> String {
     let digits = String(number, radix: radix)

@@ -19,7 +19,8 @@ struct Prodha: ParsableCommand {
             """,
         version: "prodha \(Version.current)",
         subcommands: [
-            RunCommand.self, StatusCommand.self, FailoverCommand.self, LogCommand.self, HistoryCommand.self,
+            RunCommand.self, StatusCommand.self, DoctorCommand.self, FailoverCommand.self, LogCommand.self,
+            HistoryCommand.self,
             ActivateCommand.self, DeactivateCommand.self, SurviveCommand.self, RejoinCommand.self,
             TransferCommand.self, PauseCommand.self, ResumeCommand.self, ConfirmCommand.self, MaintenanceCommand.self,
             MemberCommand.self, ValidateCommand.self, BundleCommand.self, SetupCommand.self, CertificateCommand.self,

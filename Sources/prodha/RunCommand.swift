@@ -49,6 +49,8 @@ struct RunCommand: ParsableCommand {
     /// Loads the configuration and prints its diagnostics. Returns nil if it has errors.
     func load() throws -> Configuration? { load(try file()) }
 
+    private var overrides: ConfigurationLoader.Overrides { .init(selfID: selfID, dataDirectory: dataDir) }
+
     private func file() throws -> String {
         guard let name = instance, selfID == nil else { return try config ?? usualFile() }
         let folder = UsualFile.groupFolder(name)
@@ -61,13 +63,15 @@ struct RunCommand: ParsableCommand {
     func run() throws {
         let file = try file()
         guard let configuration = load(file) else { throw ExitCode.badConfiguration }
-        let code = Daemon.run(configuration, environment: Invocation.current.environment) { load(file) }
+        let code = Daemon.run(configuration, environment: Invocation.current.environment, overrides: overrides) {
+            load(file)
+        }
         throw ExitCode(code)
     }
 
     private func load(_ file: String) -> Configuration? {
         let result = ConfigurationLoader.load(
-            file: file, overrides: .init(selfID: selfID, dataDirectory: dataDir),
+            file: file, overrides: overrides,
             environment: Invocation.current.environment, tlsCheck: TLSFilesCheck.checkForRunning)
         for finding in result.diagnostics { Invocation.current.sink.writeError("\(finding)\n") }
         return result.configuration

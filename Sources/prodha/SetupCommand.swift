@@ -93,6 +93,9 @@ struct SetupCommand: Command {
             valueName: "archive"), completion: .file(extensions: ["tar"]))
     var update: String?
 
+    @Flag(help: "Let the APIs listen on the network, with TLS and a reading token, for a Prometheus elsewhere.")
+    var remotePrometheus = false
+
     @Option(help: ArgumentHelp("The folder to create or change.", valueName: "folder"), completion: .directory)
     var directory = SetupFolder.usualPath
 
@@ -146,10 +149,11 @@ struct SetupCommand: Command {
             }
             (regions, nodeosConfig) = Self.answers(ask, nodeosConfig)
         }
-        let plan: GroupPlan
+        var plan: GroupPlan
         do throws(CommandError) { plan = try GroupPlan(regions, witnesses: witness, name: name) } catch {
             throw ValidationError("\(error)")
         }
+        if remotePrometheus { plan.hasReaderToken = true }
         guard nodeosConfig.count <= 1 || nodeosConfig.count == plan.guarded.count else {
             throw ValidationError(
                 "\(nodeosConfig.count) --nodeos-config and \(plan.guarded.count) peers with a nodeos: give one for all, or one for each"

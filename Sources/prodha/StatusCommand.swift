@@ -7,7 +7,7 @@ import Operations
 struct StatusCommand: ClientCommand, SessionCommand {
     static let configuration = CommandConfiguration(
         commandName: "status",
-        abstract: "Show every peer of every region, dead ones too, and where they disagree.",
+        abstract: "Show the chain, every peer of every region, and whether each is ready to take over.",
         discussion: """
             Asks all peers at once, each with its own deadline. A one-sentence summary precedes the table. Marks: * \
             the leader, x a peer that gave no status, ! a problem.
@@ -16,7 +16,7 @@ struct StatusCommand: ClientCommand, SessionCommand {
               prodha status
               prodha status -o json | jq .verdict
 
-            Exit codes: 0 every region is healthy; 1 the result could not be written; 2 degraded; 64 usage; 69 no peer \
+            Exit codes: 0 every peer is ready, and no check has a finding; 1 the result could not be written; 2 degraded; 64 usage; 69 no peer \
             gave a status; 77 the peers refuse the token; 78 the configuration file cannot be used.
             """)
 
@@ -29,7 +29,7 @@ struct StatusCommand: ClientCommand, SessionCommand {
         let inspector = try target.inspector()
         let report = target.report(of: ClusterView.self)
         guard watch else {
-            let view = inspector.clusterView()
+            let view = inspector.survey()
             try target.print(report.text(view))
             throw ExitCode(view.exitCode)
         }
@@ -48,7 +48,7 @@ struct StatusCommand: ClientCommand, SessionCommand {
         let clock = ContinuousClock()
         while !invocation.isStopped {
             let next = clock.now + .seconds(1)
-            let view = inspector.clusterView()
+            let view = inspector.survey()
             if invocation.isStopped { return }
             Cursor.setExitCode(view.exitCode)
             let report = target.report(of: ClusterView.self)

@@ -73,7 +73,8 @@ private let id1034 = String(repeating: "0", count: 5) + "40a" + String(repeating
                                      "committed_at": "1970-01-01T00:00:00.000Z"},
                             "control": "nodeos", "missed_slots": {"failover": 2, "transfer": 0, "production": 1},
                             "turn_ends_in_ms": 5800},
-             "maintenance": null, "regions": null, "nodeos": null, "transactions": null, "group": null}
+             "maintenance": null, "regions": null, "nodeos": null, "transactions": null, "group": null,
+             "evidence": null}
             """)
         #expect(try StatusDocument(json: status.json()) == status)
     }
@@ -345,7 +346,7 @@ private let id1034 = String(repeating: "0", count: 5) + "40a" + String(repeating
         try expectJSON(TransferDocument(leaderID: 3, term: 8), #"{"schema_version":1,"leader_id":3,"term":8}"#)
         try expectJSON(
             HealthDocument(healthy: false, reason: .noQuorum),
-            #"{"schema_version":1,"healthy":false,"reason":"no_quorum"}"#)
+            #"{"schema_version":1,"healthy":false,"reason":"no_quorum","check":null}"#)
     }
 
     @Test func whatOperatorsDoIsSpelledAsTheReferenceSays() throws {

@@ -204,6 +204,8 @@ extension Acceptance {
                 try await act(desk, ["maintenance", "on", "\(next.id)"], [0])
                 try await act(desk, ["transfer", "--to", "\(next.id)"], [3], says: "maintenance")
                 try await act(desk, ["resume"], [0])
+                try await look(desk, .exit(2), "producing", "peer \(leader.id) leads", "in maintenance")
+                try await act(desk, ["maintenance", "off", "\(next.id)"], [0])
                 try await look(desk, .exit(0), "producing", "peer \(leader.id) leads")
                 try await cluster.commit(rest)
             }
@@ -216,7 +218,7 @@ extension Acceptance {
                 try await cluster.start()
                 let desk = Desk(cluster)
                 let leader = try await cluster.leader()
-                try await look(desk, .exit(0), "standby", "standby", "peer \(leader.id) leads")
+                try await look(desk, .exit(2), "standby", "nothing produces", "standby", "peer \(leader.id) leads")
                 try await act(desk, ["transfer"], [0], says: "leads")
                 try await act(desk, ["pause"], [0, 3])
                 for peer in cluster.peers { try #require(try await peer.canProduce()["can_produce"]?.bool == false) }

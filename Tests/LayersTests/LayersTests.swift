@@ -37,7 +37,7 @@ private struct Layer {
 /// What the pure layers may use beside their packages: nothing that does I/O, knows a clock or starts a thread.
 private let pure: [String: Set<String>] = [
     "Vocabulary": [], "Raft": [], "Antelope": [], "ProducerHA": [], "Transactions": [], "Queue": [],
-    "API": ["FoundationEssentials"], "Failover": [], "Leadership": [],
+    "API": ["FoundationEssentials"], "Failover": [], "Leadership": [], "Checks": [],
 ]
 
 @Test func everyLayerDependsOnThoseBelowItAlone() throws {

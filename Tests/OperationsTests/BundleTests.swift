@@ -215,7 +215,7 @@ private enum Secret {
         #expect(bundle.folder.wholeMatch(of: /prodha-bundle-east-\d{8}T\d{6}Z/) != nil, "\(bundle.folder)")
         let files = try await unpacked(bundle)
         let expected =
-            ["MANIFEST", "status.txt", "status.json", "east/incident.txt"]
+            ["MANIFEST", "status.txt", "status.json", "doctor.txt", "doctor.json", "east/incident.txt"]
             + (1...3).flatMap { id in Self.parts.map { "east/peer-\(id)/\($0)" } }
         #expect(files.keys.sorted() == expected.sorted())
         #expect(try text(files, "status.txt").contains("peer 2 leads"))
@@ -397,7 +397,7 @@ private enum Secret {
         let kept = log.split(separator: "\n").count
         #expect(missing["east/peer-1/daemon.log"] == "\(1000 - kept) older lines are cut off")
         #expect(try text(files, "MANIFEST").contains("; \(1000 - kept) older lines are cut off\n"))
-        #expect(missing.count == 2 && bundle.exitCode == 2)
+        #expect(missing.count { !$0.key.hasPrefix("doctor.") } == 2 && bundle.exitCode == 2)
 
         let small = try await collect(source, limits: .init(part: 6000, all: 1500))
         let size: Int = small.files.reduce(0) { $0 + ($1.bytes?.count ?? 0) }

@@ -50,6 +50,8 @@ public final class P2PGate {
     private var heldIDs: RecentIDs<BlockID>
     var votes = P2PVotes()
     let longFrames = P2PLongFrames()
+    /// From the local nodeos's last handshake.
+    var localNodeID: [UInt8]?
     var counters = StatusDocument.P2P()
     public private(set) var withheldTransactions: UInt64 = 0
     /// Connections that were closed before they became a link: above a limit, invalid or too slow.

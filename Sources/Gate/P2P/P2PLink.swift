@@ -210,6 +210,7 @@ final class P2PLink {
             try P2PSessionOpening.check(frame)
             awaitsLocalHandshake = false
             sawLocalHandshake = true
+            gate.localNodeID = frame.nodeID
             becomeUp()
         } else if awaitsLocalHandshake {
             if frame.type == .goAway { throw .openingRefused(frame.goAwayReason) }

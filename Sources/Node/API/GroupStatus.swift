@@ -30,6 +30,11 @@ struct GroupStatus {
         known[peer] = Known(json: answer, at: now)
     }
 
+    /// Nil if the peer has not answered lately.
+    func json(of peer: PeerID, at now: Instant) -> [UInt8]? {
+        known[peer].flatMap { now - $0.at < Self.timeout ? $0.json : nil }
+    }
+
     func status(of peer: PeerID, in region: String, at now: Instant) -> KnownStatus {
         guard let known = known[peer], let status = try? StatusDocument(json: known.json),
             status.schemaVersion == .current, status.peer.id == peer.value, status.peer.region == region

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import API
+import Checks
 import Glibc
 import HTTP
 import NIOHTTP1
@@ -51,13 +52,16 @@ struct NodeAPI {
         func show(_ path: String, needs need: Permission = .reading, _ document: @escaping () -> some Document) {
             read(path, needs: need) { _ in answer(.document(document())) }
         }
-        func check(_ name: String, _ isHealthy: @escaping () -> Bool) {
+        func check(_ name: String, _ handler: @escaping () -> Answer) {
             // HAProxy's checks use OPTIONS by default.
-            router.on([.GET, .POST, .OPTIONS], Self.healthPath + name, guarded(.nothing) { _ in health(isHealthy()) })
+            router.on([.GET, .POST, .OPTIONS], Self.healthPath + name, guarded(.nothing) { _ in handler() })
         }
-        check("live") { true }
-        check("ready") { node.isReady }
-        check("leader") { node.visibleObstacle(at: Clock.now()) == nil }
+        check("live") { health(true) }
+        check("ready") {
+            let obstacle = node.obstacleToReadiness
+            return health(obstacle == nil, check: obstacle?.check.name)
+        }
+        check("leader") { health(node.visibleObstacle(at: Clock.now()) == nil) }
         show("/v1/producer_ha/get_info", node.getInfo)
         show("/v1/prodha/group", node.groupDocument)
         show("/v1/prodha/configuration", needs: .inspecting) { node.configurationDocument }
@@ -96,9 +100,9 @@ struct NodeAPI {
 
     func answer(_ response: Response) -> Answer { node.eventLoop.makeSucceededFuture(response) }
 
-    private func health(_ isHealthy: Bool) -> Answer {
+    private func health(_ isHealthy: Bool, check: String? = nil) -> Answer {
         let reason = isHealthy ? nil : node.visibleObstacle(at: Clock.now())
-        let document = HealthDocument(healthy: isHealthy, reason: reason)
+        let document = HealthDocument(healthy: isHealthy, reason: reason, check: check)
         return answer(.document(document, status: isHealthy ? .ok : .serviceUnavailable))
     }
 

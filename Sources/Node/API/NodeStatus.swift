@@ -10,19 +10,19 @@ import Raft
 extension Node {
     var leaderID: Int64 { replica.raft.leader.map { Int64($0.value) } ?? -1 }
 
-    /// Whether this peer is part of a working quorum: it is a voter, its disk accepts writes, and it either follows a
-    /// leader or leads and hears from a quorum.
-    var isReady: Bool {
+    /// Whether this peer follows a leader, or leads and hears from a quorum.
+    var isInQuorum: Bool {
         let raft = replica.raft
-        guard raft.isVoter, !raft.storageIsBlocked, !replica.isShuttingDown else { return false }
         if raft.role == .leader {
             return raft.quorumSilence(at: Clock.now()).map { $0 < raft.settings.electionTimeout.upperBound } ?? false
         }
         return raft.leader != nil
     }
 
-    /// For `systemctl status`; the package's upgrade waits for its first word.
+    /// For `systemctl status`; the package's upgrade waits for its first word. That word says only whether the peer
+    /// counts for the quorum again: an upgrade must also go on during maintenance, or while nodeos is down.
     var statusLine: String {
+        let isReady = isInQuorum && replica.raft.isVoter && !replica.raft.storageIsBlocked && !replica.isShuttingDown
         let role =
             replica.raft.leader.map { $0 == id ? "leads" : "follows peer \($0)" } ?? "knows no leader"
         return "\(isReady ? "ready" : "not ready"), \(role)"
@@ -78,7 +78,7 @@ extension Node {
             case .preCandidate, .candidate: .candidate
             }
         let me = peers.first { $0.id == raft.id.value }
-        return StatusDocument(
+        var status = StatusDocument(
             peer: .init(
                 id: id.value, region: settings.region, address: me?.address.description ?? "",
                 api: me?.api.description ?? "", version: settings.versions.software,
@@ -108,6 +108,8 @@ extension Node {
             maintenance: maintenanceDocuments, regions: otherRegionDocuments, nodeos: attachment?.document,
             transactions: transactions.document
         )
+        status.evidence = evidence
+        return status
     }
 
     private func other(_ configured: Peer, _ now: Instant) -> StatusDocument.OtherPeer {

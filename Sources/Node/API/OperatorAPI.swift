@@ -93,9 +93,9 @@ extension NodeAPI {
 
 extension Node {
     func history() -> HistoryDocument {
-        HistoryDocument(
-            region: settings.region, entries: HistoryEntry.entries(of: replica.state.history),
-            missedSlots: missedSlotEntries)
+        var entries = HistoryEntry.entries(of: replica.state.history)
+        explainLeaders(in: &entries)
+        return HistoryDocument(region: settings.region, entries: entries, missedSlots: missedSlotEntries)
     }
 
     var maintenanceDocuments: [StatusDocument.Maintenance] {

@@ -38,12 +38,15 @@ extension Node {
             guard let attachment else { return }
             let fault = attachment.faultText(isOverdue: isOverdue)
             logger.warning("hands leadership to peer \(successor), whose nodeos is well: \(fault)")
+            departures.intend(fault, at: now)
             handOver(to: successor, after: attachment.drain(hangs: isOverdue))
         case .handOver(let successor, .file):
             logger.notice("may not produce, since its file says false: hands leadership to peer \(successor)")
+            departures.intend("its file says is_active_raft_cluster: false", at: now)
             handOver(to: successor)
         case .handOver(let successor, .maintenance):
             logger.notice("is in maintenance: hands leadership to peer \(successor)")
+            departures.intend("it is in maintenance", at: now)
             handOver(to: successor)
         case .handOver(let successor, .preferredSite):
             guard let home = handOverPolicy.preferredSite else { return }

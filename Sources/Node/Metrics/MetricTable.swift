@@ -12,7 +12,10 @@ extension Node {
             },
             Metric("prodha_is_leader", "1 if this peer leads its group.", \.isLeader),
             Metric("prodha_has_leader", "1 if this peer knows a leader.") { $0.replica.raft.leader != nil },
-            Metric("prodha_ready", "1 if this peer is a member of a working quorum.", \.isReady),
+            Metric("prodha_ready", "1 if this peer could take over, or go on leading.") {
+                $0.obstacleToReadiness == nil
+            },
+            Metric("prodha_check_failed", "1 if the check has a finding.") { CheckGauges(facts: $0.facts()) },
             Metric("prodha_lease_remaining_seconds", "Remaining time of the lease; 0 without one.") {
                 if case .held(let rest) = $0.replica.raft.lease(at: Clock.now()) { rest } else { Duration.zero }
             },
@@ -23,7 +26,10 @@ extension Node {
             Metric("prodha_regions_heard", "Other regions heard in the last 3 s.") { $0.regionsHeard(at: Clock.now()) },
             Metric("prodha_regions_configured", "Other regions.", \.replica.regions.others.count),
             Metric("prodha_head_block_num", "The last committed block.") { $0.replica.state.head?.block.number ?? 0 },
-            Metric("prodha_missed_slots_total", "Slots of this group in which it made no block.", \.missedSlots),
+            Metric("prodha_missed_slots_total", "Slots of this group without a block in the chain.", \.missedSlots),
+            Metric(
+                "prodha_missed_turns_total", "Whole turns without a block in the chain.",
+                \.missedSlots.ledger.missedTurns),
             Metric("prodha_links_up", "Established links to other peers.", \.linkedPeers),
             Metric("prodha_links_configured", "Other peers of the group.", \.others.count),
             Metric("prodha_http_wrong_tokens_total", "Requests with a wrong token.", \.wrongTokens.count),

@@ -15,6 +15,7 @@ struct DroppedBlockWatch {
 extension NodeosAttachment {
     /// Asks nodeos once for each turn, when other producers have passed the group's last block.
     func lookForDroppedBlock() {
+        verifyBlocks()
         let (status, state) = (driver.status, node.replica.state)
         guard settings.producers != .all, let own = state.head?.block.id, own != droppedBlocks.askedAbout,
             own != state.region.base, status.headProducer.map(settings.producers.contains) == false,

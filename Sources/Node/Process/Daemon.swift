@@ -30,10 +30,11 @@ public struct Daemon {
 
     /// - Parameters:
     ///   - versions: those of this build. Others are only for tests.
+    ///   - overrides: those with which `configuration` was loaded.
     ///   - reload: reads the configuration file again. Returns nil if it has errors, after reporting them.
     public static func run(
         _ configuration: Configuration, environment: [String: String], versions: Versions = .current,
-        reload: () -> Configuration?
+        overrides: ConfigurationLoader.Overrides = .init(), reload: () -> Configuration?
     ) -> Int32 {
         let logger = makeLogger(configuration)
         umask(0o027)
@@ -86,7 +87,8 @@ public struct Daemon {
                     eventLoop: eventLoop, settings: settings, access: security.access, replica: recovery.replica,
                     store: thread, logger: logger)
                 receiver.value = node
-                return NIOLoopBound(try Services(node, security, attachment, environment), eventLoop: eventLoop)
+                let origin = FileProbe.Origin(overrides: overrides, environment: environment)
+                return NIOLoopBound(try Services(node, security, attachment, origin), eventLoop: eventLoop)
             }.wait()
             return try Daemon(services: services, signals: signals, logger: logger).serve(thread, reload)
         } catch {

@@ -17,7 +17,8 @@ final class Services {
     private var security: Security
     private lazy var server = NodeAPI(node: node).makeServer(security: security.api == nil ? nil : apiTLS)
 
-    init(_ node: Node, _ security: Security, _ nodeos: AttachmentSettings?, _ environment: [String: String]) throws {
+    init(_ node: Node, _ security: Security, _ nodeos: AttachmentSettings?, _ origin: FileProbe.Origin) throws {
+        let environment = origin.environment
         self.node = node
         self.security = security
         systemd = SystemdNotifier(environment: environment)
@@ -25,6 +26,7 @@ final class Services {
         if let nodeos {
             node.attachment = try NodeosAttachment(nodeos, node: node, halt: DebugHalt(environment["PRODHA_HALT_AT"]))
         }
+        node.readiness = Readiness(node, origin: origin)
         if !configuration.otherRegions.isEmpty {
             node.beacon = RegionBeacon(configuration.otherRegions, security: security.regions, node: node)
         }
@@ -74,6 +76,7 @@ final class Services {
         node.configuration.nodeos.signer = signer
         node.membership.adoptList(of: configuration)
         node.membership.followWithGate()
+        node.readiness?.reloaded()
     }
 
     /// Applies the reloaded signing keys. Turning the signature gate on or off needs a restart.
@@ -83,6 +86,7 @@ final class Services {
         attachment.soleCheck.ownKeys = Set(keys.flatMap { [$0.publicKey.text, "\($0.publicKey)"] })
         node.configuration.nodeos.signer = node.configuration.reloaded(from: configuration).nodeos.signer
         node.logger.notice("the signature gate signs for \(keys.map(\.publicKey.description).joined(separator: ", "))")
+        node.readiness?.signs(with: keys)
     }
 
     private var done: EventLoopFuture<Void> { node.eventLoop.makeSucceededVoidFuture() }

@@ -15,6 +15,8 @@ struct PeerReport {
     var regions: [SecondHandReport] = []
     /// nil from the released version 0.1.0, which ends its report before it.
     var chain: Chain?
+    /// They follow `chain`.
+    var departures: [Departures.Departure] = []
 
     /// What the other peers need among other producers.
     struct Chain: Hashable, Sendable {
@@ -68,6 +70,7 @@ struct PeerReport {
             out.writeBytes(report)
         }
         chain?.write(to: &out)
+        if chain != nil, !departures.isEmpty { Departures.write(departures, to: &out) }
         return Array(buffer: out)
     }
 }
@@ -101,6 +104,7 @@ extension PeerReport {
             regions.append(SecondHandReport(report: report.asSecondHand, sourcePeer: PeerID(Int(peer)), ageMS: age))
         }
         chain = Chain(from: &input)
+        if chain != nil { departures = Departures.read(from: &input) }
     }
 }
 

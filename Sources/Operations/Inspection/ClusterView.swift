@@ -1,16 +1,11 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
+import Checks
 
 /// The state of all regions, derived from one round of status requests. Every output format and the exit code come from
 /// this one value, so they cannot contradict each other.
 public struct ClusterView: Hashable, Sendable {
-    /// A healthy peer is at most this many entries behind: ten seconds of blocks. Peers do not answer at the same
-    /// instant, so a small difference means nothing.
-    public static let maxLag: UInt64 = 20
-    /// A healthy producer commits a block at least this often. A round of 21 producers with 12 blocks each takes 126 s.
-    public static let maxQuiet = Milliseconds(180_000)
-    /// A certificate that expires within this time is a concern.
-    public static let certificateWarning = Milliseconds(7 * 86_400_000)
+    public static let maxLag = Margin.entries
     /// A region counts as producing if it committed a block within this time.
     public static let recentHead = Milliseconds(10_000)
     /// A peer counts as running if another peer heard it within this time, even if its API does not answer.
@@ -35,7 +30,11 @@ public struct ClusterView: Hashable, Sendable {
                 name: name, reports: inspection.reports.filter { $0.target.region == name },
                 quorumInFile: name.flatMap { inspection.quorumInFile[$0] })
         }
+        for index in regions.indices where regions[index].name == inspection.localPeer?.region {
+            regions[index].localPeer = inspection.localPeer
+        }
         for index in regions.indices where regions.count > 1 {
+            regions[index].hasOtherRegions = true
             regions[index].readiness = Readiness(of: regions[index], among: regions)
         }
     }

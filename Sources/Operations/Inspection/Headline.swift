@@ -1,7 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
+import Checks
 
-/// The sentence above the status table. It mentions everything that makes a region degraded.
+/// The sentence above the status table. It names every problem of the group, and the gravest of each peer.
 extension RegionView {
     /// "east is producing, peer 2 leads, 2 of 3 up, peer 1 unreachable (connection refused)".
     public var headline: String {
@@ -11,16 +12,18 @@ extension RegionView {
                 isDenied
                 ? "\(label) refuses the token, \(caveat)"
                 : name == nil ? "nothing is known" : "\(label) is unreachable, \(caveat)"
-            return ([summary] + missing).joined(separator: ", ")
+            guard let localPeerConcern else { return ([summary] + missing).joined(separator: ", ") }
+            let state = upText == nil ? "whether \(label) produces is unknown here" : summary
+            return ([state, localPeerConcern] + missing).joined(separator: ", ")
         }
         let (first, namesLeader) = clause
         var parts = [first]
         if !namesLeader { parts.append(leaderClause) }
-        parts.append("\(up) of \(total) up")
+        if let upText { parts.append(upText) }
         if !maintenance.isEmpty { parts.append("\(peerNames(maintenance.map(\.peer))) in maintenance") }
         parts += missing
         // The first clause may already say that there are no blocks.
-        parts += concerns.filter { !($0.hasPrefix("no block for") && first.contains($0)) }
+        parts += concerns(with: gravestFindings).filter { !($0.hasPrefix("no block for") && first.contains($0)) }
         let disputed = disagreements.map(\.subject.text)
         if !disputed.isEmpty { parts.append("they disagree about \(enumeration(disputed))") }
         if let readiness, !readiness.isReady { parts.append(readiness.text) }
@@ -28,12 +31,23 @@ extension RegionView {
         return (alarms.map { "ALARM: \($0)" } + [parts.joined(separator: ", ")]).joined(separator: "; ")
     }
 
+    private var gravestFindings: [Finding] {
+        let all = listedFindings.filter { $0.check.severity >= .warning }
+        // The first clause already gives the reason why the leader cannot produce.
+        let isTold = { (finding: Finding) in
+            finding.peer == leader?.id && state.reason == .nodeosUnreachable
+                && finding.check.name == Check.nodeosAnswers.name
+        }
+        let ofPeers = all.filter { $0.peer != nil }.grouped(by: \.peer).map { $0.elements[0] }
+        return ofPeers.filter { !isTold($0) } + all.filter { $0.peer == nil }
+    }
+
     private var leaderClause: String {
         guard let leader else { return "nobody leads" }
         return leader.isSelfDeclared ? "peer \(leader.id) leads" : "peer \(leader.id) leads, as others say"
     }
 
-    private var clause: (text: String, namesLeader: Bool) {
+    var clause: (text: String, namesLeader: Bool) {
         let cannot = isCertain ? "\(label) cannot produce" : "\(label) cannot produce, as far as can be seen from here"
         let leads = leader.map { "peer \($0.id) leads" } ?? "nobody leads"
         switch state {
@@ -67,13 +81,17 @@ extension RegionView {
         if leaderStatus?.nodeos?.scheduled == false {
             return "\(label) may produce, but is not in the chain's schedule"
         }
+        // Between two turns no block is due.
+        if nextTurnIn != nil, quiet.map({ $0 <= Margin.quiet }) == true, lastTurns.last?.made != 0 {
+            return "\(label) \(lastTurns.isEmpty ? "waits for its turn" : "is producing")"
+        }
         return answers.allSatisfy { $0.status.production.head == nil }
             ? "\(label) may produce and has no block yet"
             : "\(label) may produce, but has committed no block for \(span(quiet?.value ?? 0))"
     }
 
     /// The peers that returned no status, grouped by reason.
-    private var missing: [String] {
+    var missing: [String] {
         func reason(_ peer: PeerView) -> String? {
             let heard = peer.heardBy.isEmpty ? "" : ", though other peers hear it"
             return peer.report.failure.map { "\($0.adjective) (\(printable($0.message, limit: 80))\(heard))" }

@@ -24,7 +24,7 @@ public final class Inspector: Sendable {
     /// The head start of a direct status request over a relayed one.
     private static let relayDelay = TimeAmount.milliseconds(200)
 
-    private let source: PeerSource
+    let source: PeerSource
     let timeoutMS: Int64
     let credentials: Credentials
     let eventLoop: any EventLoop

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
+import Checks
 import Configuration
 
 /// `prodha validate --live`: compares the running peers with a configuration file and with each other.
@@ -21,7 +22,7 @@ public struct LiveCheck: Hashable, Sendable {
     }
 
     /// The tolerated clock difference, in milliseconds. nodeos timestamps its blocks, and a slot lasts 500 ms.
-    public static let maxClockOffset = 250.0
+    public static let maxClockOffset = Margin.clock.value
 
     public var region: String
     public var findings: [Finding] = []
@@ -95,7 +96,19 @@ public struct LiveCheck: Hashable, Sendable {
                 .warning, id, "runs with \(printable(address)) for peer \(peer.id), the file says \(peer.address)",
                 "restart it if the file is right")
         }
+        if let finding = Check.files.finding(in: status, at: answer.at) {
+            add(.warning, id, "does not run with its files: \(finding.text)", finding.remedy)
+        }
         guard let configuration, configuration.selfID == id else { return }
+        if let running = status.nodeos?.signer?.keys,
+            case let written = configuration.nodeos.signer?.keys.map({ "\($0.publicKey)" }) ?? [],
+            Set(running) != Set(written)
+        {
+            add(
+                .warning, id,
+                "signs with \(printable(enumeration(running), limit: 1000)), the file says \(enumeration(written))",
+                "restart it if the file is right")
+        }
         let expiry = Milliseconds(configuration.leadershipExpiry)
         if status.raft.lease.expiryMS != expiry {
             add(
@@ -111,11 +124,17 @@ public struct LiveCheck: Hashable, Sendable {
             let state = answers.max(by: { $0.status.raft.appliedIndex < $1.status.raft.appliedIndex })?.status
                 .production, state.epoch > 0, state.regionActive != configuration.isActive
         else { return }
-        add(
-            .warning, nil,
+        let text =
             "the region is \(state.regionActive ? "active" : "standby") (epoch \(state.epoch)), and the file has "
-                + "is_active_raft_cluster \(configuration.isActive)",
-            "the group decides, not the file; correct the file so that nobody is misled")
+            + "is_active_raft_cluster \(configuration.isActive)"
+        guard state.regionActive else {
+            return add(
+                .warning, nil, text, "the group decides, not the file; correct the file so that nobody is misled")
+        }
+        // After `prodha activate` the files may stay as they are. The peer knows whether its `false` counts.
+        let own = answers.first { $0.id == configuration.selfID }?.status.evidence
+        guard own?.forbiddenByFile != false else { return }
+        add(.warning, nil, text, "that keeps the peer from producing; correct the file, and reload")
     }
 
     /// 0 everything matches, 2 something differs, 69 no peer answers, 77 the token is rejected.

@@ -157,6 +157,8 @@ public struct Inspection: Hashable, Sendable {
     public var reports: [PeerReport]
     /// The configuration file's `leader_election_quorum_size`, keyed by the file's own region.
     public var quorumInFile: [String: Int]
+    /// Nil unless the command has looked for this machine's peer.
+    var localPeer: PeerPorts.LocalPeer?
 
     /// Peers that were removed from their group are left out, unless they still answer.
     public init(reports: [PeerReport], quorumInFile: [String: Int] = [:]) {

@@ -48,6 +48,7 @@ public struct PeerSource: Hashable, Sendable {
     /// The CA of the APIs' certificates.
     var authorityFile: String?
     var tokenFile: String?
+    var ports: PeerPorts?
 
     /// All peers of all regions in a configuration file.
     public static func directory(_ directory: PeerDirectory) -> PeerSource {

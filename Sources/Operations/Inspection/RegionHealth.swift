@@ -1,15 +1,12 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
+import Checks
 
 /// The problems of a region, by severity: alarms, concerns and notices.
 extension RegionView {
     public var verdict: ClusterView.Verdict {
         if up == 0 { return .unreachable }
-        let isInService = producers.count == 1 || state == .standby
-        let isWell =
-            up == total && isInService && isCertain && alarms.isEmpty && disagreements.isEmpty && concerns.isEmpty
-            && leader?.isSelfDeclared == true && readiness?.isReady != false && openSwitch == nil
-        return isWell ? .well : .degraded
+        return findings.contains { $0.check.severity >= .warning } ? .degraded : .well
     }
 
     /// Safety violations.
@@ -65,54 +62,37 @@ extension RegionView {
 
     /// Problems that make the region degraded, other than missing answers and disagreements.
     public var concerns: [String] {
-        var concerns = [stopOnAbandonedBlock].compactMap { $0 }
-        for peer in peers {
-            guard let answer = peer.report.answer, let id = peer.id else { continue }
-            let status = answer.status
-            if let members = changedMembers?.members, !members.contains(where: { $0.id == id }) {
-                concerns.append("peer \(id) was removed from the group and still runs: disable its service")
-                continue
-            }
-            if let lag = peer.lag, lag > ClusterView.maxLag { concerns.append("peer \(id) is \(lag) entries behind") }
-            let raft = status.raft
-            if raft.commitIndex > raft.appliedIndex, raft.commitIndex - raft.appliedIndex > ClusterView.maxLag {
-                concerns.append("peer \(id) has applied \(raft.appliedIndex) of \(raft.commitIndex) committed entries")
-            }
-            if let best = bestCommitIndex, raft.commitIndex > best {
-                concerns.append("peer \(id), of another term, has committed \(raft.commitIndex - best) entries more")
-            }
-            // Both ends report a broken link; list it once.
-            let missing = unlinkedPeers(of: id).filter { !($0 < id && unlinkedPeers(of: $0).contains(id)) }
-            if !missing.isEmpty { concerns.append("peer \(id) has no link to \(peerNames(missing))") }
-            if let nodeos = status.nodeos, !nodeos.reachable {
-                // For the leader, the headline already gives this as the reason why it cannot produce.
-                let isInHeadline = peer.isLeader && status.production.reason == .nodeosUnreachable
-                if !isInHeadline { concerns.append("peer \(id)'s nodeos does not answer") }
-            }
-            concerns += Self.expiring(status.peer.certificates ?? [], at: answer.at).map { "peer \(id)'s \($0)" }
-            if let queue = status.transactions?.queue, queue.state == .failing {
-                concerns.append(
-                    "peer \(id) cannot consume the queue \(queue.name): \(queue.reason ?? "why is not known")")
-            }
-        }
-        if [.noLeader, .noQuorum].contains(state.reason), let latencyConcern { concerns.append(latencyConcern) }
-        if let quiet, quiet > ClusterView.maxQuiet, isBlockDue { concerns.append("no block for \(span(quiet.value))") }
+        concerns(with: listedFindings.filter { $0.check.severity >= .warning })
+    }
+
+    func concerns(with findings: [Finding]) -> [String] {
+        var concerns = [localPeerConcern].compactMap { $0 } + comparisons + findings.merged.map(\.sentence)
         if !hasQuorum, !answers.isEmpty, let quorum, state.reason != .noQuorum {
             concerns.append("fewer than the quorum of \(quorum) answer")
         }
         return concerns
     }
 
-    /// False while the producer is outside the chain's schedule, and until it can have had its first turn.
-    private var isBlockDue: Bool {
-        guard let nodeos = leaderStatus?.nodeos else { return true }
-        return nodeos.scheduled != false && nodeos.scheduledForMS.map { $0 > ClusterView.maxQuiet } ?? true
+    var localPeerConcern: String? {
+        guard let localPeer, peers.first(where: { $0.id == localPeer.id })?.isDown == true else { return nil }
+        return "this machine's peer \(localPeer.id) does not run (start it: systemctl start \(localPeer.service))"
     }
 
-    /// The peers that answered, but to which this peer has no link.
-    private func unlinkedPeers(of id: Int) -> [Int] {
-        let links = answers.first { $0.id == id }?.status.peers ?? []
-        return links.filter { link in !link.connected && answers.contains { $0.id == link.id } }.map(\.id)
+    func wasRemoved(_ id: Int) -> Bool { changedMembers?.members.contains { $0.id == id } == false }
+
+    /// Problems that show only when the peers' answers are put side by side.
+    var comparisons: [String] {
+        var concerns = [stopOnAbandonedBlock].compactMap { $0 }
+        for answer in answers {
+            let committed = answer.status.raft.commitIndex
+            if wasRemoved(answer.id) {
+                concerns.append("peer \(answer.id) was removed from the group and still runs: disable its service")
+            } else if let best = bestCommitIndex, committed > best {
+                concerns.append("peer \(answer.id), of another term, has committed \(committed - best) entries more")
+            }
+        }
+        if [.noLeader, .noQuorum].contains(state.reason), let latencyConcern { concerns.append(latencyConcern) }
+        return concerns
     }
 
     /// Reports that the round trip to a quorum is too long for the configured timings.
@@ -129,16 +109,6 @@ extension RegionView {
         return nil
     }
 
-    /// Describes the certificates that have expired or will expire soon.
-    private static func expiring(_ certificates: [StatusDocument.Certificate], at now: UTCInstant) -> [String] {
-        certificates.compactMap { certificate in
-            let left = Double(certificate.expiresAt.unixMilliseconds - now.unixMilliseconds)
-            guard left < ClusterView.certificateWarning.value else { return nil }
-            let name = "certificate for \(certificate.use == "peers" ? "other peers" : "its API")"
-            return left > 0 ? "\(name) expires in \(span(left))" : "\(name) has expired, so new connections fail"
-        }
-    }
-
     /// The peers whose block producer is controlled neither by prodha nor by another program.
     var uncontrolled: [Int] {
         answers.filter { $0.status.production.control == .nobody && $0.status.peer.witness != true }.map(\.id)
@@ -146,7 +116,7 @@ extension RegionView {
 
     /// Hints for the operator. They do not affect the verdict.
     public var notices: [String] {
-        var notices = outdatedFileNotices
+        var notices = outdatedFileNotices + listedFindings.filter { $0.check.severity == .note }.merged.map(\.sentence)
         if !uncontrolled.isEmpty {
             notices.append(
                 "no nodeos is attached to \(peerNames(uncontrolled)), so any with the producer's key makes blocks of its "
@@ -160,13 +130,6 @@ extension RegionView {
                     + "lines for it")
         }
         for peer in peers {
-            let unlinked = peer.status?.nodeos?.p2p?.peers.filter { !$0.linked && $0.failures > 0 } ?? []
-            if let first = unlinked.first {
-                let why = first.lastFailure.map { ": \(printable($0, limit: 200))" } ?? ""
-                notices.append(
-                    "the p2p gate of \(peer.name) has no link to \(counted(unlinked.count, "peer")), such as "
-                        + "\(printable(first.address))\(why)")
-            }
             guard let queue = peer.status?.transactions?.queue, queue.state == .idle, let reason = queue.reason else {
                 continue
             }

@@ -54,6 +54,8 @@ public struct RegionView: Hashable, Sendable {
     public let leader: Leader?
     /// Whether the region could take over now. Nil unless it is standby, answers, and other regions were asked too.
     public var readiness: Readiness?
+    var hasOtherRegions = false
+    var localPeer: PeerPorts.LocalPeer?
     let answers: [PeerAnswer]
     let quorumInFile: Int?
     /// Nil while the members are those of the configuration files.
@@ -83,6 +85,11 @@ public struct RegionView: Hashable, Sendable {
     public var quorum: Int? { answers.map(\.status.raft.quorumSize).mostFrequent ?? quorumInFile }
     /// No peer returned a status, and at least one rejected the token.
     var isDenied: Bool { up == 0 && peers.contains { $0.report.failure?.isDenial == true } }
+    /// "2 of 3 up". Nil if a peer could not be asked, because it may well be up.
+    var upText: String? {
+        peers.contains { if case .cannotBeCalled = $0.report.failure { true } else { false } }
+            ? nil : "\(up) of \(total) up"
+    }
     var hasQuorum: Bool { quorum.map { up >= $0 } ?? false }
     public var leaseHolders: [Int] { answers.filter(\.status.raft.lease.held).map(\.id) }
     /// The peers that report that they may produce.

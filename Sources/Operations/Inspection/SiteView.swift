@@ -62,6 +62,9 @@ extension RegionView {
                 ? "\(quorum) peers are needed and \(left.count) would be left"
                 : "\(peerNames(down)) \(down.count == 1 ? "is" : "are") down"
         }
-        return left.contains { $0.isWitness != true } ? nil : "only witnesses would be left"
+        guard left.contains(where: { $0.isWitness != true }) else { return "only witnesses would be left" }
+        // The checks know nothing of a peer that runs and did not answer.
+        guard left.allSatisfy({ $0.status != nil }) else { return nil }
+        return obstacle(toLosing: peers.filter { $0.site == site }.compactMap(\.id))
     }
 }

@@ -77,7 +77,9 @@ public struct TargetChoice: Hashable, Sendable {
             throw .badConfiguration(
                 "\(file) cannot be used: \(errors); see prodha validate", findings: result.diagnostics)
         }
-        return .directory(directory)
+        var source = PeerSource.directory(directory)
+        source.ports = PeerPorts(directory, result.configuration, environment: environment)
+        return source
     }
 
     static func url(_ text: String, from origin: String) throws(CommandError) -> ServiceURL {

@@ -107,7 +107,8 @@ extension HistoryEntry {
         if event == .missedSlots { return printable(outcome ?? "", limit: 512) }
         let detail = outcome.map { ": \(printable($0, limit: 512))" } ?? ""
         switch result {
-        case .done: return "done" + (givenUp.map { ": " + $0.text } ?? (event == .failover ? detail : ""))
+        case .done:
+            return "done" + (givenUp.map { ": " + $0.text } ?? (event == .failover || event == .leads ? detail : ""))
         case .failed: return "failed" + detail
         default: return printable(result.rawValue, limit: 20)
         }

@@ -81,7 +81,9 @@ public struct Incident: Hashable, Sendable {
             if let block = entry.block {
                 defer { last = block }
                 guard let before = last else { continue }
-                let missed = (block.timestamp.unixMilliseconds - before.timestamp.unixMilliseconds) / slot - 1
+                // Blocks between the two are another region's, or other producers'.
+                let blocks = max(1, Int64(block.number) - Int64(before.number))
+                let missed = (block.timestamp.unixMilliseconds - before.timestamp.unixMilliseconds) / slot - blocks
                 guard missed > 0 else { continue }
                 item.at = corrected(block.timestamp, offset)
                 item.kind = "gap"

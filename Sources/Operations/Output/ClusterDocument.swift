@@ -26,7 +26,7 @@ extension RegionView: TreeValue {
             "producers": producers, "quiet_ms": quiet, "quorum_size": quorum, "up": up, "total": total,
             "best_commit_index": bestCommitIndex, "max_lag": ClusterView.maxLag,
             "alarms": alarms, "disagreements": disagreements, "concerns": concerns, "notices": notices,
-            "peers": peers, "sites": sites,
+            "peers": peers, "sites": sites, "chain": chainDocument, "findings": findings,
         ]
     }
 

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
+import Checks
 
 /// The columns of `prodha status`: those of `StatusDocument`, and those that need more than one peer's own answer.
 extension StatusColumn where Row == (peer: PeerView, region: RegionView) {
@@ -10,7 +11,7 @@ extension StatusColumn where Row == (peer: PeerView, region: RegionView) {
     private static let identity: [Self] = [
         .init("region") { $0.region.name },
         .init("id", title: "id", isNumber: true, cell: { $0.peer.id?.description ?? "?" }, value: { $0.peer.id }),
-        .init("api", title: "api", dropOrder: 7, cell: { $0.peer.apiText }, value: { $0.peer.report.target.api }),
+        .init("api", title: "api", dropOrder: 9, cell: { $0.peer.apiText }, value: { $0.peer.report.target.api }),
         .init("answered") { $0.peer.status != nil },
         .init("leader") { $0.peer.isLeader },
         .init("role", title: "role", cell: { $0.peer.roleText }, value: { $0.peer.status?.raft.role }),
@@ -40,6 +41,18 @@ extension StatusColumn where Row == (peer: PeerView, region: RegionView) {
             .init("site") { $0.peer.site },
             .init("witness") { $0.peer.isWitness },
             .init("joining") { $0.peer.isJoining },
+            .init(
+                "nodeos_head_age_ms", title: "age", isNumber: true, dropOrder: 10,
+                cell: { $0.peer.status?.liveChain?.headAgeMS.map { span($0.value) } ?? "" },
+                value: { $0.peer.status?.liveChain?.headAgeMS }),
+            .init(
+                "nodeos_version", title: "release", dropOrder: 11,
+                cell: { printable($0.peer.status?.liveChain?.version ?? "", limit: 20) },
+                value: { $0.peer.status?.liveChain?.version }),
+            .init(
+                "ready", title: "state", cell: { $0.peer.status == nil ? nil : $0.region.readinessText(of: $0.peer) },
+                value: { $0.region.isReady($0.peer) }),
+            .init("failed_check") { $0.region.results(of: $0.peer).obstacle?.check.name },
         ],
     ]
 
@@ -70,14 +83,17 @@ extension PeerView {
     /// Explains why the peer gave no status; empty if it did.
     var failureText: String {
         guard let failure = report.failure else { return "" }
-        var text = printable(failure.message)
-        if case .httpError(_, _, let message) = failure, !message.isEmpty { text += ": " + printable(message) }
+        var text = printable(failure.message, limit: Finding.longest)
+        if case .httpError(_, _, let message) = failure, !message.isEmpty {
+            text += ": " + printable(message, limit: Finding.longest)
+        }
         if text.hasSuffix(".") { text.removeLast() }
         if isJoining { text += "; it is joining, and has no vote yet" }
         if !heardBy.isEmpty {
             text += "; \(peerNames(heardBy)) heard it \(span(lastHeard?.value ?? 0)) ago"
         } else if let lastHeard {
-            text += "; last heard \(span(lastHeard.value)) ago"
+            // A status is a sign of life, too.
+            text += "; last heard \(span(min(lastHeard, lastKnown?.age ?? lastHeard).value)) ago"
         }
         if let lastKnown { text += "; \(span(lastKnown.age.value)) ago it said: \(lastKnown.text)" }
         return text

@@ -1,7 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
+import Checks
 
-/// The human-readable output of `prodha status`: the headline, then each region with its peers and its problems.
+/// The human-readable output of `prodha status`: the headline and the chain, then each region with its peers and its problems.
 public struct StatusScreen: Sendable {
     public var width: Int
     public var style: Style
@@ -15,6 +16,7 @@ public struct StatusScreen: Sendable {
     public func lines(_ view: ClusterView) -> [String] {
         let table = StatusTable(view.regions, width: width)
         var lines = wrapped(view.headline, width: width).map { style.verdict(view.verdict, $0) }
+        lines += view.chainSummary.map { wrapped($0, width: width, indent: 2) } ?? []
         for alarm in view.alarms { lines += finding("ALARM: " + alarm, style.alarm) }
         for region in view.regions {
             lines.append("")
@@ -26,7 +28,16 @@ public struct StatusScreen: Sendable {
             for peer in region.maintenance {
                 lines += bullet("peer \(peer.peer) is in maintenance, \(peer.act.attribution())")
             }
-            for concern in region.concerns { lines += finding(concern, style.yellow) }
+            for concern in region.concerns(with: []) { lines += finding(concern, style.yellow) }
+            for (sentence, found) in region.listedFindings.filter({ $0.check.severity >= .warning }).merged {
+                lines += finding(sentence, style.yellow) + remedy(found.remedy)
+            }
+            // Peers that do not answer here may still follow a leader that produces.
+            if region.state.reason == .noQuorum,
+                let lost = region.findings.first(where: { $0.check.name == Check.quorum.name })
+            {
+                lines += finding("without a quorum, nothing produces", style.yellow) + remedy(lost.remedy)
+            }
             if let running = region.openSwitch { lines += finding(running.unended, style.yellow) }
             for notice in region.notices { lines += finding(notice, style.yellow) }
             for fact in facts(region, view) { lines += bullet(fact) }
@@ -54,7 +65,7 @@ public struct StatusScreen: Sendable {
         if let epoch = region.epoch { parts.append("epoch \(epoch)") }
         if let term = region.leader?.term { parts.append("term \(term)") }
         if let quorum = region.quorum { parts.append("quorum \(quorum) of \(region.total)") }
-        parts.append("\(region.up) of \(region.total) up")
+        if let up = region.upText { parts.append(up) }
         return "\(printable(region.label)): \(parts.joined(separator: ", "))"
     }
 
@@ -68,6 +79,10 @@ public struct StatusScreen: Sendable {
     }
 
     private func bullet(_ text: String) -> [String] { wrapped("- " + text, width: width, indent: 2) }
+
+    private func remedy(_ text: String) -> [String] {
+        hanging("  ", wrapped("remedy: " + text, width: width - 2, indent: 2))
+    }
 
     private func finding(_ text: String, _ paint: (String) -> String) -> [String] {
         wrapped("! " + text, width: width, indent: 2).map(paint)

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
+import Checks
 
 /// The peers' rows in `prodha status`. All regions share one `Listing`, so that their columns line up.
 struct StatusTable {
@@ -31,7 +32,9 @@ struct StatusTable {
         }
         let isBehind = (peer.lag ?? 0) > ClusterView.maxLag
         let paint = peer.isLeader ? style.bold : isBehind ? style.yellow : { $0 }
-        let problem = status.nodeos?.problem.map { remark("nodeos: \(printable($0))").map(style.yellow) } ?? []
+        let problem =
+            status.nodeos?.problem.map { remark("nodeos: \(printable($0, limit: Finding.longest))").map(style.yellow) }
+            ?? []
         return listing.lines(of: row).map { paint(String($0.prefix(width))) } + problem + finality(status, style)
     }
 
@@ -43,12 +46,16 @@ struct StatusTable {
                 + "\(span(finalizer.lastVoteMS.value)) ago"
         }
         if let head = nodeos.head?.blockNum, let last = nodeos.lastIrreversibleBlockNum, head >= last {
-            parts.append("\(head - last) blocks are not final")
+            parts.append("finality is \(counted(Int(head - last), "block")) from the head")
         }
         if let activation = nodeos.finalizerActivation {
             let place = activation.transactionID.map { " by transaction \(printable($0, limit: 64))" } ?? ""
-            parts.append("its key is \(activation.state == .active ? "activated" : activation.state.rawValue)\(place)")
-            if let problem = activation.problem { parts.append(printable(problem)) }
+            // A follower's key waits until its peer leads, which is no news.
+            if activation.state != .waiting {
+                parts.append(
+                    "its key is \(activation.state == .active ? "activated" : activation.state.rawValue)\(place)")
+            }
+            if let problem = activation.problem { parts.append(printable(problem, limit: Finding.longest)) }
         }
         return remark(parts.joined(separator: "; ")).map(style.dim)
     }

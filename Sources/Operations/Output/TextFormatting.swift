@@ -4,24 +4,6 @@ import API
 
 // Helpers that format numbers, lists and paragraphs for command output.
 
-/// "peer 1", "peers 1 and 3".
-package func peerNames(_ ids: [Int]) -> String {
-    (ids.count == 1 ? "peer " : "peers ") + enumeration(ids.map(String.init))
-}
-
-/// A duration for people: "312 ms", "5.2 s", "12 min", "3 h", "2 d".
-func span(_ duration: Double) -> String {
-    let milliseconds = max(0, duration)
-    switch milliseconds {
-    case ..<1000: return "\(Int(milliseconds)) ms"
-    case ..<10_000: return "\(Int(milliseconds / 1000)).\(Int(milliseconds / 100) % 10) s"
-    case ..<120_000: return "\(Int(milliseconds / 1000)) s"
-    case ..<7_200_000: return "\(Int(milliseconds / 60_000)) min"
-    case ..<172_800_000: return "\(Int(milliseconds / 3_600_000)) h"
-    default: return "\(Int(min(milliseconds / 86_400_000, 1e9))) d"
-    }
-}
-
 /// The fields of a TSV line. Nil is an empty field.
 typealias TSVRow = [(any CustomStringConvertible)?]
 

@@ -45,7 +45,9 @@ public struct FolderChange {
 
     private var plan: GroupPlan {
         let regions = archives.map(\.machine).grouped(by: \.region).map { GroupPlan.Region(name: $0, machines: $1) }
-        return GroupPlan(regions: regions, name: folder.groupName)
+        var plan = GroupPlan(regions: regions, name: folder.groupName)
+        plan.hasReaderToken = archives.contains { $0.configuration.readTokenFile != nil }
+        return plan
     }
 
     private var installation: InstallationSteps {
@@ -165,6 +167,7 @@ public struct FolderChange {
             }
         }
         guard !isDryRun else { return }
+        try PrometheusFiles(plan: plan).write(to: folder.authority)
         for var archive in archives.reversed() {
             if new.contains(archive.machine) {
                 try folder.authority.enroll(archive.machine)

@@ -45,6 +45,10 @@ public struct GroupPlan: Hashable, Sendable {
     public private(set) var regions: [Region]
     /// Tells this group from those of other chains on the same machines.
     public let name: String?
+    /// Prometheus can scrape the peers from another machine, with a token that allows reading only.
+    public var hasReaderToken = false
+    /// The APIs listen on the network, with TLS.
+    var isAPIOpen: Bool { regions.count > 1 || hasReaderToken }
     /// Where the files are on each machine.
     var folder: String { UsualFile.groupFolder(name) }
     public var machines: [Machine] { regions.flatMap(\.machines) }
@@ -93,6 +97,7 @@ public struct GroupPlan: Hashable, Sendable {
             throw .usage("--witness \(host): no region has this host")
         }
         self.regions = plan
+        hasReaderToken = plan.count > 1
     }
 
     init(regions: [Region], name: String?) { (self.regions, self.name) = (regions, name) }
@@ -173,16 +178,18 @@ public struct GroupPlan: Hashable, Sendable {
             "allowed_ssl_subject_names: [\(region.machines.map { quoted($0.name) }.joined(separator: ", "))]",
             "", "api:",
         ]
-        if regions.count > 1 {
+        if isAPIOpen {
+            let askers = regions.count > 1 ? "the other regions ask" : "Prometheus asks"
             let everywhere = HostPort(host: "0.0.0.0", port: Self.api(machine).port)
             lines += [
-                "  listen: \(quoted("\(everywhere)"))          # the other regions ask here",
+                "  listen: \(quoted("\(everywhere)"))          # \(askers) here",
                 "  tls:", "    cert_file: \(folder)/tls/peer.pem",
                 "    key_file: \(folder)/tls/peer.key",
                 "    ca_file: \(folder)/tls/ca.pem",
             ]
         }
         lines.append("  token_file: \(folder)/operator.token")
+        if hasReaderToken { lines.append("  read_token_file: \(folder)/\(PrometheusFiles.peersToken)") }
         if let nodeos { lines += ["", "nodeos:"] + nodeos.block(in: folder) }
         return lines.joinedLines
     }
@@ -193,7 +200,7 @@ public struct GroupPlan: Hashable, Sendable {
     /// What commands on a machine need in order to find the group's file.
     var configOption: String { name == nil ? "" : " --config \(folder)/group.yaml" }
 
-    private static func api(_ machine: Machine) -> HostPort {
+    static func api(_ machine: Machine) -> HostPort {
         HostPort(host: machine.address.host, port: machine.address.port + Machine.apiOffset)
     }
 }

@@ -68,7 +68,8 @@ struct MachineArchive {
         copy.machine = new
         guard !new.isWitness else {
             copy.entries.removeAll {
-                ![Self.groupFile, "operator.token"].contains($0.name) && !$0.name.hasPrefix("tls/")
+                ![Self.groupFile, "operator.token", PrometheusFiles.peersToken].contains($0.name)
+                    && !$0.name.hasPrefix("tls/")
             }
             return copy
         }

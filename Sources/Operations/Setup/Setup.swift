@@ -152,7 +152,10 @@ public struct Setup: Sendable {
         }
         let steps = InstallationSteps(plan: plan, hasNodeos: !nodeos.isEmpty, configFile: originals.first?.file)
         return
-            (steps.start(after: old) + ["", "Keep \(folder) where nobody else can read it: it has the group's keys."])
+            (steps.start(after: old) + [
+                "", PrometheusFiles(plan: plan).hint(in: folder),
+                "Keep \(folder) where nobody else can read it: it has the group's keys.",
+            ])
             .joinedLines
     }
 }

@@ -38,6 +38,11 @@ public struct SetupFolder: Sendable {
         }
         var random = SystemRandomNumberGenerator()
         let secret = Data((0..<24).map { _ in random.next() as UInt8 }).base64EncodedString()
+        let readerSecret = Data((0..<24).map { _ in random.next() as UInt8 }).base64EncodedString()
+        if setup.plan.hasReaderToken {
+            try NewFile.write(authority.file(PrometheusFiles.token), Array("\(readerSecret)\n".utf8))
+        }
+        try PrometheusFiles(plan: setup.plan).write(to: authority)
         let root = try authority.read("ca.pem")
         for machine in setup.plan.machines {
             let nodeos = setup.nodeos[machine]
@@ -51,6 +56,10 @@ public struct SetupFolder: Sendable {
                 .init(name: "tls/", bytes: [], access: .folder),
                 .init(name: "tls/ca.pem", bytes: root, access: .everybody),
             ]
+            if setup.plan.hasReaderToken {
+                let line = "prometheus \(readerSecret)\n"
+                items.append(.init(name: PrometheusFiles.peersToken, bytes: Array(line.utf8), access: .daemon))
+            }
             items += try authority.issue(machine.name, days: CertificateAuthority.defaultPeerDays)
             if let nodeos {
                 // It has the signature gate's secret.
@@ -69,6 +78,7 @@ public struct SetupFolder: Sendable {
     public func renewAuthority() throws(CommandError) {
         _ = try peerNames()
         try authority.renew()
+        try PrometheusFiles.renewAuthority(in: authority)
     }
 
     /// Creates a new key and certificate for a peer, and returns the path of an archive with them and the authority's

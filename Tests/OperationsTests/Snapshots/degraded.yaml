@@ -70,6 +70,7 @@ regions:
           age_ms: 12400
           from: 3
           status:
+            evidence: null
             group: null
             maintenance: null
             nodeos: null
@@ -165,6 +166,7 @@ regions:
         answered_at: "2026-09-21T14:13:20.000Z"
         round_trip_ms: 1.25
         status:
+          evidence: null
           group: null
           maintenance: null
           nodeos: null
@@ -277,6 +279,7 @@ regions:
         answered_at: "2026-09-21T14:13:20.000Z"
         round_trip_ms: 1.25
         status:
+          evidence: null
           group: null
           maintenance: null
           nodeos: null
@@ -398,3 +401,20 @@ regions:
             name: too_many_connections
             message: "All connections of this peer are taken; nothing was done."
     sites: []
+    chain: null
+    findings:
+      - check: quorum
+        severity: critical
+        peer: null
+        text: "fewer than the quorum of 3 answer"
+        remedy: "start the missing peers; if their machines are certainly off, and not only cut off: prodha survive"
+      - check: peers_answer
+        severity: fault
+        peer: null
+        text: "peer 1 unreachable (connection refused); peer 2 unreachable (no answer within 2000 ms, though other peers hear it); peer 5 unreadable (HTTP 503 too_many_connections, though other peers hear it)"
+        remedy: "on its machine: systemctl start prodha@ID"
+      - check: log
+        severity: fault
+        peer: 4
+        text: "it is 100 entries behind"
+        remedy: "wait until it has caught up; if this lasts, check its disk and its network"

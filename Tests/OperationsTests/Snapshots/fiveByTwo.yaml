@@ -55,6 +55,7 @@ regions:
         answered_at: "2026-09-21T14:13:20.000Z"
         round_trip_ms: 1.25
         status:
+          evidence: null
           group: null
           maintenance: null
           nodeos: null
@@ -170,6 +171,7 @@ regions:
         answered_at: "2026-09-21T14:13:20.000Z"
         round_trip_ms: 1.25
         status:
+          evidence: null
           group: null
           maintenance: null
           nodeos: null
@@ -285,6 +287,7 @@ regions:
         answered_at: "2026-09-21T14:13:20.000Z"
         round_trip_ms: 1.25
         status:
+          evidence: null
           group: null
           maintenance: null
           nodeos: null
@@ -400,6 +403,7 @@ regions:
         answered_at: "2026-09-21T14:13:20.000Z"
         round_trip_ms: 1.25
         status:
+          evidence: null
           group: null
           maintenance: null
           nodeos: null
@@ -515,6 +519,7 @@ regions:
         answered_at: "2026-09-21T14:13:20.000Z"
         round_trip_ms: 1.25
         status:
+          evidence: null
           group: null
           maintenance: null
           nodeos: null
@@ -615,6 +620,8 @@ regions:
           transactions: null
         error: null
     sites: []
+    chain: null
+    findings: []
   - name: west
     verdict: well
     headline: "west is standby, peer 2 leads, 5 of 5 up"
@@ -665,6 +672,7 @@ regions:
         answered_at: "2026-09-21T14:13:20.000Z"
         round_trip_ms: 1.25
         status:
+          evidence: null
           group: null
           maintenance: null
           nodeos: null
@@ -780,6 +788,7 @@ regions:
         answered_at: "2026-09-21T14:13:20.000Z"
         round_trip_ms: 1.25
         status:
+          evidence: null
           group: null
           maintenance: null
           nodeos: null
@@ -895,6 +904,7 @@ regions:
         answered_at: "2026-09-21T14:13:20.000Z"
         round_trip_ms: 1.25
         status:
+          evidence: null
           group: null
           maintenance: null
           nodeos: null
@@ -1010,6 +1020,7 @@ regions:
         answered_at: "2026-09-21T14:13:20.000Z"
         round_trip_ms: 1.25
         status:
+          evidence: null
           group: null
           maintenance: null
           nodeos: null
@@ -1125,6 +1136,7 @@ regions:
         answered_at: "2026-09-21T14:13:20.000Z"
         round_trip_ms: 1.25
         status:
+          evidence: null
           group: null
           maintenance: null
           nodeos: null
@@ -1225,3 +1237,5 @@ regions:
           transactions: null
         error: null
     sites: []
+    chain: null
+    findings: []

@@ -86,6 +86,7 @@ regions:
         answered_at: "2026-09-21T14:13:20.000Z"
         round_trip_ms: 1.25
         status:
+          evidence: null
           group: null
           maintenance: null
           nodeos: null
@@ -210,6 +211,7 @@ regions:
         answered_at: "2026-09-21T14:13:20.000Z"
         round_trip_ms: 1.25
         status:
+          evidence: null
           group: null
           maintenance: null
           nodeos: null
@@ -334,6 +336,7 @@ regions:
         answered_at: "2026-09-21T14:13:20.000Z"
         round_trip_ms: 1.25
         status:
+          evidence: null
           group: null
           maintenance: null
           nodeos: null
@@ -445,6 +448,13 @@ regions:
           transactions: null
         error: null
     sites: []
+    chain: null
+    findings:
+      - check: region_switch
+        severity: fault
+        peer: null
+        text: "a planned switch from east to west by alice@ops-1 at 2026-09-21T14:13:20.000Z (disk swap) has not ended: prodha failover --resume goes on, --rollback undoes it"
+        remedy: "end an open switch with prodha failover --resume or --rollback; else mend the findings"
   - name: west
     verdict: degraded
     headline: "west is standby, peer 1 leads, 3 of 3 up"
@@ -525,6 +535,7 @@ regions:
         answered_at: "2026-09-21T14:13:20.000Z"
         round_trip_ms: 1.25
         status:
+          evidence: null
           group: null
           maintenance: null
           nodeos: null
@@ -649,6 +660,7 @@ regions:
         answered_at: "2026-09-21T14:13:20.000Z"
         round_trip_ms: 1.25
         status:
+          evidence: null
           group: null
           maintenance: null
           nodeos: null
@@ -773,6 +785,7 @@ regions:
         answered_at: "2026-09-21T14:13:20.000Z"
         round_trip_ms: 1.25
         status:
+          evidence: null
           group: null
           maintenance: null
           nodeos: null
@@ -884,3 +897,10 @@ regions:
           transactions: null
         error: null
     sites: []
+    chain: null
+    findings:
+      - check: region_switch
+        severity: fault
+        peer: null
+        text: "a planned switch from east to west by alice@ops-1 at 2026-09-21T14:13:20.000Z (disk swap) has not ended: prodha failover --resume goes on, --rollback undoes it"
+        remedy: "end an open switch with prodha failover --resume or --rollback; else mend the findings"

@@ -53,6 +53,7 @@ regions:
         answered_at: "2026-09-21T14:13:20.000Z"
         round_trip_ms: 1.25
         status:
+          evidence: null
           group: null
           maintenance: null
           nodeos:
@@ -161,6 +162,7 @@ regions:
         answered_at: "2026-09-21T14:13:20.000Z"
         round_trip_ms: 1.25
         status:
+          evidence: null
           group: null
           maintenance: null
           nodeos:
@@ -269,6 +271,7 @@ regions:
         answered_at: "2026-09-21T14:13:20.000Z"
         round_trip_ms: 1.25
         status:
+          evidence: null
           group: null
           maintenance: null
           nodeos:
@@ -374,3 +377,20 @@ regions:
           transactions: null
         error: null
     sites: []
+    chain:
+      scheduled: null
+      next_turn_in_ms: null
+      turns: []
+      head_block_num: 1034
+      irreversible_block_num: 1032
+    findings:
+      - check: production
+        severity: critical
+        peer: null
+        text: "east cannot produce: peer 2 leads but no signature can be made"
+        remedy: "mend the leader's findings; after a pause: prodha resume"
+      - check: nodeos_answers
+        severity: fault
+        peer: 1
+        text: "its nodeos does not answer"
+        remedy: "start nodeos, and compare its address with nodeos.http"

@@ -83,6 +83,7 @@ regions:
         answered_at: "2026-09-21T14:13:20.000Z"
         round_trip_ms: 1.25
         status:
+          evidence: null
           group: null
           maintenance: null
           nodeos: null
@@ -206,6 +207,7 @@ regions:
         answered_at: "2026-09-21T14:13:20.000Z"
         round_trip_ms: 1.25
         status:
+          evidence: null
           group: null
           maintenance: null
           nodeos: null
@@ -329,6 +331,7 @@ regions:
         answered_at: "2026-09-21T14:13:20.000Z"
         round_trip_ms: 1.25
         status:
+          evidence: null
           group: null
           maintenance: null
           nodeos: null
@@ -439,6 +442,8 @@ regions:
           transactions: null
         error: null
     sites: []
+    chain: null
+    findings: []
   - name: west
     verdict: unreachable
     headline: "west is unreachable, so whether it produces is unknown, peers 1 and 2 unreachable (no answer within 2000 ms), peer 3 unreachable (connection refused)"
@@ -518,3 +523,5 @@ regions:
           name: connection_refused
           message: "connection refused"
     sites: []
+    chain: null
+    findings: []

@@ -97,6 +97,7 @@ regions:
         answered_at: "2026-09-21T14:13:20.000Z"
         round_trip_ms: 1.25
         status:
+          evidence: null
           group: null
           maintenance: null
           nodeos: null
@@ -187,6 +188,7 @@ regions:
         answered_at: "2026-09-21T14:13:20.000Z"
         round_trip_ms: 1.25
         status:
+          evidence: null
           group: null
           maintenance: null
           nodeos: null
@@ -277,6 +279,7 @@ regions:
         answered_at: "2026-09-21T14:13:20.000Z"
         round_trip_ms: 1.25
         status:
+          evidence: null
           group: null
           maintenance: null
           nodeos: null
@@ -355,3 +358,35 @@ regions:
           transactions: null
         error: null
     sites: []
+    chain: null
+    findings:
+      - check: safety
+        severity: critical
+        peer: null
+        text: "2 peers say that they may produce: peer 1 (term 6) and peer 2 (term 7)"
+        remedy: "look again; if it stays, stop every nodeos that has the producer's key but the leader's"
+      - check: production
+        severity: critical
+        peer: null
+        text: "east may fork"
+        remedy: "mend the leader's findings; after a pause: prodha resume"
+      - check: peers_agree
+        severity: fault
+        peer: null
+        text: "they disagree about the leader: peers 2 and 3 say peer 2 leads (term 7); peer 1 says peer 1 leads (term 6), a minority; the higher term counts: peer 2 leads; they disagree about the epoch: peers 2 and 3 say it is 4; peer 1 says it is 3, a minority; they disagree about the quorum: peers 1, 2 and 3 say it is 2; the file says it is 3, a minority"
+        remedy: "look again; if it stays: prodha validate --live"
+      - check: peer_links
+        severity: warning
+        peer: 1
+        text: "it has no link to peers 2 and 3"
+        remedy: "repair the network between them; the reason is in: journalctl -u prodha@1"
+      - check: peer_links
+        severity: warning
+        peer: 2
+        text: "it has no link to peer 1"
+        remedy: "repair the network between them; the reason is in: journalctl -u prodha@2"
+      - check: peer_links
+        severity: warning
+        peer: 3
+        text: "it has no link to peer 1"
+        remedy: "repair the network between them; the reason is in: journalctl -u prodha@3"

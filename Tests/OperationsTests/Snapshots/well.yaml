@@ -53,6 +53,7 @@ regions:
         answered_at: "2026-09-21T14:13:20.000Z"
         round_trip_ms: 1.25
         status:
+          evidence: null
           group: null
           maintenance: null
           nodeos: null
@@ -144,6 +145,7 @@ regions:
         answered_at: "2026-09-21T14:13:20.000Z"
         round_trip_ms: 1.25
         status:
+          evidence: null
           group: null
           maintenance: null
           nodeos: null
@@ -235,6 +237,7 @@ regions:
         answered_at: "2026-09-21T14:13:20.000Z"
         round_trip_ms: 1.25
         status:
+          evidence: null
           group: null
           maintenance: null
           nodeos: null
@@ -313,6 +316,8 @@ regions:
           transactions: null
         error: null
     sites: []
+    chain: null
+    findings: []
   - name: west
     verdict: well
     headline: "west is standby, peer 1 leads, 3 of 3 up"
@@ -361,6 +366,7 @@ regions:
         answered_at: "2026-09-21T14:13:20.000Z"
         round_trip_ms: 1.25
         status:
+          evidence: null
           group: null
           maintenance: null
           nodeos: null
@@ -452,6 +458,7 @@ regions:
         answered_at: "2026-09-21T14:13:20.000Z"
         round_trip_ms: 1.25
         status:
+          evidence: null
           group: null
           maintenance: null
           nodeos: null
@@ -543,6 +550,7 @@ regions:
         answered_at: "2026-09-21T14:13:20.000Z"
         round_trip_ms: 1.25
         status:
+          evidence: null
           group: null
           maintenance: null
           nodeos: null
@@ -621,3 +629,5 @@ regions:
           transactions: null
         error: null
     sites: []
+    chain: null
+    findings: []

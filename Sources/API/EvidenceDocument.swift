@@ -1,0 +1,149 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+extension StatusDocument {
+    /// What the checks need beyond the rest of the status. A member is null if the peer could not find it out.
+    public struct Evidence: Codable, Hashable, Sendable {
+        /// The systemd unit of this peer, for remedies.
+        public var service: String
+        public var voter = true
+        /// The peer follows a leader, or leads and hears a quorum.
+        public var inQuorum = true
+        public var shuttingDown = false
+        /// The region is active, and this peer's file says `is_active_raft_cluster: false`.
+        public var forbiddenByFile = false
+        /// The store takes no writes: its disk is full or hangs.
+        public var diskBlocked = false
+        @Nullable public var disk: Disk?
+        /// By how much this machine's clock is ahead of most peers' clocks, at least.
+        @Nullable public var clockOffsetMS: Milliseconds?
+        /// The authorities that have issued this peer's certificates.
+        public var authorities: [Certificate] = []
+        @Nullable public var files: Files?
+        /// Null when no nodeos is attached.
+        @Nullable public var chain: Chain?
+
+        public init(service: String) { self.service = service }
+    }
+
+    /// The file system of the data directory.
+    public struct Disk: Codable, Hashable, Sendable {
+        public var freeBytes: UInt64
+        public var totalBytes: UInt64
+
+        public init(freeBytes: UInt64, totalBytes: UInt64) {
+            self.freeBytes = freeBytes
+            self.totalBytes = totalBytes
+        }
+    }
+
+    /// How the files on the disk differ from what the peer runs with.
+    public struct Files: Codable, Hashable, Sendable {
+        /// Why the peer would not start with them.
+        @Nullable public var problem: String?
+        /// The keys whose values differ, or whose files have another content.
+        public var changed: [String] = []
+        /// A reload would not apply all of them.
+        public var needsRestart = false
+
+        public init() {}
+    }
+
+    /// The chain as the local nodeos sees it, and what that nodeos could do on it.
+    public struct Chain: Codable, Hashable, Sendable {
+        /// False once nodeos has been hung, behind or diverged for longer than a block explains.
+        public var steady = true
+        /// Why nodeos could not produce if this peer led.
+        @Nullable public var obstacle: CanProduceReason?
+        @Nullable public var version: String?
+        @Nullable public var headAgeMS: Milliseconds?
+        /// For how long the irreversible block has been the same.
+        @Nullable public var irreversibleAgeMS: Milliseconds?
+        /// How many blocks another peer's nodeos is further; null unless this one lags.
+        @Nullable public var lagBlocks: UInt32?
+        /// The schedule has producers that are not the group's.
+        public var amongOthers = false
+        /// 0 during a turn. Null outside the schedule, and if all turns are the group's.
+        @Nullable public var nextTurnInMS: Milliseconds?
+        /// The last turns that have ended since this peer started, oldest first.
+        public var turns: [Turn] = []
+        /// The start of nodeos's p2p node id, and of those at the other end of the gate's links that carry blocks.
+        @Nullable public var nodeID: String?
+        public var linkedNodes: [String] = []
+        /// The gate listens for other nodes, or dials some.
+        public var expectsLinks = false
+        /// Null unless nodeos has `net_api_plugin`.
+        @Nullable public var linksPastGate: [String]?
+        @Nullable public var signerTest: SignerTest?
+        @Nullable public var authorities: [Authority]?
+        /// Those of `nodeos.producers` that the system contract does not list as active.
+        @Nullable public var unregistered: [String]?
+        /// Whether the system contract has `nodeos.finalizer.finalizer_key`.
+        @Nullable public var finalizerRegistered: Bool?
+        /// One for each of the group's scheduled producers. Null without Savanna.
+        @Nullable public var activeFinalizers: [ActiveFinalizer]?
+        /// Blocks since nodeos passed on another producer's vote; null where that cannot be seen.
+        @Nullable public var blocksWithoutVotes: UInt32?
+        /// A digest of nodeos's whitelists and blacklists.
+        @Nullable public var blockLists: String?
+
+        public init() {}
+    }
+
+    /// Twelve slots of the group's producer.
+    public struct Turn: Codable, Hashable, Sendable {
+        public var at: UTCInstant
+        /// Fewer than twelve if the peer started, or the region stopped, during the turn.
+        public var slots: Int
+        public var made: Int
+        /// Null until nodeos has said which blocks the chain has.
+        @Nullable public var kept: Int?
+
+        public init(at: UTCInstant, slots: Int, made: Int, kept: Int?) {
+            self.at = at
+            self.slots = slots
+            self.made = made
+            self.kept = kept
+        }
+    }
+
+    public struct SignerTest: Codable, Hashable, Sendable {
+        /// Null if every key has signed.
+        @Nullable public var problem: String?
+
+        public init(problem: String?) { self.problem = problem }
+    }
+
+    /// A producer's block signing authority, and how much of it the signature gate has.
+    public struct Authority: Codable, Hashable, Sendable {
+        public var producer: String
+        /// `active`, `pending` or `proposed` for a schedule; `registered` for the system contract's table.
+        public var stage: String
+        public var threshold: UInt32
+        /// The weight of the gate's keys.
+        public var weight: UInt32
+        public var missingKeys: [String]
+
+        public init(producer: String, stage: String, threshold: UInt32, weight: UInt32, missingKeys: [String]) {
+            self.producer = producer
+            self.stage = stage
+            self.threshold = threshold
+            self.weight = weight
+            self.missingKeys = missingKeys
+        }
+    }
+
+    /// A producer's entry in the chain's active finalizer policy.
+    public struct ActiveFinalizer: Codable, Hashable, Sendable {
+        public var producer: String
+        /// Null if the policy lacks the producer.
+        @Nullable public var publicKey: String?
+        /// How many blocks ago the chain last recorded its vote; null if it has none.
+        @Nullable public var blocksSinceVote: UInt32?
+
+        public init(producer: String, publicKey: String?, blocksSinceVote: UInt32?) {
+            self.producer = producer
+            self.publicKey = publicKey
+            self.blocksSinceVote = blocksSinceVote
+        }
+    }
+}

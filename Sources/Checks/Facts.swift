@@ -1,0 +1,104 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import API
+
+/// Everything that a check may look at.
+public struct Facts: Sendable {
+    /// What only a command knows, because it has asked all peers at the same time. Each list holds problems.
+    public struct Survey: Sendable {
+        public var alarms: [String] = []
+        public var production: [String] = []
+        public var localPeer: [String] = []
+        public var quorum: [String] = []
+        public var silentPeers: [String] = []
+        public var agreement: [String] = []
+        public var regions: [String] = []
+        /// The command has asked other regions, too, and reports by itself if none is active.
+        public var hasOtherRegions = false
+
+        public init() {}
+    }
+
+    /// The peer that is checked. For a check of the group, the leader if there is one.
+    public var status: StatusDocument
+    /// The other peers of the region, as far as they answer.
+    public var others: [StatusDocument]
+    public var now: UTCInstant
+    public var survey: Survey?
+
+    public init(_ status: StatusDocument, others: [StatusDocument], now: UTCInstant, survey: Survey? = nil) {
+        self.status = status
+        self.others = others
+        self.now = now
+        self.survey = survey
+    }
+
+    public var peerResults: [CheckResult] { Check.ofPeer.map { CheckResult($0, self, isOfPeer: true) } }
+    public var groupResults: [CheckResult] { Check.ofGroup.map { CheckResult($0, self, isOfPeer: false) } }
+
+    var all: [StatusDocument] { [status] + others }
+
+    /// The same facts, about each peer in turn.
+    var ofEachPeer: [Facts] {
+        all.map { own in Facts(own, others: all.filter { $0.peer.id != own.peer.id }, now: now) }
+    }
+
+    /// The region is meant to make blocks now.
+    var isInService: Bool { status.production.regionActive && !status.production.paused }
+
+    // MARK: - Preconditions of checks. Each skips the check if its facts are missing.
+
+    func withEvidence(_ check: (StatusDocument.Evidence) -> Check.Outcome) -> Check.Outcome {
+        status.evidence.map(check) ?? .skipped("this version of prodha does not report it")
+    }
+
+    /// A nodeos that is down fails one check, and not all that depend on it.
+    func withNodeos(_ check: (StatusDocument.Nodeos) -> Check.Outcome) -> Check.Outcome {
+        guard let nodeos = status.nodeos else { return .skipped("no nodeos is attached") }
+        return nodeos.reachable ? check(nodeos) : .skipped("nodeos does not answer")
+    }
+
+    func withChain(_ check: (StatusDocument.Nodeos, StatusDocument.Chain) -> Check.Outcome) -> Check.Outcome {
+        withNodeos { nodeos in withEvidence { $0.chain.map { check(nodeos, $0) } ?? .skipped("not known yet") } }
+    }
+
+    func withSurvey(_ problems: (Survey) -> [String]) -> Check.Outcome {
+        guard let problems = survey.map(problems) else { return .skipped("only a command can check it") }
+        return problems.isEmpty ? .passed : .failed(problems.joined(separator: "; "))
+    }
+}
+
+extension StatusDocument {
+    /// Nil unless nodeos answers, because the values would be old.
+    public var liveChain: Chain? { nodeos?.reachable == true ? evidence?.chain : nil }
+}
+
+/// The margins of the checks.
+public enum Margin {
+    /// Entries that a peer may be behind: ten seconds of blocks. Peers do not answer at the same instant.
+    public static let entries: UInt64 = 20
+    /// Blocks that a nodeos may lack of the group's, even for a moment.
+    static let blocks: Int64 = 6
+    /// nodeos stamps its blocks, and a slot lasts 500 ms.
+    public static let clock = Milliseconds(250)
+    /// nodeos's time arrives with a delay, so a small difference means nothing, and a late clock even less.
+    static let nodeosClock = -5000.0...1000.0
+    public static let certificate = Milliseconds(14 * 86_400_000)
+    /// A disk is nearly full if it has less than this, and less than a tenth of its size.
+    static let diskBytes: UInt64 = 1 << 30
+    /// An older report of another region may no longer be true.
+    static let regionReport = Milliseconds(5000)
+    /// Attempts in a row after which a p2p peer counts as down. The first one may only have met a restart.
+    static let dials = 2
+    /// The age of the newest head while every slot is the group's, and while three other producers may be absent.
+    static let ownHead = Milliseconds(5000)
+    static let sharedHead = Milliseconds(20_000)
+    /// Before Savanna the irreversible block moves once a turn, and absent producers delay it.
+    static let irreversible = Milliseconds(60_000)
+    /// A round of 21 producers with 12 blocks each takes 126 s.
+    public static let quiet = Milliseconds(180_000)
+    /// Blocks without a vote that the gate sees: 6 s, as in Spring's `production-pause-vote-timeout-ms`.
+    static let votes: UInt32 = 12
+    /// The same for votes that blocks record. A distant finalizer's vote often comes too late for that.
+    static let recordedVotes: UInt32 = 120
+}

@@ -1,0 +1,207 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import API
+
+// The checks of a region as a whole.
+
+extension Check {
+    public static let ofGroup: [Check] = surveyed + chain + redundancy
+
+    /// A command finds these by comparing the peers' answers. Prometheus has rules of its own for that.
+    private static let surveyed: [Check] = [
+        Check(
+            "safety", .critical, label: "alarm", promise: "one peer at most may produce, and nobody else has the key",
+            remedy: "look again; if it stays, stop every nodeos that has the producer's key but the leader's",
+            alert: nil
+        ) { $0.withSurvey(\.alarms) },
+        Check(
+            "production", .critical, label: "cannot produce",
+            promise: "the leader may produce, or the region is standby",
+            remedy: "mend the leader's findings; after a pause: prodha resume", alert: nil
+        ) { $0.withSurvey(\.production) },
+        quorum, localPeer,
+        Check(
+            "peers_answer", .fault, label: "peer down", promise: "every peer answers",
+            remedy: "on its machine: systemctl start {service}", alert: nil
+        ) { $0.withSurvey(\.silentPeers) },
+        Check(
+            "peers_agree", .fault, label: "disagreement", promise: "the peers agree on the group and its state",
+            remedy: "look again; if it stays: prodha validate --live", alert: nil
+        ) { $0.withSurvey(\.agreement) },
+        Check(
+            "region_switch", .fault, label: "switch",
+            promise: "no switch is open, and a standby region could take over",
+            remedy: "end an open switch with prodha failover --resume or --rollback; else mend the findings", alert: nil
+        ) { $0.withSurvey(\.regions) },
+    ]
+
+    public static let quorum = Check(
+        "quorum", .critical, label: "no quorum", promise: "a quorum of the peers answers",
+        remedy: "start the missing peers; if their machines are certainly off, and not only cut off: prodha survive",
+        alert: nil
+    ) { $0.withSurvey(\.quorum) }
+
+    public static let localPeer = Check(
+        "local_peer", .fault, label: "peer down", promise: "this machine's peer runs",
+        remedy: "if it does not start, the reason is in: journalctl -u {service}", alert: nil
+    ) { $0.withSurvey(\.localPeer) }
+
+    public static let regionActive = Check(
+        "region_active", .critical, label: "nothing produces", promise: "a region is active",
+        remedy: "when no other nodeos produces with the key: prodha activate",
+        alert: Alert("ProdhaNothingProduces", "critical")
+    ) { facts in
+        facts.withEvidence { _ in
+            let production = facts.status.production
+            if production.regionActive { return .passed }
+            guard production.epoch > 0 else { return .skipped("the group has not begun yet") }
+            let others = facts.status.regions ?? []
+            if facts.survey?.hasOtherRegions == true { return .skipped("other regions were asked") }
+            if others.isEmpty { return .failed("the only region is standby, so nothing produces") }
+            return others.allSatisfy {
+                $0.report?.state == .standby && $0.ageMS.map { $0 <= Margin.regionReport } == true
+            }
+                ? .failed("no region is active, so nothing produces") : .passed
+        }
+    }
+
+    public static let blocksMade = Check(
+        "blocks_made", .critical, label: "no blocks", promise: "a scheduled producer has made a block within 3 minutes",
+        remedy: "read the log of the leader's nodeos", alert: nil
+    ) { facts in
+        guard facts.status.production.canProduce else { return .skipped("no peer may produce") }
+        // A producer that has just entered the schedule may not have had a turn yet.
+        let nodeos = facts.status.nodeos
+        guard nodeos?.scheduled != false, nodeos?.scheduledForMS.map({ $0 > Margin.quiet }) ?? true else {
+            return .skipped("no turn was due")
+        }
+        let last = facts.all.compactMap(\.production.head?.committedAt).max()
+        let quiet = last.map { Double(facts.now.unixMilliseconds - $0.unixMilliseconds) }
+        let time = quiet ?? facts.status.peer.uptimeMS.value
+        return time > Margin.quiet.value ? .failed("no block for \(span(time))") : .passed
+    }
+
+    private static let chain: [Check] = [
+        regionActive,
+        Check(
+            "chain_advances", .critical, label: "chain stands still", promise: "the chain's head is recent",
+            remedy: "check the p2p links of every nodeos, and compare the head with a node outside",
+            alert: Alert("ProdhaHeadIsOld", "critical", after: "30s")
+        ) { facts in
+            let chains = facts.all.compactMap(\.liveChain)
+            guard let age = chains.compactMap(\.headAgeMS).min() else { return .skipped("no nodeos answers") }
+            let isShared = chains.contains(where: \.amongOthers)
+            guard isShared || !facts.status.production.paused else { return .skipped("the region is paused") }
+            let limit = facts.isInService && !isShared ? Margin.ownHead : Margin.sharedHead
+            return age > limit ? .failed("the chain stands still: its head is \(span(age.value)) old") : .passed
+        },
+        Check(
+            "chain_final", .critical, label: "no finality", promise: "blocks become irreversible",
+            remedy:
+                "compare the head with a node outside: the group may be on a fork of its own, or finalizers are down",
+            alert: Alert("ProdhaNoFinality", "critical")
+        ) { facts in
+            let moving = facts.all.compactMap(\.liveChain).filter { $0.headAgeMS ?? 0 <= Margin.sharedHead }
+            // A nodeos that has just started has not seen the standstill.
+            guard let age = moving.compactMap(\.irreversibleAgeMS).max(), !facts.status.production.paused else {
+                return .skipped("the head does not move")
+            }
+            return age > Margin.irreversible
+                ? .failed("no block has become irreversible for \(span(age.value))") : .passed
+        },
+        Check(
+            "last_turn", .critical, label: "turn missed", promise: "the chain has kept blocks of the last turn",
+            remedy: "prodha history says why", alert: Alert("ProdhaLastTurnEmpty", after: "0s")
+        ) { facts in
+            guard facts.isInService, facts.status.nodeos?.scheduled != false,
+                let turn = facts.status.evidence?.chain?.turns.last
+            else { return .skipped("no turn was due") }
+            guard turn.kept == 0, turn.slots == 12 else { return .passed }
+            return .failed(turn.made == 0 ? "the last turn was missed" : "the chain dropped the last turn")
+        },
+        blocksMade,
+        Check(
+            "producer_registered", .warning, label: "not registered", promise: "the system contract knows the producer",
+            remedy: "correct nodeos.producers, or register it: cleos system regproducer",
+            alert: Alert("ProdhaProducerNotRegistered")
+        ) { facts in
+            guard let names = facts.all.compactMap(\.liveChain?.unregistered).min(by: { $0.count < $1.count }) else {
+                return .skipped("no table of producers was read")
+            }
+            return names.isEmpty ? .passed : .failed("the chain has no registered producer \(enumeration(names))")
+        },
+        Check(
+            "finalizer_active", .fault, label: "no finalizer",
+            promise: "the producer's active finalizer key is on a living machine, and votes",
+            remedy:
+                "set nodeos.finalizer in every file, or activate the leader's key: cleos push action eosio actfinkey",
+            alert: Alert("ProdhaFinalizerSilent")
+        ) { facts in
+            guard let active = facts.all.lazy.compactMap(\.liveChain?.activeFinalizers).first, !active.isEmpty else {
+                return .skipped("the producer is no finalizer")
+            }
+            return Outcome(finding: active.lazy.compactMap(facts.problem).first)
+        },
+    ]
+
+    private static let redundancy: [Check] = [
+        Check(
+            "successor", .fault, label: "no successor", promise: "a peer besides the leader is ready to take over",
+            remedy: "mend the findings of the followers: prodha doctor", alert: Alert("ProdhaNoSuccessor", "critical")
+        ) { facts in
+            facts.withEvidence { _ in
+                let leader = facts.status.raft.leaderID
+                guard leader >= 0 else { return .skipped("nobody leads") }
+                let isAnyReady = facts.ofEachPeer.contains {
+                    $0.status.peer.id != leader && $0.status.peer.witness != true && $0.peerResults.obstacle == nil
+                }
+                return isAnyReady ? .passed : .failed("no peer is ready to take over")
+            }
+        },
+        Check(
+            "nodeos_versions", .note, label: "versions differ", promise: "all nodeos have the same version",
+            remedy: "finish the upgrade", alert: Alert("ProdhaNodeosVersionsDiffer", "info", after: "24h")
+        ) { facts in facts.difference(in: \.version) { "the versions of nodeos differ: " + $0.joined(separator: "; ") }
+        },
+        Check(
+            "nodeos_lists", .note, label: "lists differ", promise: "all nodeos have the same whitelists and blacklists",
+            remedy: "compare them: curl -X POST NODEOS/v1/producer/get_whitelist_blacklist",
+            alert: Alert("ProdhaNodeosListsDiffer", "info", after: "1h")
+        ) { facts in
+            facts.difference(in: \.blockLists) {
+                "the whitelists or blacklists of nodeos differ: " + $0.joined(separator: "; ")
+            }
+        },
+    ]
+}
+
+extension Facts {
+    /// - Parameter text: gets one text like "peers 1 and 2 have v1.2.2" for each value.
+    fileprivate func difference(in value: (StatusDocument.Chain) -> String?, text: ([String]) -> String)
+        -> Check.Outcome
+    {
+        var peers: [String: [Int]] = [:]
+        for status in all {
+            if let found = status.liveChain.flatMap(value) { peers[found, default: []].append(status.peer.id) }
+        }
+        guard !peers.isEmpty else { return .skipped("no nodeos has told") }
+        let camps = peers.sorted { $0.key < $1.key }.map {
+            "\(peerNames($1.sorted())) \($1.count == 1 ? "has" : "have") \($0)"
+        }
+        return camps.count == 1 ? .passed : .failed(text(camps))
+    }
+
+    /// The gate beside the key sees every vote. For a key elsewhere, such as in another region, the chain's record counts.
+    fileprivate func problem(of finalizer: StatusDocument.ActiveFinalizer) -> String? {
+        guard let key = finalizer.publicKey else { return "the finalizer policy has no key of \(finalizer.producer)" }
+        let votesHere = all.compactMap(\.nodeos).contains { nodeos in
+            guard nodeos.reachable, let vote = nodeos.finalizers?.first(where: { $0.publicKey == key }) else {
+                return false
+            }
+            let head = nodeos.head?.blockNum ?? 0
+            return head - min(head, vote.lastVoteBlockNum) <= Margin.votes
+        }
+        if votesHere || finalizer.blocksSinceVote ?? .max <= Margin.recordedVotes { return nil }
+        return "no living nodeos votes with the active finalizer key of \(finalizer.producer), \(key.prefix(20))..."
+    }
+}

@@ -1,0 +1,121 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import API
+import NIOCore
+import ProducerHA
+import Raft
+import Vocabulary
+
+/// Why the last leaders stopped leading. Only a leader knows its reason, and it may have no time to commit it. So the
+/// reasons are not in the log: the peers pass them on in their reports, and they last as long as any peer runs.
+struct Departures {
+    struct Departure: Hashable, Sendable {
+        /// The term that ended.
+        var term: Term
+        var isHandOver: Bool
+        var reason: String
+    }
+
+    /// The most that a report carries.
+    static let reported = 8
+    private static let longestReason = 200
+    /// A hand-over that has not happened within this time has failed.
+    private static let longestHandOver = Duration.seconds(5)
+
+    private var all: [Departure] = []
+    private var intention: (reason: String, at: Instant)?
+
+    var latest: [Departure] { all.suffix(Self.reported) }
+
+    subscript(term: Term) -> Departure? { all.last { $0.term == term } }
+
+    /// This peer begins a hand-over of its own accord.
+    mutating func intend(_ reason: String, at now: Instant) { intention = (reason, now) }
+
+    /// This peer has stopped leading.
+    /// - Parameter otherwise: the reason, unless it was handing over.
+    mutating func left(_ term: Term, as peer: PeerID, otherwise: String?, at now: Instant) {
+        if let intention = intention.take(), now - intention.at < Self.longestHandOver {
+            add(Departure(term: term, isHandOver: true, reason: "peer \(peer) handed over: \(intention.reason)"))
+        } else if let otherwise {
+            add(Departure(term: term, isHandOver: false, reason: "peer \(peer) stepped down: \(otherwise)"))
+        }
+    }
+
+    /// The first reason for a term stays, unless the leader turns out to have handed over.
+    mutating func add(_ departure: Departure) {
+        if let known = self[departure.term], known.isHandOver || !departure.isHandOver { return }
+        all = (all.filter { $0.term != departure.term } + [departure]).sorted { $0.term < $1.term }.suffix(History.kept)
+    }
+
+    // MARK: - In a report
+
+    static func write(_ departures: [Departure], to out: inout ByteBuffer) {
+        out.writeInteger(UInt8(departures.count))
+        for departure in departures {
+            let text = departure.reason.utf8.prefix(longestReason)
+            out.writeMultipleIntegers(
+                departure.term, UInt8(departure.isHandOver ? 1 : 0), UInt8(text.count), endianness: .little)
+            out.writeBytes(text)
+        }
+    }
+
+    static func read(from input: inout ByteBuffer) -> [Departure] {
+        (0..<min(Int(input.readInteger(as: UInt8.self) ?? 0), reported)).compactMap { _ in
+            guard
+                let (term, kind, count) = input.readMultipleIntegers(
+                    endianness: .little, as: (Term, UInt8, UInt8).self),
+                let text = input.readString(length: Int(count))
+            else { return nil }
+            return Departure(term: term, isHandOver: kind == 1, reason: text)
+        }
+    }
+}
+
+extension Node {
+    func noteDeparture(_ reason: LossReason) {
+        let now = Clock.now()
+        if replica.isShuttingDown { departures.intend("it was stopped", at: now) }
+        // A later term says nothing about the cause, which the next leader may know.
+        var text: String? = reason.text
+        if case .higherTerm = reason { text = nil }
+        departures.left(recordedTerm, as: id, otherwise: text, at: now)
+        sendReport()
+    }
+
+    /// A leader that was lost cannot tell, so its successor does.
+    func noteLossOfLastLeader() {
+        guard let last = replica.state.history.items.last(where: { if case .leads = $0.event { true } else { false } }),
+            case .leads(let peer) = last.event
+        else { return }
+        let silence = lastContact[peer].map { Clock.now() - $0 }
+        let reason: String
+        if peer == id {
+            guard recordedTerm < last.term else { return }
+            reason = "peer \(peer) was restarted"
+        } else {
+            guard !isLinked(to: peer) || silence.map({ $0 >= settings.raft.electionTimeout.lowerBound }) ?? true else {
+                return
+            }
+            reason = "peer \(peer) " + (isLinked(to: peer) ? "stopped answering" : "was lost")
+        }
+        departures.add(.init(term: last.term, isHandOver: false, reason: reason))
+    }
+
+    /// Says for each new leader why the one before it stopped.
+    func explainLeaders(in entries: inout [HistoryEntry]) {
+        var previous: Term?
+        var transfer: HistoryEntry?
+        for index in entries.indices {
+            if entries[index].event == .transfer { transfer = entries[index] }
+            guard entries[index].event == .leads else { continue }
+            if let transfer, transfer.result == .done, transfer.peer == entries[index].peer {
+                let reason = transfer.act?.reason ?? ""
+                entries[index].outcome = reason.isEmpty ? "a transfer was requested" : "transfer: \(reason)"
+            } else {
+                entries[index].outcome = previous.flatMap { departures[$0]?.reason }
+            }
+            (previous, transfer) = (entries[index].term, nil)
+        }
+    }
+}

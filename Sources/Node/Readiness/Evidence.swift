@@ -1,0 +1,107 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import API
+import Antelope
+import Checks
+import Configuration
+import Gate
+import ProducerHA
+import Raft
+
+// Puts together the facts of the checks, from the node's state and from the last results of `Readiness`.
+
+extension Node {
+    func facts() -> Facts {
+        let others = readiness?.probes.others.filter { isLinked(to: PeerID($0.peer.id)) } ?? []
+        return Facts(status(), others: others, now: UTCInstant(unixMilliseconds: Clock.unixMilliseconds()))
+    }
+
+    /// Why this peer could not take over, or go on leading; nil if it is ready.
+    var obstacleToReadiness: Finding? { facts().peerResults.obstacle }
+
+    var evidence: StatusDocument.Evidence {
+        var evidence = StatusDocument.Evidence(service: UsualFile.service(of: configuration.file, peer: id.value))
+        evidence.voter = replica.raft.isVoter
+        evidence.inQuorum = isInQuorum
+        evidence.shuttingDown = replica.isShuttingDown
+        evidence.forbiddenByFile = replica.isForbidden()
+        evidence.diskBlocked = replica.raft.storageIsBlocked || replica.raft.isBacklogged
+        evidence.clockOffsetMS = clockLead.map { Milliseconds($0) }
+        evidence.disk = readiness?.probes.files.disk
+        evidence.authorities = readiness?.probes.files.authorities ?? []
+        evidence.files = readiness?.probes.files.files
+        evidence.chain = attachment?.chainEvidence
+        return evidence
+    }
+
+    /// See `ClockLead`.
+    var clockLead: Duration? {
+        ClockLead.of(
+            links?.links.values.compactMap { link in link.clockOffset.map { ($0, link.roundTrip ?? .zero) } } ?? [])
+    }
+}
+
+enum ClockLead {
+    /// By how much this machine's clock is ahead of the median of all clocks, at least; nil without a measurement. Of two
+    /// clocks that differ, both count as off, because nobody can tell which is right.
+    /// - Parameter links: each other clock minus this one, which is uncertain by half the round trip.
+    static func of(_ links: [(offset: Duration, roundTrip: Duration)]) -> Duration? {
+        let certain = links.map { offset, roundTrip in
+            offset > .zero ? max(.zero, offset - roundTrip / 2) : min(.zero, offset + roundTrip / 2)
+        }
+        guard certain.count > 1 else { return certain.first.map { .zero - $0 } }
+        let all = (certain + [.zero]).sorted()
+        let (lower, upper) = (all[(all.count - 1) / 2], all[all.count / 2])
+        return .zero - (lower > .zero ? lower : min(upper, .zero))
+    }
+}
+
+extension NodeosAttachment {
+    fileprivate var chainEvidence: StatusDocument.Chain {
+        let (status, now, wall) = (driver.status, Clock.now(), Clock.unixMilliseconds())
+        let probe = node.readiness?.probes.nodeos
+        var chain = probe?.chain ?? StatusDocument.Chain()
+        chain.steady = driver.isHealthy && !isOrphaned
+        chain.obstacle = obstacle ?? (lacksVotes ? .nodeosWithoutVotes : nil)
+        chain.headAgeMS = status.headTime.map { Milliseconds(Double(max(0, wall - $0.unixMilliseconds))) }
+        chain.irreversibleAgeMS = node.readiness?.progress.irreversibleAge(at: now).map { Milliseconds($0) }
+        chain.amongOthers = isAmongOthers
+        chain.turns = node.missedSlots.ledger.lastTurns
+        if hasSignerTrouble(now) {
+            chain.signerTest = .init(problem: chain.signerTest?.problem ?? "nodeos's last requests got no signature")
+        }
+        if let clock = BlockTimestamp(containingUnixMilliseconds: wall) {
+            // In a standby region the log does not show whether a nodeos is behind, and nothing else compares them.
+            let isStandby = node.replica.state.region.activity != .active
+            let heads = peerChains.values.compactMap(\.head)
+            chain.lagBlocks =
+                isStandby ? chainHead.flatMap { HeadLag.blocks(own: $0, peers: heads, clock: clock) } : lag
+            if isAmongOthers, let slot = turns.schedule?.nextSlot(of: settings.producers.contains, after: clock) {
+                let isOn = slot.slot == clock.slot + 1
+                chain.nextTurnInMS = Milliseconds(isOn ? 0 : Double(slot.unixMilliseconds - wall))
+            }
+        }
+        guard let p2p, let gate = settings.p2p else { return chain }
+        chain.nodeID = p2p.localNode
+        chain.linkedNodes = p2p.outsideNodes.withBlocks
+        chain.expectsLinks = !gate.peers.isEmpty || !gate.listeners.isEmpty
+        // nodeos passes a vote on only over the links from which it did not come.
+        if probe?.hasOtherFinalizers == true, isAmongOthers, chain.linkedNodes.count > 1 {
+            chain.blocksWithoutVotes = node.readiness?.progress.blocksWithoutVotes
+        }
+        return chain
+    }
+}
+
+/// The outcomes of all checks that a peer can make, as one gauge with a label for each.
+struct CheckGauges: MetricValue {
+    let facts: Facts
+
+    func samples(_ name: String, _ labels: String) -> String {
+        (facts.groupResults + facts.peerResults).filter { $0.check.alert != nil }.map { result in
+            let value = result.finding == nil ? 0 : 1
+            return
+                "\(name){\(labels),check=\"\(result.check.name)\",level=\"\(result.check.severity.rawValue)\"} \(value)\n"
+        }.joined()
+    }
+}

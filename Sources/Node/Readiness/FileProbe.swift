@@ -1,0 +1,155 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import API
+import Antelope
+import Configuration
+import FoundationEssentials
+import Glibc
+import NIOSSL
+import Transport
+
+/// Compares a peer's files with what it runs with, and measures its disk. It blocks, so it runs on the thread of
+/// `Readiness`. Files are read again only when `stat` shows a change.
+struct FileProbe: Sendable {
+    /// How the process was told to read its file.
+    struct Origin: Sendable {
+        var overrides = ConfigurationLoader.Overrides()
+        var environment: [String: String] = [:]
+    }
+
+    struct Input: Hashable, Sendable {
+        var running: Configuration
+        /// The log lists the members, so the file's list does not count.
+        var hasChangedMembers: Bool
+        /// Grows whenever the peer has read its tokens and certificates again.
+        var reloads: Int
+    }
+
+    private let origin: Origin
+    private(set) var files: StatusDocument.Files?
+    private(set) var authorities: [StatusDocument.Certificate] = []
+    private(set) var disk: StatusDocument.Disk?
+    /// The contents of the files when the peer read them, by key.
+    private var loaded: [String: Checksum256] = [:]
+    private var last: (input: Input, stamps: [String: [Int]])?
+
+    init(_ origin: Origin) { self.origin = origin }
+
+    mutating func run(_ input: Input) {
+        var space = statvfs()
+        if statvfs(input.running.dataDirectory, &space) == 0, space.f_blocks > 0 {
+            let unit = UInt64(space.f_frsize)
+            disk = .init(freeBytes: UInt64(space.f_bavail) &* unit, totalBytes: UInt64(space.f_blocks) &* unit)
+        }
+        if let last, last.input == input, last.stamps.allSatisfy({ Self.stamp($0.key) == $0.value }) { return }
+        let named = input.running.namedFiles
+        var stamps = Dictionary(([input.running.file] + named.map(\.path)).map { ($0, Self.stamp($0)) }) { $1 }
+        for file in named where last == nil || file.isReloaded && last?.input.reloads != input.reloads {
+            loaded[file.key] = Self.digest(file.path)
+        }
+        authorities = Self.authorities(of: input.running)
+        files = compare(input, stamps: &stamps)
+        last = (input, stamps)
+    }
+
+    private func compare(_ input: Input, stamps: inout [String: [Int]]) -> StatusDocument.Files? {
+        let running = input.running
+        // A pipe can be read only once.
+        var status = stat()
+        if stat(running.file, &status) == 0, status.st_mode & S_IFMT != S_IFREG { return nil }
+        var files = StatusDocument.Files()
+        let result = ConfigurationLoader.load(
+            file: running.file, overrides: origin.overrides, environment: origin.environment)
+        let scrubber = Scrubber(known: running.secrets)
+        guard let written = result.configuration else {
+            // The error may be about a file that is yet to come, so the next round looks again.
+            stamps[running.file] = [-1]
+            files.problem = scrubber.scrubbed(result.diagnostics.first { $0.severity == .error }.map { "\($0)" } ?? "")
+            return files
+        }
+        for file in written.namedFiles where stamps[file.path] == nil { stamps[file.path] = Self.stamp(file.path) }
+        files.problem = Daemon.refusals(of: written).first.map(scrubber.scrubbed)
+        let rewritten = running.namedFiles.filter { $0.isCompared && Self.digest($0.path) != loaded[$0.key] }
+        let keys = Self.changedKeys(from: running, to: written, ignoresMembers: input.hasChangedMembers)
+        files.changed = Set(keys + rewritten.map(\.key)).sorted()
+        let reloaded = running.reloaded(from: written)
+        files.needsRestart =
+            rewritten.contains { !$0.isReloaded }
+            || !Self.changedKeys(from: reloaded, to: written, ignoresMembers: input.hasChangedMembers).isEmpty
+        return files
+    }
+
+    static func changedKeys(from old: Configuration, to new: Configuration, ignoresMembers: Bool) -> [String] {
+        func differences(_ a: [String: JSONValue], _ b: [String: JSONValue]) -> [String] {
+            Set(a.keys).union(b.keys).flatMap { key -> [String] in
+                guard case .object(let left)? = a[key], case .object(let right)? = b[key] else {
+                    return a[key] == b[key] ? [] : [key]
+                }
+                return differences(left, right).map { "\(key).\($0)" }
+            }
+        }
+        let ofMembers = ignoresMembers ? ["peers", "leader_election_quorum_size", "joins"] : []
+        var keys = differences(old.shown, new.shown).filter { !ofMembers.contains($0) }
+        // `shown` masks what may be secret.
+        if old.onChange != new.onChange { keys.append("on_change") }
+        if old.amqp != new.amqp, !keys.contains(where: { $0.hasPrefix("amqp") }) { keys.append("amqp") }
+        return Set(keys).sorted()
+    }
+
+    private static func stamp(_ path: String) -> [Int] {
+        var status = stat()
+        guard stat(path, &status) == 0 else { return [] }
+        return [Int(truncatingIfNeeded: status.st_ino), status.st_size, status.st_ctim.tv_sec, status.st_ctim.tv_nsec]
+    }
+
+    private static func digest(_ path: String) -> Checksum256? {
+        var status = stat()
+        guard stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG else { return nil }
+        return (try? Data(contentsOf: URL(filePath: path))).map { Checksum256.sha256(Array($0)) }
+    }
+
+    /// For each of the peer's certificates, the one of its issuers that expires first. An authority that has only issued
+    /// earlier certificates does not count.
+    private static func authorities(of configuration: Configuration) -> [StatusDocument.Certificate] {
+        let uses: [(String, String?, String?)] = [
+            ("peers", configuration.tls?.certificateFile, configuration.tls?.rootFile),
+            ("api", configuration.apiTLS?.certificateFile, configuration.apiTLS?.caFile),
+        ]
+        return uses.compactMap { use, file, roots in
+            let all = [file, roots].flatMap { $0.flatMap { try? NIOSSLCertificate.fromPEMFile($0) } ?? [] }
+            var path = Array(all.prefix(1))
+            while let last = path.last,
+                let issuer = all.filter({ $0.subjectName == last.issuerName })
+                    .max(by: { $0.notValidAfter < $1.notValidAfter }), !path.contains(issuer)
+            {
+                path.append(issuer)
+            }
+            return path.dropFirst().map(OwnCertificate.init).min { $0.expiresAt < $1.expiresAt }.map {
+                .init(use: use, subject: $0.subject, expiresAt: UTCInstant(unixMilliseconds: $0.expiresAt * 1000))
+            }
+        }
+    }
+}
+
+extension Configuration {
+    /// The files that the peer reads at its start. The content of a signing key's file is not compared: it is right if
+    /// it fits `public_key`, which `Daemon.refusals` checks.
+    fileprivate var namedFiles: [(key: String, path: String, isReloaded: Bool, isCompared: Bool)] {
+        let reloaded = [
+            "server_cert_file": tls?.certificateFile, "server_key_file": tls?.keyFile, "root_cert_file": tls?.rootFile,
+            "api.tls.cert_file": apiTLS?.certificateFile, "api.tls.key_file": apiTLS?.keyFile,
+            "api.tls.client_ca_file": apiTLS?.clientCAFile, "api.tls.ca_file": apiTLS?.caFile,
+            "api.token_file": tokenFile, "api.read_token_file": readTokenFile,
+        ]
+        let readOnce = [
+            "nodeos.signer.secret_file": nodeos.signer?.secretFile, "nodeos.p2p.key_file": nodeos.p2p?.keyFile,
+            "nodeos.finalizer.key_file": nodeos.finalizer?.keyFile,
+        ]
+        var files = reloaded.compactMap { key, path in path.map { (key, $0, true, true) } }
+        files += readOnce.compactMap { key, path in path.map { (key, $0, false, true) } }
+        for case .file(let path) in nodeos.signer?.keys.map(\.source) ?? [] {
+            files.append(("nodeos.signer.key_file", path, false, false))
+        }
+        return files
+    }
+}

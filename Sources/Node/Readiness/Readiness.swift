@@ -1,0 +1,170 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import API
+import Checks
+import Gate
+import HTTP
+import Logging
+import NIOCore
+import NIOPosix
+import Raft
+
+/// Gathers the facts of the checks that take time: files, the disk, a test signature, nodeos's tables, and the other
+/// peers' statuses. All of that happens on threads of its own, and the event loop only copies the results. Nothing here
+/// decides whether the group produces.
+final class Readiness {
+    /// A problem that has to be seen twice is then known within seven seconds.
+    static let interval = Duration.seconds(3)
+
+    /// Goes to the thread for one round, and comes back with the results.
+    struct Probes: Sendable {
+        var files: FileProbe
+        var nodeos: NodeosProbe?
+        var others: [StatusDocument] = []
+    }
+
+    private unowned let node: Node
+    private let thread = NIOThreadPool(numberOfThreads: 1)
+    private(set) var probes: Probes
+    private(set) var progress = ChainProgress()
+    private var isProbing = false
+    private var probedAt: Instant?
+    private var reloads = 0
+    private var keys: [SigningKey]
+    private var log = FindingLog()
+    private var inquiries = 0
+
+    init(_ node: Node, origin: FileProbe.Origin) {
+        self.node = node
+        keys = node.attachment?.settings.signer?.keys ?? []
+        probes = Probes(
+            files: FileProbe(origin),
+            nodeos: node.attachment.map {
+                NodeosProbe(
+                    $0.settings, client: HTTPClient(eventLoop: MultiThreadedEventLoopGroup(numberOfThreads: 1).next()))
+            })
+        thread.start()
+    }
+
+    /// Call this once a second.
+    func runPeriodicTasks(_ now: Instant) {
+        inquiries = 0
+        if let attachment = node.attachment {
+            let status = attachment.driver.status
+            progress.saw(
+                head: status.isReachable ? status.head?.blockNumber : nil,
+                irreversible: status.irreversible?.blockNumber,
+                vote: attachment.latestVotes.ofOthers?.uptimeNanoseconds, at: now)
+        }
+        guard probedAt.map({ now - $0 > Self.interval - .milliseconds(500) }) ?? true else { return }
+        probe(now)
+    }
+
+    /// The peer has read its file, its tokens and its certificates again.
+    func reloaded() {
+        reloads += 1
+        probe(Clock.now())
+    }
+
+    /// The signature gate has other keys now.
+    func signs(with keys: [SigningKey]) {
+        self.keys = keys
+        probe(Clock.now())
+    }
+
+    /// Anybody who passes the TLS check of the peers' port can ask, and each answer takes the event loop's time.
+    func admitsInquiry() -> Bool {
+        inquiries += 1
+        return inquiries <= 20
+    }
+
+    private var fileInput: FileProbe.Input {
+        FileProbe.Input(
+            running: node.configuration, hasChangedMembers: node.replica.state.members != nil, reloads: reloads)
+    }
+
+    private func probe(_ now: Instant) {
+        guard !isProbing else { return }
+        (isProbing, probedAt) = (true, now)
+        let files = fileInput
+        let nodeos = node.attachment.map { attachment in
+            let status = attachment.driver.status
+            return NodeosProbe.Input(
+                keys: keys, isReachable: status.isReachable, head: status.head?.blockNumber ?? 0,
+                node: attachment.p2p?.localNode,
+                gatedNodes: Set(attachment.p2p?.outsideNodes.all ?? []),
+                isSigning: node.isLeader && node.headAppliedAt.map { Clock.unixMilliseconds() - $0 < 1000 } ?? false)
+        }
+        let statuses = node.others.filter(node.isLinked).compactMap { node.groupStatus.json(of: $0, at: now) }
+        thread.runIfActive(eventLoop: node.eventLoop) { [probes] in
+            var probes = probes
+            probes.files.run(files)
+            if let nodeos { probes.nodeos?.run(nodeos) }
+            probes.others = statuses.compactMap { try? StatusDocument(json: $0) }
+            return probes
+        }.assumeIsolated().whenSuccess { [self] results in
+            (probes, isProbing) = (results, false)
+            // A reload during the round has made its result old.
+            if fileInput != files { probe(Clock.now()) } else { logFindings() }
+        }
+    }
+
+    private func logFindings() {
+        guard !node.replica.isShuttingDown else { return }
+        let facts = node.facts()
+        let findings = (facts.peerResults + (node.isLeader ? facts.groupResults : [])).findings
+        let changes = log.changes(findings.filter { $0.check.severity >= .warning }, at: Clock.now())
+        for finding in changes.begun {
+            node.logger.notice("check \(finding.check.name) fails: \(finding.text); \(finding.remedy)")
+        }
+        for name in changes.ended { node.logger.notice("check \(name) no longer fails") }
+    }
+}
+
+/// Says which findings to log: each once, when it has lasted for longer than a restart or an election.
+struct FindingLog {
+    static let patience = Duration.seconds(10)
+
+    private var open: [String: (since: Instant, isLogged: Bool)] = [:]
+
+    mutating func changes(_ findings: [Finding], at now: Instant) -> (begun: [Finding], ended: [String]) {
+        let names = Set(findings.map(\.check.name))
+        let ended = open.filter { $0.value.isLogged && !names.contains($0.key) }.keys.sorted()
+        open = open.filter { names.contains($0.key) }
+        var begun: [Finding] = []
+        for finding in findings {
+            let (since, wasLogged) = open[finding.check.name] ?? (now, false)
+            let isDue = now - since >= Self.patience
+            if isDue, !wasLogged { begun.append(finding) }
+            open[finding.check.name] = (since, isDue)
+        }
+        return (begun, ended)
+    }
+}
+
+/// How far the head has moved since the last vote, and since the irreversible block last did.
+struct ChainProgress {
+    private var head: UInt32?
+    private var vote: (stamp: UInt64?, head: UInt32)?
+    private var irreversible: (number: UInt32?, since: Instant, head: UInt32)?
+
+    /// - Parameters:
+    ///   - head: nil while nodeos does not answer.
+    ///   - vote: changes with each vote of another producer.
+    mutating func saw(head: UInt32?, irreversible number: UInt32?, vote stamp: UInt64?, at now: Instant) {
+        self.head = head
+        guard let head else {
+            self = ChainProgress()
+            return
+        }
+        if vote == nil || vote?.stamp != stamp { vote = (stamp, head) }
+        // While no block comes, none can become irreversible.
+        if irreversible == nil || irreversible?.number != number || head - min(head, irreversible?.head ?? 0) < 3 {
+            irreversible = (number, now, irreversible?.number == number ? irreversible?.head ?? head : head)
+        }
+    }
+
+    var blocksWithoutVotes: UInt32? { head.flatMap { head in vote.map { head - min(head, $0.head) } } }
+
+    func irreversibleAge(at now: Instant) -> Duration? { irreversible.map { now - $0.since } }
+}

@@ -1,0 +1,115 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import API
+import Configuration
+import Glibc
+import NIOCore
+import Transport
+
+/// What a configuration file says about the peers' own ports. A command uses them when no API answers.
+struct PeerPorts: Hashable, Sendable {
+    /// The peer of the machine that the command runs on.
+    struct LocalPeer: Hashable, Sendable {
+        var region: String
+        var id: Int
+        /// Its systemd unit.
+        var service: String
+    }
+
+    private let configuration: Configuration
+    private let isSelfGiven: Bool
+
+    /// - Parameter configuration: nil if the file does not say which peer it is for.
+    init?(_ directory: PeerDirectory, _ configuration: Configuration?, environment: [String: String]) {
+        isSelfGiven = configuration != nil
+        let overrides = ConfigurationLoader.Overrides(selfID: directory.peers.first?.id)
+        guard
+            let configuration = configuration
+                ?? ConfigurationLoader.load(
+                    file: directory.file, overrides: overrides, environment: environment, purpose: .tool
+                ).configuration
+        else { return nil }
+        self.configuration = configuration
+    }
+
+    var region: String { configuration.regionName }
+
+    /// Nil on an operator's own machine. This may wait for the name service.
+    var localPeer: LocalPeer? {
+        let candidates = configuration.peers.filter { !isSelfGiven || $0.id == configuration.selfID }
+        let local = candidates.filter { Self.isOfThisMachine($0.address) }
+        // Behind NAT a peer's address is not the machine's, but the unit's own file is there.
+        let peer =
+            local.count == 1
+            ? local.first : isSelfGiven && UsualFile.isUsual(configuration.file) ? candidates.first : nil
+        return peer.map {
+            LocalPeer(region: region, id: $0.id, service: UsualFile.service(of: configuration.file, peer: $0.id))
+        }
+    }
+
+    private static func isOfThisMachine(_ place: HostPort) -> Bool {
+        guard let address = try? SocketAddress.makeAddressResolvingHost(place.host, port: 0) else { return false }
+        let descriptor = socket(address.protocol.rawValue, Int32(SOCK_DGRAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
+        guard descriptor >= 0 else { return false }
+        defer { close(descriptor) }
+        return address.withSockAddr { bind(descriptor, $0, socklen_t($1)) } == 0
+    }
+
+    /// Asks the peers of the file's region whose APIs refused the connection, or were silent.
+    func ask(_ reports: [PeerReport], local: LocalPeer?, timeoutMS: Int64, on eventLoop: any EventLoop)
+        -> EventLoopFuture<[PeerReport]>
+    {
+        let identity = Result { try configuration.tls.map { try TLSIdentity($0) } }
+        let answers: [EventLoopFuture<PeerReport>] = reports.map { report in
+            guard report.target.region == region,
+                let peer = configuration.peers.first(where: { $0.id == report.target.id })
+            else { return eventLoop.makeSucceededFuture(report) }
+            /// Only an API on the loopback of another machine refuses although its peer may run.
+            @Sendable func unasked(_ why: String) -> PeerReport {
+                guard let local, peer.id != local.id, configuration.apiListen.isLoopback, !peer.api.endpoint.isLoopback
+                else { return report }
+                let text = "its API listens on loopback only, and \(why); run this on another machine of the group"
+                return PeerReport(target: report.target, outcome: .failure(.cannotBeCalled(text)))
+            }
+            guard case .success(let identity) = identity else {
+                return eventLoop.makeSucceededFuture(unasked("this user cannot read the peers' certificate"))
+            }
+            let start = NIODeadline.now()
+            return StatusInquiry.ask(peer.address, as: identity, timeout: .milliseconds(timeoutMS), on: eventLoop)
+                .flatMapThrowing { json in
+                    let status = try StatusDocument(json: json)
+                    guard status.peer.id == peer.id, status.peer.region == region else { return report }
+                    let roundTrip = Milliseconds(nanoseconds: (NIODeadline.now() - start).nanoseconds)
+                    return PeerReport(
+                        target: report.target,
+                        outcome: .success(PeerAnswer(status: status, at: .now, roundTrip: roundTrip)))
+                }.recover { error in
+                    guard case StatusInquiry.Failure.declined(let why) = error else { return report }
+                    return unasked("its peer port gives no status (\(why))")
+                }
+        }
+        return EventLoopFuture.whenAllSucceed(answers, on: eventLoop)
+    }
+}
+
+extension Inspector {
+    /// Like `clusterView`, for commands that only look. It also finds out whether this machine's peer is down, and asks
+    /// the other peers without it. Such peers cannot be sent any other request.
+    public func survey() -> ClusterView {
+        var inspection = inspectAndWait()
+        guard let ports = source.ports else { return ClusterView(inspection) }
+        let own = inspection.reports.filter { $0.target.region == ports.region }
+        guard own.contains(where: { $0.failure != nil }) else { return ClusterView(inspection) }
+        let local = ports.localPeer
+        // If the APIs were silent, the machines probably are, and a second timeout would only delay the answer.
+        let isWorthAsking = own.allSatisfy { $0.failure?.isSilence == true } && own.contains { $0.failure == .refused }
+        if isWorthAsking,
+            let reports = try? wait(
+                for: ports.ask(inspection.reports, local: local, timeoutMS: timeoutMS, on: eventLoop))
+        {
+            inspection.reports = reports
+        }
+        inspection.localPeer = local
+        return ClusterView(inspection)
+    }
+}

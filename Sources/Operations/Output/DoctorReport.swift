@@ -1,0 +1,140 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import API
+import Checks
+
+/// The result of `prodha doctor`: every check for every peer, and what the loss of each machine and site would mean.
+public struct Diagnosis: TreeValue, Sendable {
+    let view: ClusterView
+
+    public init(_ view: ClusterView) { self.view = view }
+
+    /// That of `prodha status`.
+    public var exitCode: Int32 { view.exitCode }
+
+    public var document: Tree {
+        let regions: [Tree] = view.regions.map { region in
+            let peers: [Tree] = region.peers.map { peer in
+                [
+                    "id": peer.id, "answered": peer.status != nil, "ready": region.isReady(peer),
+                    "error": peer.report.failure, "checks": region.results(of: peer),
+                ]
+            }
+            return [
+                "name": region.name, "verdict": region.verdict.rawValue, "chain": region.chainDocument,
+                "checks": region.groupResults, "peers": peers, "losses": region.up == 0 ? [] : region.losses,
+            ]
+        }
+        return [
+            "schema_version": 1, "verdict": view.verdict.rawValue, "headline": view.headline, "alarms": view.alarms,
+            "concerns": view.concerns, "regions": regions,
+        ]
+    }
+}
+
+extension Report<Diagnosis> {
+    public func text(_ diagnosis: Diagnosis) -> String {
+        format.text(table: table(diagnosis.view).joinedLines, document: diagnosis.document, tsv: tsv(diagnosis.view))
+    }
+
+    private func table(_ view: ClusterView) -> [String] {
+        let width = max(20, width)
+        var lines = view.chainSummary.map { wrapped($0, width: width, indent: 2) + [""] } ?? []
+        for region in view.regions where region.up > 0 {
+            lines += [style.bold(printable(region.label))] + region.groupResults.flatMap(rows) + [""]
+            for peer in region.peers {
+                let state = peer.status == nil ? peer.failureText : region.readinessText(of: peer)
+                lines += wrapped("\(printable(region.label)), \(peer.name): \(state)", width: width, indent: 2).map(
+                    style.bold)
+                lines += region.results(of: peer).flatMap(rows) + [""]
+            }
+        }
+        lines += wrapped(view.headline, width: width).map { style.verdict(view.verdict, $0) }
+        for region in view.regions where region.up > 0 {
+            let prefix = view.regions.count > 1 ? "\(printable(region.label)), " : ""
+            for loss in region.losses {
+                lines += wrapped(prefix + loss.text, width: width, indent: 2).map {
+                    loss.obstacle == nil ? $0 : style.yellow($0)
+                }
+            }
+        }
+        return lines
+    }
+
+    private func rows(_ result: CheckResult) -> [String] {
+        let (mark, name) = (
+            result.state == "passed" ? "ok" : result.finding?.check.severity.rawValue ?? "-", result.check.name
+        )
+        let nameWidth = Check.all.map(\.name.count).max() ?? 0
+        let head = "  \(mark)\(spaces(9 - mark.count))\(name)\(spaces(nameWidth + 1 - name.count))"
+        let texts = [result.text] + (result.finding.map { ["remedy: \($0.remedy)"] } ?? [])
+        // A narrow terminal has no room beside the names.
+        let lines =
+            width - head.count >= 30
+            ? hanging(head, texts.flatMap { wrapped($0, width: width - head.count) })
+            : ["  \(mark) \(name)"] + texts.flatMap { wrapped($0, width: max(16, width - 4)) }.map { spaces(4) + $0 }
+        guard let severity = result.finding?.check.severity else {
+            return result.state == "passed" ? lines : lines.map(style.dim)
+        }
+        return severity == .note ? lines : lines.map(severity == .warning ? style.yellow : style.red)
+    }
+
+    private func tsv(_ view: ClusterView) -> String {
+        let rows = view.regions.flatMap { region in
+            (region.groupResults + region.peers.flatMap(region.results)).map { result -> TSVRow in
+                [
+                    region.name, result.peer, result.check.name, result.check.severity.rawValue, result.state,
+                    result.text,
+                    result.finding?.remedy,
+                ]
+            }
+        }
+        return tsvTable(["region", "peer", "check", "severity", "state", "text", "remedy"], rows)
+    }
+}
+
+extension CheckResult: TreeValue {
+    fileprivate var state: String {
+        switch outcome {
+        case .passed: "passed"
+        case .skipped: "skipped"
+        case .failed: "failed"
+        }
+    }
+
+    fileprivate var text: String {
+        if case .skipped(let why) = outcome { return why }
+        return finding?.text ?? check.promise
+    }
+
+    public var document: Tree {
+        [
+            "check": check.name, "severity": check.severity.rawValue, "state": state, "text": text,
+            "remedy": finding?.remedy,
+        ]
+    }
+}
+
+extension Finding: TreeValue {
+    public var document: Tree {
+        ["check": check.name, "severity": check.severity.rawValue, "peer": peer, "text": text, "remedy": remedy]
+    }
+}
+
+extension RegionView.Loss: TreeValue {
+    var document: Tree { ["peers": peers, "site": site, "survives": obstacle == nil, "obstacle": obstacle] }
+}
+
+extension RegionView {
+    /// Nil without an answer, and for a peer of an older version that shows no fault: it cannot prove more.
+    func isReady(_ peer: PeerView) -> Bool? {
+        guard let status = peer.status, !wasRemoved(status.peer.id) else { return nil }
+        return results(of: peer).obstacle != nil ? false : status.evidence == nil ? nil : true
+    }
+
+    /// "ready", or the one reason why not.
+    func readinessText(of peer: PeerView) -> String {
+        if let obstacle = results(of: peer).obstacle { return obstacle.check.label }
+        return isReady(peer) == nil ? "-" : peer.isWitness == true ? "witness" : "ready"
+    }
+}

@@ -1,0 +1,87 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import API
+import Checks
+import Operations
+
+@testable import StatusFixtures
+
+/// Three peers among other producers, with Savanna, whose every check applies and passes. Peer 2 leads.
+struct Group: Sendable {
+    static let finalizerKey = "PUB_BLS_82P3oM1u0IEv64u9i4vSzvg1"
+
+    /// Peer 1 is the first.
+    var peers: [StatusDocument] = [PeerFixture.follower(1), .leader(), .follower(3)].map(Self.healthy)
+    var silent: Set<Int> = []
+
+    init(_ change: (inout Group) -> Void = { _ in }) { change(&self) }
+
+    static func inDays(_ days: Int64) -> UTCInstant {
+        UTCInstant(unixMilliseconds: PeerFixture.now + days * 86_400_000)
+    }
+
+    private static func healthy(_ fixture: PeerFixture) -> StatusDocument {
+        var status = fixture.status
+        status.peer.certificates = [.init(use: "peers", subject: "/CN=east-\(fixture.id)", expiresAt: inDays(300))]
+        var nodeos = StatusDocument.Nodeos(
+            http: "http://127.0.0.1:8888", reachable: true, production: fixture.can ? "resumed" : "paused")
+        nodeos.head = BlockReference(blockNum: 412_345_678, blockID: "18")
+        (nodeos.lastIrreversibleBlockNum, nodeos.scheduled) = (412_345_676, true)
+        nodeos.signer = .init(publicKeys: ["EOS6MRy"])
+        nodeos.p2p = .init()
+        nodeos.finalizerActivation = .init(
+            finalizerKey: "PUB_BLS_\(fixture.id)", state: fixture.can ? .active : .waiting)
+        nodeos.finalizers =
+            fixture.can
+            ? [.init(publicKey: finalizerKey, lastVoteBlockNum: 412_345_678, lastVoteMS: 90, shared: false)] : []
+        status.nodeos = nodeos
+        var chain = StatusDocument.Chain()
+        (chain.version, chain.blockLists, chain.nodeID) = ("v1.2.2", "5e8f", "node\(fixture.id)")
+        (chain.headAgeMS, chain.irreversibleAgeMS, chain.nextTurnInMS) = (310, 500, 13_500)
+        (chain.amongOthers, chain.expectsLinks, chain.linkedNodes) = (true, true, ["node1", "node2", "outside"])
+        (chain.linksPastGate, chain.unregistered, chain.finalizerRegistered, chain.blocksWithoutVotes) = (
+            [], [], true, 0
+        )
+        chain.turns = [12, 11].map { .init(at: inDays(0), slots: 12, made: 12, kept: $0) }
+        chain.signerTest = .init(problem: nil)
+        chain.authorities = [.init(producer: "bp", stage: "active", threshold: 1, weight: 1, missingKeys: [])]
+        chain.activeFinalizers = [.init(producer: "bp", publicKey: finalizerKey, blocksSinceVote: nil)]
+        var evidence = StatusDocument.Evidence(service: "prodha@\(fixture.id)")
+        (evidence.chain, evidence.files, evidence.clockOffsetMS) = (chain, .init(), 3)
+        evidence.disk = .init(freeBytes: 50 << 30, totalBytes: 1000 << 30)
+        status.evidence = evidence
+        return status
+    }
+
+    /// The chain of peer 1.
+    var chain: StatusDocument.Chain {
+        get { peers[0].evidence?.chain ?? .init() }
+        set { peers[0].evidence?.chain = newValue }
+    }
+
+    mutating func everywhere(_ change: (inout StatusDocument) -> Void) {
+        for index in peers.indices { change(&peers[index]) }
+    }
+
+    mutating func cut(_ one: Int, _ other: Int) {
+        everywhere { status in
+            for index in status.peers.indices where Set([status.peer.id, status.peers[index].id]) == [one, other] {
+                status.peers[index].connected = false
+            }
+        }
+    }
+
+    var view: ClusterView {
+        StatusFixtures.view(
+            peers.map { status in
+                var report = missing(status.peer.id)
+                guard !silent.contains(status.peer.id) else { return report }
+                report.outcome = .success(PeerAnswer(status: status, at: Self.inDays(0), roundTrip: 1))
+                return report
+            })
+    }
+
+    var findings: [Finding] { view.regions[0].findings }
+    var status: String { Report<ClusterView>(format: .table, width: 80).text(view) }
+    func doctor(width: Int = 200) -> String { Report<Diagnosis>(format: .table, width: width).text(Diagnosis(view)) }
+}

@@ -1,0 +1,174 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import API
+import Antelope
+import Configuration
+import Keys
+import NIOCore
+import Raft
+import Testing
+
+@testable import Node
+
+@Suite struct SlotLedgerTests {
+    /// The slots 12 to 23, 48 to 59, 84 to 95, and so on.
+    private static let secondOfThree = SlotLedger.Duty.turns([false, true, false])
+
+    private func id(_ number: UInt32, branch: UInt8 = 0) -> BlockID {
+        BlockID(number: number, digest: .sha256([branch]))
+    }
+
+    private func commit(_ slots: ClosedRange<UInt32>, to ledger: inout SlotLedger) {
+        for slot in slots { ledger.committed(id(slot), slot: slot, cause: "failover", mayBeDropped: true) }
+    }
+
+    @Test func aTurnWithoutAnyBlockIsCountedWhenTheChainHasPassedIt() {
+        var ledger = SlotLedger(start: 0, duty: Self.secondOfThree, isDue: true)
+        ledger.pass(12, cause: "production")
+        #expect(ledger.counts.isEmpty && ledger.lastTurns.isEmpty)
+        ledger.pass(30, cause: "production")
+        #expect(ledger.counts == ["production": 12] && ledger.missedTurns == 1 && ledger.openGap == 12)
+        #expect(ledger.lastTurns.map { [$0.slots, $0.made, $0.kept] } == [[12, 0, 0]])
+        commit(50...59, to: &ledger)
+        #expect(ledger.counts == ["production": 12, "failover": 2] && ledger.missedTurns == 1 && ledger.openGap == 0)
+    }
+
+    @Test func nothingBeforeThePeersStartIsCounted() {
+        var ledger = SlotLedger(start: 1000, duty: .all, isDue: true)
+        commit(10...10, to: &ledger)
+        commit(900...900, to: &ledger)
+        commit(1003...1003, to: &ledger)
+        #expect(ledger.counts == ["failover": 2])
+    }
+
+    @Test func theTimeOfAnotherRegionIsNotCounted() {
+        var ledger = SlotLedger(start: 0, duty: .all, isDue: true)
+        commit(1...5, to: &ledger)
+        ledger.suspend()
+        ledger.pass(400, cause: "production")
+        commit(500...501, to: &ledger)
+        #expect(ledger.counts.isEmpty && ledger.missedTurns == 0)
+    }
+
+    @Test func slotsAreNotJudgedByALaterSchedule() {
+        var ledger = SlotLedger(start: 0, duty: .turns([false]), isDue: true)
+        ledger.follow(Self.secondOfThree, from: 40)
+        commit(48...59, to: &ledger)
+        #expect(ledger.counts.isEmpty)
+    }
+
+    @Test func droppedBlocksAreFoundFromTheEndOfTheTurn() {
+        var ledger = SlotLedger(start: 0, duty: Self.secondOfThree, isDue: true)
+        commit(12...23, to: &ledger)
+        commit(48...59, to: &ledger)
+        #expect(ledger.lastTurns.map(\.kept) == [nil, nil])
+        var asked: [UInt32] = []
+        while let own = ledger.unverified {
+            asked.append(own.blockNumber)
+            ledger.verified(own, chainHas: own.blockNumber >= 22 ? id(own.blockNumber, branch: 1) : own)
+        }
+        #expect(asked == (48...59).reversed() + [23, 22, 21])
+        #expect(ledger.lastTurns.map(\.kept) == [10, 0] && ledger.counts == ["dropped": 14] && ledger.missedTurns == 1)
+    }
+
+    @Test func aBlockThatNodeosNoLongerKeepsIsNotCalledDropped() {
+        var ledger = SlotLedger(start: 0, duty: Self.secondOfThree, isDue: true)
+        commit(12...23, to: &ledger)
+        ledger.verified(id(23), chainHas: nil)
+        #expect(ledger.unverified == nil && ledger.counts.isEmpty && ledger.lastTurns.map(\.kept) == [nil])
+    }
+}
+
+@Suite struct EvidenceTests {
+    private func at(_ seconds: Int64) -> Instant { Instant(nanoseconds: seconds * 1_000_000_000, wallAhead: 0) }
+
+    @Test func onlyTheClockThatDiffersFromMostIsOff() {
+        func lead(_ offsets: Int..., roundTrip: Int = 0) -> Duration? {
+            ClockLead.of(offsets.map { (.milliseconds($0), .milliseconds(roundTrip)) })
+        }
+        #expect(lead() == nil && lead(2000, 0) == .zero && lead(-2000, -1900) == .milliseconds(1900))
+        #expect(lead(2000) == .milliseconds(-2000) && lead(400, 400, roundTrip: 1000) == .zero)
+    }
+
+    @Test func finalityIsLateOnlyWhileBlocksCome() {
+        var progress = ChainProgress()
+        progress.saw(head: 10, irreversible: 8, vote: 1, at: at(0))
+        progress.saw(head: 10, irreversible: 8, vote: 1, at: at(100))
+        #expect(progress.irreversibleAge(at: at(100)) == .zero && progress.blocksWithoutVotes == 0)
+        progress.saw(head: 30, irreversible: 8, vote: 1, at: at(110))
+        #expect(progress.irreversibleAge(at: at(110)) == .seconds(10) && progress.blocksWithoutVotes == 20)
+        progress.saw(head: 31, irreversible: 29, vote: 2, at: at(111))
+        #expect(progress.irreversibleAge(at: at(111)) == .zero && progress.blocksWithoutVotes == 0)
+    }
+
+    @Test func aLeadersOwnReasonReachesTheOthersAndBeatsAGuess() {
+        var leader = Departures()
+        leader.intend("its nodeos is behind", at: at(0))
+        leader.left(4, as: PeerID(2), otherwise: nil, at: at(1))
+        leader.intend("this hand-over failed", at: at(10))
+        leader.left(6, as: PeerID(2), otherwise: "no quorum answered", at: at(60))
+        var report = PeerReport(chain: .init(acceptsOtherProducers: false))
+        report.departures = leader.latest
+        var other = Departures()
+        other.add(.init(term: 4, isHandOver: false, reason: "peer 2 was lost"))
+        for departure in PeerReport(encoded: report.encoded())?.departures ?? [] { other.add(departure) }
+        #expect(
+            other.latest.map(\.reason) == [
+                "peer 2 handed over: its nodeos is behind", "peer 2 stepped down: no quorum answered",
+            ])
+    }
+
+    @Test func theTestDigestIsNoBlocksID() {
+        #expect(NodeosProbe.testDigest != .zero && BlockID(NodeosProbe.testDigest).blockNumber == 0)
+    }
+
+    @Test func everyStageOfTheAuthorityIsWeighed() throws {
+        let (own, other) = (
+            "EOS6MRyAjQq8ud7hVNYcfnVPJqcVpscN5So8BhtHuGYqET5GDW5CV",
+            "EOS63hZRKM9e9oFFnEJytVfAqxPMRU4s8dtNgLaq2BTEhsYHUxexe"
+        )
+        let key = try PublicKey(text: own)
+        let json = """
+            {"active": {"producers": [{"producer_name": "bp", "authority": [0, {"threshold": 1, "keys": [{"key": "\(key.text)", "weight": 1}]}]},
+                                      {"producer_name": "bq", "block_signing_key": "\(other)"}]},
+             "pending": {"producers": [{"producer_name": "bp", "authority": ["block_signing_authority_v0",
+                 {"threshold": 3, "keys": [{"key": "\(own)", "weight": 2}, {"key": "\(other)", "weight": 1}]}]}]}, "proposed": null}
+            """
+        let schedules = try #require(NodeosAnswers.decode(NodeosAnswers.Schedules.self, Array(json.utf8)))
+        #expect(
+            schedules.authorities(of: { $0 == "bp" }, keys: [key]) == [
+                .init(producer: "bp", stage: "active", threshold: 1, weight: 1, missingKeys: []),
+                .init(producer: "bp", stage: "pending", threshold: 3, weight: 2, missingKeys: [other]),
+            ])
+    }
+
+    @Test func onlyLinksThatTheGateDoesNotHaveArePastIt() {
+        func past(peer: String = "", node: String, agent: String = "nodeos") -> String? {
+            NodeosAnswers.Connection(
+                peer: peer, lastHandshake: .init(nodeId: node, p2pAddress: "seed:9876 - 1f", agent: agent)
+            )
+            .addressPastGate(gatePort: 9877, gated: ["aaaaaaaaaaaa"])
+        }
+        #expect(
+            past(node: "aaaaaaaaaaaa11") == nil && past(node: "0000") == nil && past(node: "bb", agent: "prodha") == nil
+        )
+        #expect(past(peer: "127.0.0.2:9877:blk", node: "bb") == nil)
+        #expect(past(node: "bb") == "seed:9876" && past(peer: "far:9876", node: "0000") == "far:9876")
+    }
+
+    @Test func everyChangedSettingIsNamedWithoutItsValue() throws {
+        func load(_ more: String) throws -> Configuration {
+            let peers = (1...3).map { "{id: \($0), address: \"10.0.0.\($0):8988\"}" }.joined(separator: ", ")
+            let text = "self: 1\nleader_election_quorum_size: 2\npeers: [\(peers)]\n\(more)"
+            return try #require(
+                ConfigurationLoader.load(bytes: Array(text.utf8), file: "group.yaml", environment: [:], purpose: .tool)
+                    .configuration)
+        }
+        let old = try load("on_change: [/bin/notify, SECRET1]\nnodeos: {http: \"http://127.0.0.1:8888\"}")
+        let new = try load("on_change: [/bin/notify, SECRET2]\nnodeos: {http: \"http://127.0.0.1:8889\"}\njoins: true")
+        #expect(FileProbe.changedKeys(from: old, to: old, ignoresMembers: false).isEmpty)
+        #expect(
+            FileProbe.changedKeys(from: old, to: new, ignoresMembers: false) == ["joins", "nodeos.http", "on_change"])
+        #expect(FileProbe.changedKeys(from: old, to: new, ignoresMembers: true) == ["nodeos.http", "on_change"])
+    }
+}

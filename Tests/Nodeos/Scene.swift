@@ -1,0 +1,159 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Foundation
+import Testing
+
+@testable import Harness
+
+/// A guarded chain that can be spoiled and mended again and again: with TLS, with relays between the peers, and with a
+/// relay from each gate to the outside node.
+final class Scene: Sendable {
+    let chain: GuardedChain
+    let network: Network
+    let relay: Relay
+    let certificates: TestCertificates
+    let closedPort: Int
+    /// The commands' own copy of a peer's file.
+    private let operatorsFile: URL
+    private let originals: [URL: Data]
+    private let undo = Harness.Guarded<[@Sendable () async throws -> Void]>([])
+    /// Peers that have read spoiled files.
+    private let toRestart = Harness.Guarded<Set<Int>>([])
+
+    static func run(_ test: (Scene) async throws -> Void) async throws {
+        let relay = try Relay()
+        defer { relay.stop() }
+        let certificates = try await TestCertificates()
+        var network: Network?
+        func prepare(_ chain: GuardedChain) async throws {
+            network = try Network(chain.cluster, through: relay)
+            try await chain.cluster.secure(with: certificates)
+            for machine in chain.machines {
+                let port = try relay.open(from: machine.peer.id, to: 0, target: chain.outside.p2p)
+                try machine.peer.edit { document in
+                    let gates = document["nodeos.p2p.peers"]?.array ?? []
+                    document["nodeos.p2p.peers"] = .array(gates + [.string("127.0.0.1:\(port)")])
+                }
+            }
+        }
+        try await withGuardedChain(prepare: prepare) { chain in
+            // The outside node must dial nobody, so that the relay has its only links.
+            for machine in chain.machines {
+                try await chain.outside.ask("/v1/net/disconnect", .string("127.0.0.1:\(machine.gatePort)"))
+            }
+            try await test(try Scene(chain, try #require(network), relay, certificates))
+        }
+    }
+
+    private init(_ chain: GuardedChain, _ network: Network, _ relay: Relay, _ certificates: TestCertificates) throws {
+        (self.chain, self.network, self.relay, self.certificates) = (chain, network, relay, certificates)
+        closedPort = try Ports.free()
+        operatorsFile = chain.cluster.directory.appending(path: "operator.json")
+        try FileManager.default.copyItem(at: chain.machines[0].peer.configurationFile, to: operatorsFile)
+        let files = chain.machines.flatMap { machine in
+            [machine.peer.configurationFile, machine.keyFile]
+                + ["pem", "key"].map { URL(fileURLWithPath: certificates.file("bp\(machine.peer.id).\($0)")) }
+        }
+        originals = Dictionary(uniqueKeysWithValues: try files.map { ($0, try Data(contentsOf: $0)) })
+    }
+
+    // MARK: Commands
+
+    func prodha(_ arguments: [String]) async throws -> Finished {
+        try await Program.run(arguments + ["--config", operatorsFile.path], in: chain.cluster.directory)
+    }
+
+    func act(_ arguments: String...) async throws {
+        try await eventually("prodha \(arguments.joined(separator: " ")) is done") {
+            let finished = try await prodha(arguments)
+            guard finished.ending == .exit(0) else { throw TimedOut(description: finished.everything) }
+            return true
+        }
+    }
+
+    /// What `prodha status` says.
+    struct Verdict {
+        var isGreen: Bool
+        var headline: String
+        /// The failed checks, each with its peer unless it is the group's.
+        var findings: [(check: String, peer: Int?)]
+    }
+
+    func verdict() async throws -> Verdict {
+        let finished = try await prodha(["status", "-o", "json", "--timeout", "1s"])
+        let document = try JSON(parsing: Array(finished.output.utf8))
+        let findings = document["regions"]?.array?.first?["findings"]?.array ?? []
+        return Verdict(
+            isGreen: finished.ending == .exit(0), headline: document["headline"]?.string ?? "",
+            findings: findings.map { ($0["check"]?.string ?? "", $0["peer"]?.int) })
+    }
+
+    /// Looks a few times a second, because each look starts a process.
+    func verdict(_ promise: String, until condition: (Verdict) -> Bool) async throws {
+        try await eventually(promise, within: .seconds(90)) {
+            let verdict = try await verdict()
+            if condition(verdict) { return true }
+            try await Task.sleep(for: .milliseconds(300))
+            throw TimedOut(description: verdict.headline)
+        }
+    }
+
+    // MARK: Spoiling
+
+    func later(_ step: @escaping @Sendable () async throws -> Void) { undo.withLock { $0.append(step) } }
+
+    func otherFollower(_ machine: Machine) async throws -> Machine {
+        let leader = try await chain.producer()
+        return try #require(chain.machines.first { $0 !== machine && $0 !== leader })
+    }
+
+    /// - Parameter again: `mend` must restart it once more.
+    func restart(
+        _ machine: Machine, again: Bool = true, environment: [String: String] = [:], _ change: (inout JSON) -> Void
+    ) async throws {
+        try machine.peer.edit(change)
+        if again { _ = toRestart.withLock { $0.insert(machine.peer.id) } }
+        _ = try await machine.peer.terminate()
+        try await machine.peer.startAndServe(environment: environment)
+    }
+
+    func reload(_ machine: Machine, _ change: (inout JSON) -> Void) async throws {
+        try machine.peer.edit(change)
+        machine.peer.send(SIGHUP)
+    }
+
+    func sign(_ machine: Machine, with keosd: LoopbackServer) async throws {
+        later { keosd.stop() }
+        try await restart(machine) { document in
+            document["nodeos.signer.key_file"] = nil
+            document["nodeos.signer.keosd_url"] = .string("http://127.0.0.1:\(keosd.port)")
+        }
+    }
+
+    func renewCertificate(_ machine: Machine, days: Int) async throws {
+        try await certificates.make("bp\(machine.peer.id)", names: "IP:127.0.0.1,DNS:localhost", days: days)
+    }
+
+    /// Puts everything back, and waits until `status` is green.
+    func mend() async throws {
+        var hasChanged = false
+        for (file, content) in originals where (try? Data(contentsOf: file)) != content {
+            try content.write(to: file, options: .atomic)
+            try FileManager.default.setAttributes([.posixPermissions: 0o600], ofItemAtPath: file.path)
+            hasChanged = true
+        }
+        try network.join()
+        for step in undo.withLock({ exchange(&$0, with: []) }).reversed() { try await step() }
+        let spoiled = toRestart.withLock { exchange(&$0, with: []) }
+        for machine in chain.machines {
+            if !machine.nodeos.runs { try await machine.nodeos.startAndServe() }
+            if spoiled.contains(machine.peer.id), machine.peer.runs { _ = try await machine.peer.terminate() }
+            if !machine.peer.runs {
+                try await machine.peer.startAndServe()
+            } else if hasChanged {
+                machine.peer.send(SIGHUP)
+            }
+        }
+        try await verdict("the mended group is ready", until: \.isGreen)
+    }
+}

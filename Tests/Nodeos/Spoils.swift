@@ -1,0 +1,204 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Foundation
+import Testing
+
+@testable import Harness
+
+/// A way to change a group without telling anybody.
+struct Spoil: Sendable {
+    /// What a spoil takes away. Two that each take a vote or stop the group would hide each other.
+    enum Reach { case machine, vote, group }
+
+    let name: String
+    /// One of these checks must fail. Empty if the group is as good as before.
+    let checks: Set<String>
+    var reach = Reach.machine
+    var needsFollower = false
+    /// Whatever `Scene.mend` does not undo by itself is given to `Scene.later`.
+    let apply: @Sendable (Scene, Machine) async throws -> Void
+
+    init(
+        _ name: String, _ checks: Set<String> = [], _ reach: Reach = .machine, needsFollower: Bool = false,
+        apply: @escaping @Sendable (Scene, Machine) async throws -> Void
+    ) {
+        (self.name, self.checks, self.reach, self.needsFollower, self.apply) = (
+            name, checks, reach, needsFollower, apply
+        )
+    }
+
+    static let harmful = processes + links + keys + files + operations
+
+    private static let processes: [Spoil] = [
+        Spoil("prodha is stopped", ["peers_answer"], .vote) { _, machine in _ = try await machine.peer.terminate() },
+        Spoil("prodha is killed", ["peers_answer"], .vote) { _, machine in try await machine.kill(.prodha) },
+        Spoil("prodha is frozen", ["peers_answer"], .vote) { scene, machine in
+            machine.send(SIGSTOP, to: .prodha)
+            scene.later { machine.send(SIGCONT, to: .prodha) }
+        },
+        Spoil("nodeos is stopped", ["nodeos_answers"]) { _, machine in try await machine.nodeos.terminate() },
+        Spoil("nodeos is frozen", ["nodeos_answers", "nodeos_obeys"], needsFollower: true) { scene, machine in
+            machine.send(SIGSTOP, to: .nodeos)
+            scene.later { machine.send(SIGCONT, to: .nodeos) }
+        },
+        Spoil("nodeos.http is a closed port", ["nodeos_answers"], needsFollower: true) { scene, machine in
+            try await scene.restart(machine) { $0["nodeos.http"] = .string("http://127.0.0.1:\(scene.closedPort)") }
+        },
+        Spoil("nodeos.http is a node of another chain", ["nodeos_fits"], needsFollower: true) { scene, machine in
+            let other = try Nodeos(.nobody, genesisTime: "2024-05-05T00:00:00.000")
+            try await other.startAndServe()
+            scene.later { try await other.kill() }
+            try await scene.restart(machine) { $0["nodeos.http"] = .string("http://127.0.0.1:\(other.http)") }
+        },
+        Spoil("the clock is two seconds ahead", ["clock"], needsFollower: true) { scene, machine in
+            let clock = try FakeClock(machine.peer.directory.appending(path: "clock"))
+            try clock.set(secondsAhead: 2)
+            try await scene.restart(machine, environment: clock.environment) { _ in }
+        },
+    ]
+
+    private static let links: [Spoil] = [
+        Spoil("the followers' link is refused", ["spare_quorum"], .vote, needsFollower: true) { scene, machine in
+            scene.network.cut(machine.peer.id, try await scene.otherFollower(machine).peer.id, by: .drop)
+        },
+        Spoil("the followers' link is silent", ["spare_quorum"], .vote, needsFollower: true) { scene, machine in
+            scene.network.cut(machine.peer.id, try await scene.otherFollower(machine).peer.id, by: .hold)
+        },
+        Spoil("the link to the leader is refused", ["peer_links"], .vote, needsFollower: true) { scene, machine in
+            scene.network.cut(machine.peer.id, try await scene.chain.producer().peer.id, by: .drop)
+        },
+        Spoil("the other certificates are no longer allowed", ["peer_links"], .vote, needsFollower: true) {
+            scene, machine in
+            try await scene.reload(machine) { $0["allowed_ssl_subject_names"] = [.string("bp\(machine.peer.id)")] }
+        },
+        Spoil("nodeos gets no blocks", ["nodeos_head"], needsFollower: true) { scene, machine in
+            try await scene.restart(machine) { $0["nodeos.p2p.node"] = .string("127.0.0.1:\(scene.closedPort)") }
+        },
+        Spoil("a p2p peer is down", ["p2p_peers"]) { scene, machine in
+            try await scene.restart(machine) { document in
+                let peers = document["nodeos.p2p.peers"]?.array ?? []
+                document["nodeos.p2p.peers"] = .array(peers + [.string("127.0.0.1:\(scene.closedPort)")])
+            }
+        },
+        Spoil("the link to the outside is lost", ["p2p_links"]) { scene, machine in
+            scene.relay.drop(Relay.Way(from: machine.peer.id, to: 0))
+        },
+        Spoil("only the group's gates are listed", ["p2p_links"]) { scene, machine in
+            try await scene.restart(machine) { document in
+                let peers = document["nodeos.p2p.peers"]?.array ?? []
+                document["nodeos.p2p.peers"] = .array(peers.dropLast())
+            }
+        },
+        Spoil("nodeos is told to dial a node itself", ["p2p_gate"], needsFollower: true) { scene, machine in
+            let address = JSON.string("127.0.0.1:\(scene.closedPort)")
+            try await machine.nodeos.ask("/v1/net/connect", address)
+            scene.later { try await machine.nodeos.ask("/v1/net/disconnect", address) }
+        },
+        Spoil("a node dials nodeos itself", ["p2p_gate"], needsFollower: true) { scene, machine in
+            let stranger = try Nodeos(.nobody)
+            try await stranger.startAndServe(.usual, ["--p2p-peer-address", "127.0.0.1:\(machine.nodeos.p2p)"])
+            scene.later { try await stranger.kill() }
+        },
+    ]
+
+    private static let keys: [Spoil] = [
+        Spoil("keosd is locked", ["signer"], needsFollower: true) { scene, machine in
+            let answer = "HTTP/1.1 500 Locked\r\nconnection: close\r\ncontent-length: 0\r\n\r\n"
+            try await scene.sign(machine, with: LoopbackServer(answering: Array(answer.utf8)))
+        },
+        Spoil("keosd hangs", ["signer"], needsFollower: true) { scene, machine in
+            try await scene.sign(machine, with: .silent())
+        },
+        Spoil("the signer has a key that the chain does not know", ["producer_key"], needsFollower: true) {
+            scene, machine in
+            try machine.write(key: RivalChain.privateKey)
+            try await scene.restart(machine) { $0["nodeos.signer.public_key"] = .string(RivalChain.key) }
+        },
+        Spoil("the key file is gone", ["files"]) { _, machine in try FileManager.default.removeItem(at: machine.keyFile)
+        },
+        Spoil("the key file has another key", ["files"]) { _, machine in try machine.write(key: RivalChain.privateKey)
+        },
+        Spoil("the certificate expires in three days", ["certificates"]) { scene, machine in
+            try await scene.renewCertificate(machine, days: 3)
+            try await scene.reload(machine) { _ in }
+        },
+        Spoil("the authority expires in three days", ["certificates"]) { scene, machine in
+            let (root, short) = (
+                scene.certificates.file("root"), machine.peer.directory.appending(path: "root.pem").path
+            )
+            let made = try await Finished.running(
+                [
+                    "/usr/bin/openssl", "x509", "-in", root + ".pem", "-signkey", root + ".key", "-days", "3", "-out",
+                    short,
+                ],
+                in: machine.peer.directory)
+            try #require(made.ending == .exit(0), "\(made)")
+            try await scene.reload(machine) { $0["root_cert_file"] = .string(short) }
+        },
+    ]
+
+    private static let files: [Spoil] = [
+        Spoil("a new certificate is not loaded", ["files"]) { scene, machine in
+            try await scene.renewCertificate(machine, days: 500)
+        },
+        Spoil("the file is edited and not reloaded", ["files"]) { _, machine in
+            try machine.peer.edit { $0["external_producer_control"] = .bool(true) }
+        },
+        Spoil("a timing is reloaded, which needs a restart", ["files"]) { scene, machine in
+            try await scene.reload(machine) { $0["snapshot_distance"] = 9000 }
+        },
+        Spoil("the file has an error", ["files"]) { _, machine in
+            try "{\"peers\": [".write(to: machine.peer.configurationFile, atomically: true, encoding: .utf8)
+        },
+        Spoil("the file is gone", ["files"]) { _, machine in
+            try FileManager.default.removeItem(at: machine.peer.configurationFile)
+        },
+        Spoil("the file says false", ["file_allows"], .vote) { scene, machine in
+            try await scene.reload(machine) { $0["is_active_raft_cluster"] = .bool(false) }
+        },
+    ]
+
+    private static let operations: [Spoil] = [
+        Spoil("maintenance is forgotten", ["maintenance"], .vote, needsFollower: true) { scene, machine in
+            try await scene.act("maintenance", "on", "\(machine.peer.id)")
+            scene.later { try await scene.act("maintenance", "off", "\(machine.peer.id)") }
+        },
+        Spoil("a pause is forgotten", ["production"], .group) { scene, _ in
+            try await scene.act("pause")
+            scene.later { try await scene.act("resume") }
+        },
+    ]
+
+    /// These look like trouble, and must leave the group ready.
+    static let harmless: [Spoil] = [
+        Spoil("prodha is restarted") { scene, machine in try await scene.restart(machine, again: false) { _ in } },
+        Spoil("a follower's disk is replaced", needsFollower: true) { _, machine in
+            _ = try await machine.peer.terminate()
+            try machine.peer.wipe()
+            try await machine.peer.startAndServe()
+        },
+        Spoil("nodeos is restarted") { _, machine in
+            try await machine.nodeos.terminate()
+            try await machine.nodeos.startAndServe()
+        },
+        Spoil("a follower's nodeos is resumed by hand", needsFollower: true) { _, machine in
+            try await machine.nodeos.resume()
+        },
+        Spoil("leadership is transferred", needsFollower: true) { scene, machine in
+            try await scene.act("transfer", "--to", "\(machine.peer.id)")
+        },
+        Spoil("the file is written again") { _, machine in try machine.peer.edit { _ in } },
+        Spoil("the certificate is renewed and reloaded") { scene, machine in
+            try await scene.renewCertificate(machine, days: 500)
+            try await scene.reload(machine) { _ in }
+        },
+        Spoil("the peers' links take 10 ms") { scene, machine in
+            scene.network.delay(.milliseconds(10), around: machine.peer)
+        },
+        Spoil("one nodeos has a blacklist") { scene, machine in
+            let call = "/v1/producer/set_whitelist_blacklist"
+            try await machine.nodeos.ask(call, ["actor_blacklist": ["nobody"]])
+            scene.later { _ = try? await machine.nodeos.post(call, ["actor_blacklist": []]) }
+        },
+    ]
+}
