@@ -98,6 +98,8 @@ extension Node {
         case .region:
             if replica.state.head?.index == entry.index { headChanged(appliedAt: Clock.unixMilliseconds()) }
             guard let change = RegionChange(encoded: entry.payload) else { break }
+            // A survivor must know the region's state after a restart, even if no block has followed.
+            commitToRemember = entry.index
             announce(
                 .region, "region \(settings.region) is \(change.activity)\(change.isPaused ? ", paused" : "")",
                 (change.act?.details ?? [:]).merging([

@@ -179,6 +179,7 @@ public struct Replica: Sendable {
 
     public mutating func step(_ event: Event, at now: Instant) -> [Action] {
         if case .received(_, let peer) = event { returnCheck.heard(peer) }
+        if case .linkDown(let peer) = event { returnCheck.lostLink(to: peer, at: now) }
         switch event {
         case .received where supersededBy != nil: break
         case .transfer(let peer) where isInMaintenance(peer):
@@ -307,7 +308,8 @@ public struct Replica: Sendable {
         guard isCurrent(at: now) else { return }
         // A group that this process has just begun has no survivor.
         if isAway || currentAt == nil && state.groupID != options.newGroupID, options.checksReturn {
-            returnCheck.begin(state, others: raft.members.voters.filter { $0 != raft.id }, at: now)
+            let others = raft.members.voters.filter { $0 != raft.id }
+            returnCheck.begin(state, others: others, isFirst: currentAt == nil, at: now)
         }
         currentAt = now
         if flags.runsSince != state.region.activatedEpoch, isClearedByFiles {

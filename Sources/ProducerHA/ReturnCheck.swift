@@ -10,8 +10,12 @@ public struct ReturnCheck: Sendable {
     /// Limit for the attempts to reach absent members: twice the time limit of a connection.
     public static let longestWait = Duration.seconds(2)
 
+    /// A link that was dead at the return ends within this time: the limit for its silence, and a second.
+    static let staleLinkTime = Duration.seconds(6)
+
     /// The latest return to an active region.
     public struct Return: Hashable, Sendable {
+        /// When the attempts to reach absent members began.
         public var at: Instant
         /// The region's `activatedEpoch`. Whoever activates it again vouches that nobody else produces.
         var activation: UInt64
@@ -25,17 +29,26 @@ public struct ReturnCheck: Sendable {
     /// Those of them that no attempt has failed to reach yet.
     public private(set) var unasked: Set<PeerID> = []
     private var hasListened = false
+    /// Nil if the process has just started, and so has no old links.
+    private var returnedAt: Instant?
 
-    mutating func begin(_ state: GroupState, others: [PeerID], at now: Instant) {
+    mutating func begin(_ state: GroupState, others: [PeerID], isFirst: Bool, at now: Instant) {
         self = ReturnCheck()
         guard state.region.activity == .active else { return }
         latest = Return(at: now, activation: state.region.activatedEpoch, height: state.head?.block.number ?? 0)
-        (unheard, unasked) = (Set(others), Set(others))
+        (unheard, unasked, returnedAt) = (Set(others), Set(others), isFirst ? nil : now)
     }
 
     mutating func heard(_ peer: PeerID) {
         guard unheard.remove(peer) != nil else { return }
         unasked.remove(peer)
+    }
+
+    /// A process that was frozen reads old messages from links that have died meanwhile. They prove nothing.
+    mutating func lostLink(to peer: PeerID, at now: Instant) {
+        guard let returnedAt, now - returnedAt < Self.staleLinkTime, unheard.insert(peer).inserted else { return }
+        unasked.insert(peer)
+        latest?.at = now
     }
 
     /// An attempt to reach the peer has ended without word of a survivor.

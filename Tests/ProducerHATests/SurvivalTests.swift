@@ -81,6 +81,14 @@ import Vocabulary
         #expect(trio.obstacle(0) == nil)
     }
 
+    @Test func aMessageFromALinkThatEndsRightAfterTheReturnProvesNothing() throws {
+        let trio = try returned(listensToChain: false)
+        trio.replicas[0].hear(nil, from: PeerID(2))
+        #expect(trio.obstacle(0) == nil)
+        trio.step(0, .linkDown(PeerID(2)))
+        #expect(trio.obstacle(0) == .askingMembers)
+    }
+
     @Test func aGroupBesideNodeosAlsoListensToTheChainUnlessAllMembersAreBack() throws {
         let trio = try returned(listensToChain: true)
         trio.lead(for: ReturnCheck.longestWait)
