@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import API
+import Checks
 import HTTP
 
 // The parts of `activate` and `deactivate`.
@@ -77,6 +78,8 @@ extension ActRunner {
 extension RegionView {
     /// - Parameter old: its machine joins the group later, so it may be missing.
     func faultsBeforeActivation(takingOver old: HostPort?) -> [String] {
-        []
+        let aboutMissingPeer = old == nil ? [] : ["spare_quorum", "p2p_links"]
+        return obstaclesToActivation.filter { !aboutMissingPeer.contains($0.check.name) }
+            .map { "\($0.sentence) (\($0.remedy))" }
     }
 }
