@@ -317,6 +317,9 @@ public struct Replica: Sendable {
         }
     }
 
+    /// A lease can begin between two steps, and only the next step notices that the group is back.
+    func hasNoticedReturn(at now: Instant) -> Bool { currentAt != nil && !isAway(at: now) }
+
     /// This peer has had no current knowledge of its group for longer than several elections take.
     func isAway(at now: Instant) -> Bool {
         let longest = raft.settings.electionTimeout.upperBound * 4 + raft.settings.grant

@@ -82,7 +82,8 @@ extension Replica {
     }
 
     func checksReturn(at now: Instant) -> Bool {
-        mayHaveSurvivor && (returnCheck.isAsking(at: now) || options.listensToChain && returnCheck.mustListen)
+        if options.checksReturn, !hasNoticedReturn(at: now) { return true }
+        return mayHaveSurvivor && (returnCheck.isAsking(at: now) || options.listensToChain && returnCheck.mustListen)
     }
 
     /// A block since the return shows that a leader has made the check.
