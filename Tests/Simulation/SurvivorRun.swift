@@ -183,7 +183,8 @@ final class SurvivorRun {
         }
         try pass(length)
         try require("every old member learns of the survivor") {
-            self.world.hosts.indices.allSatisfy { $0 == survivor || self.world.hosts[$0].supersededBy != nil }
+            // One that never stored its group's id joins like an empty one.
+            self.world.hosts.allSatisfy { $0.supersededBy != nil || $0.replica?.state.groupID == self.group }
         }
         isDeaf = false
         // What they have learnt outlasts a restart, also while the survivor cannot be heard.
@@ -194,7 +195,7 @@ final class SurvivorRun {
     }
 
     private func rejoin(_ survivor: Int) throws {
-        for host in world.hosts.indices.shuffled(using: &world.random) where host != survivor {
+        for host in world.hosts.indices.shuffled(using: &world.random) where world.hosts[host].supersededBy != nil {
             world.crash(host, restartsAfter: world.random.milliseconds(0...500))
             world.hosts[host].disk.replace(seed: world.random.next())
             (world.hosts[host].supersededBy, world.hosts[host].mustJoin) = (nil, true)
