@@ -169,7 +169,9 @@ extension Guarded {
                 try #require(try await machine.peer.terminate() == .exit(0))
                 try await machine.peer.startAndServe()
                 try await eventually("peer \(machine.peer.id) is a member again") {
-                    try await machine.peer.get("/health/ready").status == 200
+                    // Not /health/ready: a peer whose file says false could not take over.
+                    let evidence = try await machine.peer.status()["evidence"]
+                    return evidence?["voter"]?.bool == true && evidence?["in_quorum"]?.bool == true
                 }
             }
         }
