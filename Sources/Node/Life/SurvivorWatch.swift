@@ -3,6 +3,7 @@
 import Antelope
 import Gate
 import Glibc
+import NIOCore
 import ProducerHA
 import Raft
 import Transport
@@ -11,15 +12,17 @@ import Vocabulary
 /// Finds out whether another member has gone on alone, and tells returning members if this one has. `Survival.swift` and
 /// `ReturnCheck` have the rules.
 final class SurvivorWatch {
-    /// How long the local nodeos gets to fetch a survivor's first blocks: connections, handshakes and one request.
-    static let listeningTime = Duration.seconds(3)
     /// How often a member without a link is asked.
     private static let askingInterval = Duration.seconds(2)
+
+    /// A survivor's nodeos asks again when its stall is over (see `ChainListening`), and has until the second time.
+    private static let (secondRequest, longestFetch) = (Duration.milliseconds(5200), Duration.seconds(7))
 
     private unowned let node: Node
     private var unlinkedSince: [PeerID: Instant] = [:]
     private var askedAtReturn: ReturnCheck.Return?
-    private var listeningSince: Instant?
+    var listening = ChainListening()
+    private var survivedAt: Instant?
     private var takenAlong: Set<PeerID> = []
     private var warnings = OnceAMinute()
     /// The process ends in order to start again without its data.
@@ -33,7 +36,8 @@ final class SurvivorWatch {
     func follow() {
         let check = node.replica.returnCheck
         guard check.latest != askedAtReturn else { return }
-        (askedAtReturn, listeningSince) = (check.latest, nil)
+        askedAtReturn = check.latest
+        listening.stop()
         for peer in check.unasked { node.links?.ask(peer) }
     }
 
@@ -94,7 +98,7 @@ final class SurvivorWatch {
 
     /// The gate lets blocks of the group's producers in that the log lacks, for the paused nodeos to verify.
     var admitsUncommittedBlocks: Bool {
-        listeningSince != nil && node.replica.obstacle(at: Clock.now()) == .askingMembers
+        listening.isListening && node.replica.obstacle(at: Clock.now()) == .askingMembers
     }
 
     private func listenToChain(_ now: Instant) {
@@ -102,23 +106,23 @@ final class SurvivorWatch {
         guard let attachment = node.attachment, node.isLeader, replica.isCurrent(at: now),
             !replica.possibleSurvivors.isEmpty
         else {
-            listeningSince = nil
+            listening.stop()
             return
         }
         let isListening = replica.listensToChain(at: now) && replica.obstacle(at: now) == .askingMembers
         if let block = survivorsBlock(attachment, isListening: isListening) { return standBy(because: block) }
         guard isListening, attachment.driver.isKnownPaused else {
-            listeningSince = nil
+            listening.stop()
             return
         }
-        guard let since = listeningSince else {
-            listeningSince = now
-            return attachment.p2p?.relink() ?? ()
-        }
-        guard now - since >= Self.listeningTime else { return }
-        node.perform { replica, _ in
-            replica.returnCheck.listened()
-            return []
+        switch listening.step(committedHeight: replica.state.head?.block.number ?? 0, at: now) {
+        case .relink: attachment.p2p?.relink()
+        case .wait: break
+        case .done:
+            node.perform { replica, _ in
+                replica.returnCheck.listened()
+                return []
+            }
         }
     }
 
@@ -160,6 +164,20 @@ final class SurvivorWatch {
         node.links?.closeAll(because: "peer \(node.id) goes on alone")
         node.perform { $0.survive(act, at: $1) }
         node.announce(.member, "peer \(node.id) continues the group as its only voter", act.details, level: .warning)
+        survivedAt = Clock.now()
+        guard awaitsBlocks else { return }
+        node.attachment?.p2p?.relink()
+        node.eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(Self.secondRequest)) { [self] in
+            if awaitsBlocks { node.attachment?.p2p?.relink() }
+        }
+    }
+
+    /// This peer has just gone on alone, and the chain seems to have blocks that only the lost peers committed. An
+    /// activation without them would fork it.
+    var awaitsBlocks: Bool {
+        let now = Clock.now()
+        guard let survivedAt, now - survivedAt < Self.longestFetch else { return false }
+        return listening.hasOffer(above: node.attachment?.driver.status.head?.blockNumber ?? 0, at: now)
     }
 
     func rejoin() throws {

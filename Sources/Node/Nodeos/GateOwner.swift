@@ -74,6 +74,9 @@ extension NodeosAttachment: P2PGateOwner {
     func incoming(block: SignedBlockView) -> P2PIncomingVerdict {
         let state = node.replica.state
         let isActive = state.head != nil && state.region.activity != .standby
+        if !isAmongOthers, isActive, block.number > state.head?.block.number ?? 0 {
+            node.survivors.listening.wasOffered(height: block.number, at: Clock.now())
+        }
         if !isAmongOthers, node.survivors.admitsUncommittedBlocks, production == .paused {
             publicBlocks.received(
                 .init(id: block.id, previous: block.header.previous, wasUncommitted: false), signature: block.signature)

@@ -73,7 +73,7 @@ extension NodeosAttachment {
         let irreversible = (others.map(\.irreversible) + [driver.status.irreversible?.blockNumber ?? 0]).max() ?? 0
         let heads = others.compactMap(\.recentBlocks.first) + [driver.status.head].compactMap { $0 }
         bootstrap.observe(Set(heads), at: now)
-        guard driver.isKnownPaused else { return }
+        guard driver.isKnownPaused, !node.survivors.awaitsBlocks else { return }
         // All nodeos of the group are paused. If heads still move, somebody else makes blocks.
         let isStill = bootstrap.areHeadsStable(now) || activation?.hasProducerEnded == true && Set(heads).count == 1
         guard settings.producers != .all || activation?.isForced == true || isStill else {
