@@ -37,7 +37,11 @@ private struct Prometheus {
         let encoded = expression.addingPercentEncoding(withAllowedCharacters: .alphanumerics) ?? ""
         let answer = try await HTTP.call(
             "GET", "/api/v1/query?query=\(encoded)", port: port, headers: [], body: nil, within: Bound.call)
-        return try #require(answer.json?["data.result"]?.array, "\(expression): \(answer)")
+        // Prometheus answers 503 while it starts, which a wait must be able to retry.
+        guard let rows = answer.json?["data.result"]?.array else {
+            throw CannotAnswer(description: "\(expression): \(answer)")
+        }
+        return rows
     }
 
     func waitForAlerts(_ promise: String, _ condition: (Set<String>) -> Bool) async throws {
