@@ -417,6 +417,42 @@ private struct Stage {
         }
     }
 
+    @Test func aRequestWaitsLongerOnlyWhileACommitIsInProgress() async throws {
+        let stage = try await Stage(wait: .zero)
+        try await stage.turn { bench in
+            bench.gate.commitWait = CommitWait(longest: .hours(1))
+            bench.gate.isCommitting = { true }
+            #expect(bench.ask("0").text.contains("unconfirmed_head"))
+            bench.gate.confirmedPaused()
+            #expect(bench.ask("a").isSigned)
+            #expect(bench.ask("b").response == nil)
+            bench.gate.committed(try bench.given())
+        }
+        try await stage.turn { bench in
+            #expect(bench.asked["b"]?.isSigned == true && bench.gate.commitWait?.limit == .hours(1))
+            bench.gate.isCommitting = { false }
+            #expect(bench.ask("c").text.contains("uncommitted_block"))
+        }
+    }
+
+    @Test func afterATimeOutOfNodeosRequestsAreRefusedBeforeItUntilNodeosRestarts() async throws {
+        let stage = try await Stage(wait: .zero)
+        try await stage.turn { bench in
+            bench.gate.commitWait = CommitWait(longest: .hours(1))
+            bench.gate.isCommitting = { true }
+            bench.gate.confirmedPaused()
+            #expect(bench.ask("a").isSigned)
+            bench.ask("b").hangUp()
+            bench.ask("c")
+        }
+        try await stage.answer(to: "c")
+        try await stage.turn { bench in
+            #expect(bench.text("c").contains("uncommitted_block"))
+            bench.gate.nodeosMayHaveRestarted()
+            #expect(bench.gate.commitWait?.limit == .hours(1))
+        }
+    }
+
     @Test func aRequestThatIsOverWhileItWaitsSpendsNothing() async throws {
         let stage = try await Stage(wait: .hours(1))
         try await stage.turn { bench in

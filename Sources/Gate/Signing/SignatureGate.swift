@@ -62,6 +62,10 @@ public final class SignatureGate {
     public private(set) var permit = SignaturePermit()
     /// Called with the digest of each signature that appeared in no block of the local nodeos.
     public var onUnusedSignature: (Checksum256) -> Void = { _ in }
+    /// Nil: every request waits for `longestWait` at most.
+    public var commitWait: CommitWait?
+    /// Whether the group is committing a block of this peer.
+    public var isCommitting: () -> Bool = { false }
     private var audit = SignatureAudit()
     private var auditTimer: Scheduled<Void>?
     private let eventLoop: any EventLoop
@@ -132,6 +136,9 @@ public final class SignatureGate {
             signer: signer, answer: eventLoop.makePromise(), startedAt: now,
             until: now < waitsAgainAt ? now : now + longestWait)
         request.over?.assumeIsolated().whenComplete { [weak self] _ in
+            if self?.waiting?.call == pending.call, let now = self?.eventLoop.now {
+                self?.commitWait?.nodeosGaveUp(after: now - pending.startedAt)
+            }
             self?.permit.ended(pending.call)
             self?.scheduleRecheck()
         }
@@ -156,7 +163,8 @@ public final class SignatureGate {
     }
 
     private func waitOrRefuse(_ pending: Pending, _ refusal: SignaturePermit.Refusal) {
-        guard refusal.isTransient, eventLoop.now < pending.until else {
+        let until = endOfWait(for: pending, refusal)
+        guard refusal.isTransient, eventLoop.now < until else {
             var answer = self.refusal(500, name: refusal.name, "prodha does not sign: \(refusal.name)")
             // nodeos notices that a connection was closed only if a response says so; otherwise its next request is
             // lost. On the next connection it first has to confirm its head, which it does by being paused.
@@ -164,10 +172,16 @@ public final class SignatureGate {
             return end(pending, answer, isRefused: true)
         }
         // No event reports that a lease is valid again.
-        let next = min(eventLoop.now + Self.recheckInterval, pending.until)
+        let next = min(eventLoop.now + Self.recheckInterval, until)
         var pending = pending
         pending.timer = eventLoop.assumeIsolated().scheduleTask(deadline: next) { [weak self] in self?.decideWaiting() }
         waiting = pending
+    }
+
+    private func endOfWait(for pending: Pending, _ refusal: SignaturePermit.Refusal) -> NIODeadline {
+        // Leap cannot confirm its head while it waits.
+        guard let commitWait, refusal != .unconfirmedHead, isCommitting() else { return pending.until }
+        return max(pending.until, pending.startedAt + commitWait.limit)
     }
 
     /// Checks the waiting request again at the end of this turn of the loop.
@@ -272,7 +286,10 @@ public final class SignatureGate {
 
     public func confirmedPaused() { permit.confirmedPaused() }
 
-    public func nodeosMayHaveRestarted() { permit.mayHaveRestarted() }
+    public func nodeosMayHaveRestarted() {
+        permit.mayHaveRestarted()
+        commitWait?.reset()
+    }
 
     /// Whether the gate made this signature, and its block is not committed yet. Ask only with the signature of a block,
     /// because it then counts as used.

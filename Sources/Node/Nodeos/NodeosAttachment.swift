@@ -67,9 +67,12 @@ final class NodeosAttachment: NodeosDriverOwner {
     /// The block that the group refused last. It is logged only once, however often it is proposed.
     private var lastRefused: BlockID?
 
-    /// How long a signing request may wait for permission. nodeos waits for `keosd-provider-timeout`, for which the
-    /// documentation recommends 300 ms.
+    /// How long a signing request may wait for permission. nodeos waits for `keosd-provider-timeout`, which
+    /// should be at least 300 ms.
     static let signatureWait = TimeAmount.milliseconds(200)
+    /// The same during a commit: less than the timeout that `setup` writes, and than that of the calls to nodeos, which
+    /// answers none meanwhile.
+    static let signatureWaitForCommit = TimeAmount.milliseconds(800)
 
     /// Fails if another process on this machine uses the same nodeos.
     init(_ settings: AttachmentSettings, node: Node, halt: DebugHalt?) throws {
@@ -89,6 +92,8 @@ final class NodeosAttachment: NodeosDriverOwner {
         if settings.signer != nil {
             signatures = SignatureGate(
                 eventLoop: node.eventLoop, signers: signers, longestWait: Self.signatureWait, owner: self)
+            signatures?.commitWait = CommitWait(longest: Self.signatureWaitForCommit)
+            signatures?.isCommitting = { [unowned node] in node.replica.raft.commitIndex < node.replica.raft.lastIndex }
         }
         if let settings = settings.p2p {
             p2p = P2PGate(

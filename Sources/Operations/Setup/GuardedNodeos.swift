@@ -24,7 +24,7 @@ struct GuardedNodeos: Sendable {
     }
 
     /// In milliseconds: how long nodeos must wait for a signature.
-    private static let signingTimeout = 300
+    private static let signingTimeout = 1000
     /// The port in keosd's documentation.
     private static let usualKeosdPort = 8900
 
