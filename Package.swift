@@ -95,7 +95,8 @@ let layers: [Target] = [
     .target(
         name: "Operations",
         dependencies: [
-            "API", "CZlib", "Checks", "Configuration", "Failover", "HTTP", "Keys", "POSIX", "Transport", "Vocabulary",
+            "API", "Antelope", "CZlib", "Checks", "Configuration", "Failover", "HTTP", "Keys", "POSIX", "Transport",
+            "Vocabulary",
             product("Crypto", "swift-crypto"),
             product("NIOConcurrencyHelpers", "swift-nio"), product("NIOCore", "swift-nio"),
             product("NIOPosix", "swift-nio"), product("NIOHTTP1", "swift-nio"), product("NIOSSL", "swift-nio-ssl"),

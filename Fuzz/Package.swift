@@ -53,7 +53,10 @@ let package = Package(
         layer("Failover", ["API", "Vocabulary"]),
         layer(
             "Operations",
-            ["API", "CZlib", "Checks", "Configuration", "Failover", "HTTP", "Keys", "POSIX", "Transport", "Vocabulary"]),
+            [
+                "API", "Antelope", "CZlib", "Checks", "Configuration", "Failover", "HTTP", "Keys", "POSIX", "Transport",
+                "Vocabulary",
+            ]),
         .executableTarget(
             name: "fuzz",
             dependencies: [

@@ -157,10 +157,8 @@ public struct GroupState: Hashable, Sendable {
         guard change.epoch <= RegionState.largestEpoch else { return .refused(.malformed) }
         let changesHead = change.base.map { $0 != head?.bytes } ?? false
         let isNew = region.epoch == 0
-        guard
-            isNew || changesHead || change.renews || change.activity != region.activity
-                || change.isPaused != region.isPaused
-        else { return .refused(.changesNothing) }
+        let changesState = change.activity != region.activity || change.isPaused != region.isPaused
+        guard isNew || changesHead || changesState || change.renews else { return .refused(.changesNothing) }
         let ownHead = head?.block.id
         if let base = change.base {
             guard let header = try? BlockHeader(parsingPrefixOf: base) else { return .refused(.malformed) }
@@ -197,14 +195,24 @@ public struct GroupState: Hashable, Sendable {
     /// Whether the reporting region continued without blocks that this stopped region produced: it was activated later,
     /// and forked below this region's head or at a different block of that height. False once that is recorded.
     public func isOrphaned(by report: RegionReport) -> Bool {
-        guard region.activity != .active, region.activatedEpoch > 0, report.activatedEpoch > region.activatedEpoch,
-            report.activatedEpoch > region.superseded?.by.activatedEpoch ?? 0,
-            let head, let fork = report.inherited,
-            // Nothing is orphaned if this region produced no block, or was rebased after its last one.
-            head.block.number > region.inherited?.blockNumber ?? 0, head.block.id != report.head,
-            head.index <= region.activatedAt || head.block.id != region.base
-        else { return false }
-        return fork.blockNumber < head.block.number || fork.blockNumber == head.block.number && fork != head.block.id
+        guard let head, let fork = report.inherited else { return false }
+        // An active region first becomes standby. One that was never active has produced nothing.
+        let hasStopped = region.activity != .active && region.activatedEpoch > 0
+        let wasActivatedLater = report.activatedEpoch > region.activatedEpoch
+        // The other region repeats its report, and each of its activations is recorded once.
+        let isUnrecorded = report.activatedEpoch > region.superseded?.by.activatedEpoch ?? 0
+        guard hasStopped, wasActivatedLater, isUnrecorded else { return false }
+
+        // Blocks up to `inherited` came from another region, so they cannot be lost here.
+        let hasOwnBlocks = head.block.number > region.inherited?.blockNumber ?? 0
+        // A rebase after the activation has replaced this region's last block by one of the chain.
+        let wasRebased = head.index > region.activatedAt && head.block.id == region.base
+        let hasSameHead = head.block.id == report.head
+        guard hasOwnBlocks, !wasRebased, !hasSameHead else { return false }
+
+        let forksBelowHead = fork.blockNumber < head.block.number
+        let forksBesideHead = fork.blockNumber == head.block.number && fork != head.block.id
+        return forksBelowHead || forksBesideHead
     }
 
     mutating func addToHistory(

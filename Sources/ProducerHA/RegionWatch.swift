@@ -173,9 +173,10 @@ public struct RegionWatch: Sendable {
     /// for the rest of the term: from then on the regions hear each other, or an operator forces the switch.
     mutating func updateConfirmation(_ state: GroupState, term: Term, at now: Instant) {
         let region = state.region
-        guard !others.isEmpty, let returnGate, let leads, leads.term == term, state.term == term,
-            region.activity == .active
-        else { return }
+        guard !others.isEmpty, let returnGate, let leads else { return }
+        // Only an entry of its own term shows a leader the region's present state.
+        let isCurrentLeader = leads.term == term && state.term == term
+        guard isCurrentLeader, region.activity == .active else { return }
         if activation?.epoch != region.activatedEpoch || activation?.term != term {
             // For an activation from before this term, all answers since the election count.
             let isOld = activation?.term != term

@@ -347,9 +347,11 @@ extension RaftCore {
     /// data since.
     /// - Parameter known: up to here the entries are applied.
     private mutating func gainVoteIfCaughtUp(knowing known: LogIndex) {
-        guard hardState.voterSince == nil, let leadersEnd, leadersEnd.term == term, known >= leadersEnd.index,
-            commitIndex > leadersEnd.index, log.term(at: commitIndex) == term
-        else { return }
+        guard hardState.voterSince == nil, let leadersEnd, leadersEnd.term == term else { return }
+        let knowsLeadersFirstLog = known >= leadersEnd.index
+        guard knowsLeadersFirstLog else { return }
+        let hasNewEntryOfThisTerm = commitIndex > leadersEnd.index && log.term(at: commitIndex) == term
+        guard hasNewEntryOfThisTerm else { return }
         let first = members.learners.contains(settings.id) ? term : term + 1
         changeHardState { $0.voterSince = first }
         note(.voteGained(from: first))

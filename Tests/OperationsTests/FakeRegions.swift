@@ -74,7 +74,9 @@ final class FakeRegions: Sendable {
             id = Hex.encode(withUnsafeBytes(of: number.bigEndian) { Array($0) } + mark)
             let parent = (try? Hex.decode(previous)) ?? []
             bytes = withUnsafeBytes(of: slot.littleEndian) { Array($0) } + Array(repeating: 7, count: 10) + parent
+            // The two Merkle roots make the block unique. The rest of the header is zero.
             bytes += Array(number.description.utf8) + Array(region.utf8)
+            bytes += Array(repeating: 0, count: 116 - bytes.count)
         }
     }
 

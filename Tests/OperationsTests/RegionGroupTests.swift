@@ -121,7 +121,7 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
     /// 8 MiB, which in hex is far above what any other answer may have.
     @Test func theLargestBlockIsRead() async throws {
         let net = Loopback()
-        let bytes = [UInt8](repeating: 0xab, count: 8 << 20)
+        let bytes = [UInt8](repeating: 0, count: 8 << 20)
         let document = BlockDocument(blockNum: 7, blockID: String(repeating: "0", count: 64), block: HexBytes(bytes))
         let answer = document.json()
         let ports = [try await net.serve { _, _ in answer }]

@@ -99,9 +99,9 @@ extension NodeosAttachment {
     /// Lets the log take blocks with gaps once every member's file has `nodeos.producers`. No version that would
     /// ignore the entry reports that.
     func widenLogIfAllAgree() {
-        guard node.isLeader, settings.producers != .all, node.replica.state.producers == .sole,
-            node.others.allSatisfy({ peerChains[$0]?.acceptsOtherProducers == true })
-        else { return }
+        let isLogNarrowerThanFile = settings.producers != .all && node.replica.state.producers == .sole
+        guard node.isLeader, isLogNarrowerThanFile else { return }
+        guard node.others.allSatisfy({ peerChains[$0]?.acceptsOtherProducers == true }) else { return }
         node.perform { $0.admitOtherProducers(at: $1) }
     }
 }

@@ -120,7 +120,7 @@ final class Services {
 
     private func feedWatchdog() {
         guard let interval = systemd.interval else { return }
-        systemd.isAlive(status: node.statusLine)
+        systemd.reportAlive(status: node.statusLine)
         node.eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(interval), feedWatchdog)
     }
 

@@ -17,8 +17,7 @@ struct SystemdNotifier {
     let interval: Duration?
 
     init(environment: [String: String]) {
-        let path = environment["NOTIFY_SOCKET"] ?? ""
-        address = path.hasPrefix("@") ? "\0" + path.dropFirst() : path.hasPrefix("/") ? path : nil
+        address = environment["NOTIFY_SOCKET"].flatMap(Self.socketAddress)
         let isForUs = environment["WATCHDOG_PID"].map { Int32($0) == getpid() } ?? true
         let limit = isForUs ? environment["WATCHDOG_USEC"].flatMap { Int64($0) } : nil
         hasWatchdog = limit != nil
@@ -27,12 +26,22 @@ struct SystemdNotifier {
             address == nil ? nil : .microseconds(min(max(half, Self.shortestInterval), Self.longestInterval))
     }
 
+    /// Nil for the kinds of address that are not Unix sockets.
+    private static func socketAddress(_ text: String) -> String? {
+        switch text.first {
+        case "/": text
+        // The name of an abstract socket begins with a zero byte.
+        case "@": "\0" + text.dropFirst()
+        default: nil
+        }
+    }
+
     func ready() { send("READY=1", mayBlock: true) }
     func stopping() { send("STOPPING=1", mayBlock: true) }
 
     /// The consensus loop calls this every `interval`.
     /// - Parameter status: a line for `systemctl status`.
-    func isAlive(status: String) {
+    func reportAlive(status: String) {
         send("STATUS=\(status)\(hasWatchdog ? "\nWATCHDOG=1" : "")", mayBlock: false)
     }
 

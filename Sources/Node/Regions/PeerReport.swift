@@ -47,15 +47,22 @@ struct PeerReport {
         var ageMS: UInt32
     }
 
+    /// The byte before an optional section: whether the section follows, and its one flag.
+    private enum Marker: UInt8 {
+        case absent, isFalse, isTrue
+
+        init(_ flag: Bool?) { self = flag.map { $0 ? .isTrue : .isFalse } ?? .absent }
+    }
+
     /// Version 1 had no source and age of second-hand reports.
     private static let version: UInt8 = 2
     static let mostBlocks = 16
     static let mostRegions = 16
 
     func encoded() -> [UInt8] {
-        var out = ByteBuffer(bytes: [Self.version, edit.map { $0.isActive ? 2 : 1 } ?? 0])
+        var out = ByteBuffer(bytes: [Self.version, Marker(edit?.isActive).rawValue])
         if let edit { out.writeInteger(edit.epoch, endianness: .little) }
-        out.writeInteger(nodeos.map { $0.isHealthy ? 2 : 1 } ?? 0, as: UInt8.self)
+        out.writeInteger(Marker(nodeos?.isHealthy).rawValue)
         if let nodeos {
             out.writeBytes(nodeos.chainID.bytes)
             out.writeMultipleIntegers(nodeos.irreversible, UInt8(nodeos.recentBlocks.count), endianness: .little)
@@ -80,21 +87,22 @@ extension PeerReport {
     init?(encoded: [UInt8]) {
         var input = ByteBuffer(bytes: encoded)
         func checksum() -> Checksum256? { input.readBytes(length: 32).flatMap { Checksum256($0) } }
-        guard let (version, flag) = input.readMultipleIntegers(as: (UInt8, UInt8).self), version >= Self.version,
-            flag <= 2
+        guard let (version, byte) = input.readMultipleIntegers(as: (UInt8, UInt8).self), version >= Self.version,
+            let flag = Marker(rawValue: byte)
         else { return nil }
-        if flag > 0 {
+        if flag != .absent {
             guard let epoch = input.readInteger(endianness: .little, as: UInt64.self) else { return nil }
-            edit = FlagRecord.Edit(isActive: flag == 2, epoch: epoch)
+            edit = FlagRecord.Edit(isActive: flag == .isTrue, epoch: epoch)
         }
-        if let health = input.readInteger(as: UInt8.self), health > 0 {
+        if let health = input.readInteger(as: UInt8.self), health != Marker.absent.rawValue {
             guard let chain = checksum(), let irreversible = input.readInteger(endianness: .little, as: UInt32.self),
                 let count = input.readInteger(as: UInt8.self), count <= PeerReport.mostBlocks
             else { return nil }
             let recentBlocks = (0..<count).compactMap { _ in checksum().map { BlockID($0) } }
             guard recentBlocks.count == count else { return nil }
             nodeos = Nodeos(
-                isHealthy: health == 2, chainID: chain, irreversible: irreversible, recentBlocks: recentBlocks)
+                isHealthy: health == Marker.isTrue.rawValue, chainID: chain, irreversible: irreversible,
+                recentBlocks: recentBlocks)
         }
         for _ in 0..<min(Int(input.readInteger(as: UInt8.self) ?? 0), Self.mostRegions) {
             guard let (peer, age) = input.readMultipleIntegers(endianness: .little, as: (Int64, UInt32).self),

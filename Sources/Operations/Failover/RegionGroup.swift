@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
+import Antelope
 import Failover
 import HTTP
 import NIOCore
@@ -181,16 +182,12 @@ struct CommittedBlock: Hashable, Sendable {
     /// The time of the block's slot, in Unix milliseconds.
     var time: Int64
 
-    /// Nil when the bytes are too short for a header.
+    /// Nil unless the bytes begin with a header.
     init?(_ document: BlockDocument) {
-        // The header begins with the slot (4 bytes; half seconds since 2000), producer (8), confirmed (2) and previous
-        // (32).
-        let bytes = document.block.bytes
-        guard bytes.count >= 46 else { return nil }
-        let slot = bytes[0..<4].reversed().reduce(Int64(0)) { $0 << 8 | Int64($1) }
+        bytes = document.block.bytes
+        guard let header = try? BlockHeader(parsingPrefixOf: bytes) else { return nil }
         reference = BlockReference(blockNum: document.blockNum, blockID: document.blockID)
-        self.bytes = bytes
-        previous = Hex.encode(Array(bytes[14..<46]))
-        time = 946_684_800_000 + slot * 500
+        previous = header.previous.hex
+        time = header.timestamp.unixMilliseconds
     }
 }
