@@ -59,6 +59,8 @@ private struct NodeosOfMany {
         chain = sequence(first: block) { known[$0.previous] }.prefix { $0.number >= root }.reversed()
     }
 
+    mutating func sign() { step(.signing(.signed)) }
+
     mutating func run(for length: Duration) {
         let end = now + length
         while true {
@@ -141,6 +143,18 @@ private func block(_ number: UInt32, _ branch: UInt8, on previous: FeedBlock? = 
         nodeos.mainThreadHangs = false
         nodeos.run(for: .seconds(6))
         #expect(nodeos.isHealthy && nodeos.control.status.problem == nil, "\(nodeos.control.status)")
+    }
+
+    @Test func aMainThreadThatMakesBlocksInsteadOfAnsweringIsHealthy() throws {
+        var nodeos = try producing()
+        nodeos.mainThreadHangs = true
+        for _ in 0..<12 {
+            nodeos.sign()
+            nodeos.run(for: .milliseconds(400))
+            #expect(nodeos.isHealthy && nodeos.control.status.problem == nil, "\(nodeos.control.status)")
+        }
+        nodeos.run(for: .seconds(6))
+        #expect(!nodeos.isHealthy)
     }
 
     /// Spring stops producing by itself when no votes come: it may be cut off from the chain.

@@ -125,6 +125,8 @@ public struct NodeosControl: Sendable {
     /// When the first call was sent that nodeos's main thread has not answered. Since Spring 1.1 another thread answers
     /// `get_info`.
     var hungSince: Instant?
+    /// When nodeos last got a signature, for which its main thread asks.
+    var mainThreadSeenAt: Instant?
     /// nodeos reports that it is paused although it was told to produce: it waits for finalizers' votes.
     var isWithoutVotes = false
     /// When nodeos last confirmed a `resume`.

@@ -31,7 +31,11 @@ extension NodeosControl {
             }
             return
         }
-        if signing == .signed { signedAt = signedAt ?? now }
+        if signing == .signed {
+            signedAt = signedAt ?? now
+            mainThreadSeenAt = now
+            hungSince = nil
+        }
         switch production {
         // nodeos continues to produce: somebody resumed it, or it was restarted.
         case .settling(_, requests: 2..., _), .paused, .unchecked: becomeUnknown()
@@ -117,8 +121,14 @@ extension NodeosControl {
         var isLate = false
         if request.isForProducerAPI, case .late = failure {
             isLate = true
-            hungSince = hungSince ?? sentAt
-            problem = "its main thread does not answer (\(request.name)): it hangs, or is writing a snapshot"
+            // With a backlog, nodeos makes the blocks of a whole turn before it serves a call.
+            let isMakingBlocks = mainThreadSeenAt.map { $0 > sentAt } ?? false
+            if isMakingBlocks {
+                problem = nil
+            } else {
+                hungSince = hungSince ?? sentAt
+                problem = "its main thread does not answer (\(request.name)): it hangs, or is writing a snapshot"
+            }
         }
         retryLater(now)
         switch request {
