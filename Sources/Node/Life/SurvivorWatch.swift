@@ -110,7 +110,9 @@ final class SurvivorWatch {
             return
         }
         let isListening = replica.listensToChain(at: now) && replica.obstacle(at: now) == .askingMembers
-        if let block = survivorsBlock(attachment, isListening: isListening) { return standBy(because: block) }
+        if let block = survivorsBlock(attachment, isListening: isListening), !attachment.isBetweenTurns {
+            return standBy(because: block)
+        }
         guard isListening, attachment.driver.isKnownPaused else {
             listening.stop()
             return

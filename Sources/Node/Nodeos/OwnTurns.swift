@@ -31,6 +31,13 @@ extension NodeosAttachment {
     /// Other producers build the chain, too, or are about to. A group with `nodeos.producers` may also be alone.
     var isAmongOthers: Bool { turns.active?.keys.keys.contains { !settings.producers.contains($0) } ?? false }
 
+    /// The producer is in the schedule, and its next turn is further away than `OwnTurns.margin`.
+    var isBetweenTurns: Bool {
+        isScheduled == true
+            && turns.schedule?.wait(
+                of: settings.producers.contains, at: Clock.unixMilliseconds(), room: OwnTurns.margin) == 0
+    }
+
     /// Reads the producer schedule from nodeos, unless the cached one is recent.
     func readSchedule() {
         let now = Clock.now()
