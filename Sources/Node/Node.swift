@@ -139,6 +139,7 @@ final class Node {
         writes = []
         scheduleWake()
         survivors.follow()
+        membership.follow(Clock.now())
         attachment?.follow(Clock.now())
         transactions.follow()
         considerHandOver(at: Clock.now())

@@ -19,6 +19,8 @@ final class Membership {
     private var gates = MemberGates()
     /// Since when a member has been waiting for the next term.
     private var awaitsTermSince: Instant?
+    /// The last term that a standby leader ended for a member's vote.
+    private var endedTerm: Term?
     private var reportedHead: BlockID?
     private var joinWarnings = OnceAMinute()
 
@@ -99,6 +101,20 @@ final class Membership {
             replica.poorlyLinkedLearners = held
             return []
         }
+    }
+
+    /// A standby region has no block to wait for, and may be activated in a moment. So its leader begins the next term at
+    /// once. Call this after each step of the replica.
+    func follow(_ now: Instant) {
+        guard node.replica.state.region.activity == .standby, node.replica.voterAwaitsNextTerm else { return }
+        let raft = node.replica.raft
+        let canRenew = raft.commitIndex == raft.lastIndex && raft.lease(at: now).isHeld
+        let isBusy =
+            node.isHandingOver || node.transferOperation != nil || node.attachment?.activation != nil
+            || node.replica.state.region.openSwitch != nil
+        guard canRenew, !isBusy, endedTerm != raft.term else { return }
+        endedTerm = raft.term
+        node.handle(.renewTerm)
     }
 
     /// A peer that came without data votes from the next term on. The leader begins it between two blocks or turns.
