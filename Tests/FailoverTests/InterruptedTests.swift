@@ -4,20 +4,19 @@ import Failover
 import Testing
 import Vocabulary
 
-/// What becomes of an engine's nth request, which is its last: the engine is killed.
+/// The fate of the last request that an engine sends before it is killed.
 private enum Fate: CaseIterable { case lost, delivered, late, deliveredAndLate }
 
 private struct Interruption: CustomStringConvertible {
     var after: Int
     var fate: Fate
-    /// How many requests of those that came after it reach the regions before it does; the rest of the run comes after
-    /// it.
+    /// The number of later requests that reach the regions before this one.
     var overtakenBy = 0
 
     var description: String { "after \(after), \(fate), overtaken by \(overtakenBy)" }
 }
 
-/// Worlds in which nothing goes wrong but that the command is killed.
+/// Switches whose only fault is that the command is killed.
 struct InterruptedTests {
     private static func engine(_ record: SwitchRecord, _ goal: Goal) -> RegionSwitch {
         RegionSwitch(record, goal: goal)
@@ -68,7 +67,7 @@ struct InterruptedTests {
     }
 
     @Test(arguments: [SwitchKind.planned, .forced])
-    func aSwitchInAQuietWorldIsDone(_ kind: SwitchKind) {
+    func aSwitchWithoutFaultsCompletes(_ kind: SwitchKind) {
         var world = World()
         world.allowsTwoActive = kind == .forced
         var late: [(SwitchRequest, after: Int)] = []
@@ -81,8 +80,8 @@ struct InterruptedTests {
         check(world, "quiet")
     }
 
-    /// The production gap has only what the regions and the chain need.
-    @Test func nothingIsWaitedForNeedlessly() {
+    /// The production gap includes only the time that the regions and the chain need.
+    @Test func aPlannedSwitchHasNoNeedlessWaits() {
         var world = World()
         var late: [(SwitchRequest, after: Int)] = []
         var engine = Self.engine(world.newRecord("s", from: "east", to: "west"), .forward)
@@ -96,8 +95,8 @@ struct InterruptedTests {
         check(world, "gap")
     }
 
-    /// Killed after every one of its requests, whatever became of that; then another engine goes on or back; and the
-    /// same again.
+    /// The engine is killed after each request in turn, with every fate of that request. A second engine resumes or
+    /// rolls back, and may be killed in the same way.
     @Test(arguments: [SwitchKind.planned, .forced])
     func everyInterruptionCanBeResumedAndRolledBack(_ kind: SwitchKind) {
         var endings: [String: Int] = [:]
@@ -105,7 +104,7 @@ struct InterruptedTests {
             for fate in Fate.allCases {
                 for goal in [Goal.forward, .back] {
                     for overtakenBy in fate == .late || fate == .deliveredAndLate ? Array(0...8) : [0] {
-                        // Interrupted twice, the late one comes at once or last.
+                        // With two interruptions, the late request arrives only first or last.
                         for second in [0, 8].contains(overtakenBy) ? Array(0...8) : [0] {
                             for secondFate in second == 0 ? [Fate.lost] : Fate.allCases {
                                 let one = Interruption(after: first, fate: fate, overtakenBy: overtakenBy)
@@ -138,7 +137,7 @@ struct InterruptedTests {
         }
         world.pass(20)
         guard let open = world.openPapers else {
-            // Nothing came of it, or only the last word was missing.
+            // The switch never began, or it had already been closed.
             for (request, _) in late { _ = world.deliver(request, by: "late") }
             if kind == .planned, world.active.count != 1 { world.breaks("active: \(world.active)") }
             check(world, "\(kind) \(one), \(goal), \(two?.description ?? "")")

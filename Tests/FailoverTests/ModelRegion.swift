@@ -3,14 +3,14 @@
 import Failover
 import Vocabulary
 
-/// What a region's group holds to. Each can be left out, to see that it is needed.
+/// The rules that a region's group enforces. A test can disable each one to show that it is needed.
 struct Rules: OptionSet {
     let rawValue: Int
 
-    /// A change is refused unless the epoch that it expects stands.
+    /// A change is refused unless it expects the current epoch.
     static let changesCompareEpochs = Rules(rawValue: 1)
     static let sealComparesEpochs = Rules(rawValue: 2)
-    /// A switch begins only at the epoch that its record expect.
+    /// A switch begins only at the epoch that its record expects.
     static let beginComparesEpochs = Rules(rawValue: 4)
     static let oneSwitchAtATime = Rules(rawValue: 8)
     /// A change that names a switch is refused unless that one is open.

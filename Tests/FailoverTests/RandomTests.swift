@@ -7,10 +7,10 @@ import Vocabulary
 
 import struct Raft.SplitMix64
 
-/// How often the tests with chance run, times what they do at least: `PRODHA_ROUNDS`, 1 unless told.
+/// A multiplier for the number of random runs: `PRODHA_ROUNDS`, 1 by default.
 private let rounds = max(1, getenv("PRODHA_ROUNDS").flatMap { Int(String(cString: $0)) } ?? 1)
 
-/// What goes wrong in a random run.
+/// The faults to inject in a random run.
 struct Faults: OptionSet {
     let rawValue: Int
 
@@ -23,12 +23,11 @@ struct Faults: OptionSet {
     static let pauses = Faults(rawValue: 4)
     /// The old region cannot be reached, though it is active; somebody forces the switch.
     static let force = Faults(rawValue: 8)
-    /// Of leaders that were deposed long ago.
+    /// Stale readings, from leaders that were deposed long ago.
     static let oldReadings = Faults(rawValue: 16)
 }
 
-/// Some commands on two regions, until they have ended or were killed; then quiet, and what was left open is seen
-/// through.
+/// Runs commands on two regions until they end or are killed. Then the faults stop, and open switches are finished.
 struct RandomRun {
     private struct Command {
         var name: String
@@ -36,7 +35,7 @@ struct RandomRun {
         var busyUntil: Int64 = 0
         var from: Reading?
         var to: Reading?
-        /// It is killed with this many requests sent.
+        /// The number of requests that the command sends before it is killed.
         var lives: Int
     }
 
@@ -74,10 +73,10 @@ struct RandomRun {
         }
         commands = []
         isQuiet = true
-        seeThrough()
+        finishOpenSwitches()
         if !faults.contains(.pauses) { thereAndBack() }
         while !flights.isEmpty, world.broken == nil { step(by: 5_000) }
-        if world.openPapers != nil, !faults.contains(.pauses) { seeThrough() }
+        if world.openPapers != nil, !faults.contains(.pauses) { finishOpenSwitches() }
     }
 
     private mutating func start(_ record: SwitchRecord, _ goal: Goal, lost: Bool = false) {
@@ -88,7 +87,7 @@ struct RandomRun {
                 lives: isQuiet || !dice.percent(50) ? .max : Int.random(in: 1...9, using: &dice)))
     }
 
-    /// Time goes on, what is due arrives, and the commands that are not waiting do something.
+    /// Advances time, delivers the requests that are due, and runs the commands that are not waiting.
     private mutating func step(by ms: Int64? = nil) {
         world.pass(ms ?? Int64.random(in: 1...40, using: &dice))
         if world.allowsTwoActive, isQuiet { world.fence() }
@@ -129,7 +128,7 @@ struct RandomRun {
         }
     }
 
-    /// Its answer, unless that is lost.
+    /// Returns the answer, or nil if it is lost.
     private mutating func send(_ request: SwitchRequest, by name: String) -> ModelRegion.Answer? {
         if isQuiet || !faults.contains(.network) { return world.deliver(request, by: name) }
         if isSilent(request.region) || dice.percent(10) { return nil }
@@ -143,7 +142,7 @@ struct RandomRun {
         return dice.percent(15) ? nil : answer
     }
 
-    /// `until`: when it is there.
+    /// `until` is the time at which the reading arrives.
     private mutating func read(_ region: String) -> (Reading, until: Int64) {
         if isQuiet { return (.facts(world.facts(region)), world.now) }
         if isSilent(region) { return (.silent("no answer within 1000 ms"), world.now + 1_000) }
@@ -179,8 +178,8 @@ struct RandomRun {
         }
     }
 
-    /// With both regions reachable, and what is late still coming, one command ends each switch that is open.
-    private mutating func seeThrough() {
+    /// Runs one command to end each open switch. Both regions are reachable, and late requests still arrive.
+    private mutating func finishOpenSwitches() {
         for _ in 0..<6 {
             guard let open = world.openPapers else { break }
             start(open, dice.percent(50) ? .forward : .back)
@@ -192,7 +191,7 @@ struct RandomRun {
         if world.active.count != 1 { world.breaks("in the end active: \(world.active)") }
     }
 
-    /// Whatever is still on its way, a new switch goes through.
+    /// Checks that new switches succeed while late requests are still in flight.
     private mutating func thereAndBack() {
         for turn in 1...2 where world.broken == nil {
             let from = world.active.first ?? "east"
@@ -203,9 +202,9 @@ struct RandomRun {
                 start(world.newRecord("new\(turn).\(attempt)", from: from, to: to), .forward)
                 for _ in 0..<3_000 where !commands.isEmpty && world.broken == nil { step() }
                 if isAhead { return }
-                // The first word of a killed command may come only now, and begin its switch.
+                // The first request of a killed command may arrive only now, and begin its switch.
                 guard world.active == [from], let open = world.openPapers, !open.id.hasPrefix("new") else { break }
-                seeThrough()
+                finishOpenSwitches()
             }
             if world.active != [to] { world.breaks("a switch in a quiet world did not get through") }
         }
@@ -219,7 +218,7 @@ struct RandomTests {
     ]
 
     @Test(arguments: mixtures)
-    func whateverGoesWrongOneRegionIsActive(_ faults: Faults) {
+    func oneRegionEndsUpActiveUnderRandomFaults(_ faults: Faults) {
         var endings: Set<String> = []
         for seed in 1...UInt64(150 * rounds) {
             var run = RandomRun(seed: seed, faults: faults)
@@ -233,9 +232,8 @@ struct RandomTests {
         #expect(endings.isSuperset(of: ["done", "rolledBack", "refused"]), "\(endings)")
     }
 
-    /// What the engine relies on is needed: with any one rule left out of the regions' state, something breaks. (That a
-    /// change needs its switch to be open is there for what is done by hand; with engines alone the epochs refuse it,
-    /// too.)
+    /// Disabling any one of these rules must break an invariant. `changesNeedTheirSwitch` is not listed: it guards
+    /// against manual changes, and the epochs already refuse those of engines.
     @Test(arguments: [
         Rules.changesCompareEpochs, .sealComparesEpochs, .beginComparesEpochs, .oneSwitchAtATime,
     ])

@@ -10,17 +10,17 @@ private struct Stage {
     var engine: RegionSwitch
     var steps: [Step] = []
     var sent: SwitchRequest?
-    /// What the engine is told instead of the truth.
+    /// Lets a test alter the readings that the engine receives.
     var from: (RegionFacts) -> Reading = { .facts($0) }
     var to: (RegionFacts) -> Reading = { .facts($0) }
-    /// The request reaches its region.
+    /// Decides whether a request reaches its region.
     var arrives: (SwitchRequest) -> Bool = { _ in true }
 
     init(_ kind: SwitchKind = .planned, goal: Goal = .forward, known: UInt64 = 0) {
         engine = RegionSwitch(world.newRecord("s", from: "east", to: "west", kind: kind), goal: goal, known: known)
     }
 
-    /// Until it ends, or `stop` says so.
+    /// Runs the engine until it ends or `stop` returns true.
     mutating func run(until stop: (Stage) -> Bool = { _ in false }) -> Ending? {
         for _ in 0..<20_000 where !stop(self) {
             let directive = engine.next(
@@ -46,7 +46,7 @@ private func fail(_ what: String) { Issue.record("\(what)") }
 
 struct SwitchTests {
     @Test(arguments: [SwitchKind.planned, .forced])
-    func theStepsAreThoseOfThePlan(_ kind: SwitchKind) {
+    func theStepsFollowThePlan(_ kind: SwitchKind) {
         var stage = Stage(kind)
         stage.world.allowsTwoActive = kind == .forced
         var first = true
@@ -75,7 +75,7 @@ struct SwitchTests {
     }
 
     /// Whatever is lost is sent again; a lost answer is no refusal.
-    @Test func lossesCostTimeAndNothingElse() {
+    @Test func lostRequestsAreRetriedUntilTheSwitchCompletes() {
         var stage = Stage()
         var seen: Set<String> = []
         stage.arrives = { !seen.insert("\($0.operation) \($0.region)").inserted }
@@ -87,7 +87,7 @@ struct SwitchTests {
     }
 
     @Test(arguments: [Step.begin, .stop, .hold, .handOver, .activate])
-    func whatIsLateBeforeTheActivationGoesBack(_ step: Step) {
+    func aStepThatTimesOutUpToActivationLeavesTheOldRegionActive(_ step: Step) {
         var stage = Stage()
         stage.world.lagMS = 30
         let isHeld = step == .hold
@@ -103,7 +103,7 @@ struct SwitchTests {
         }
         let ending = stage.run()
         if step == .begin {
-            // It never got through, in the way back neither.
+            // The request never arrives, not even during the rollback.
             guard case .halfway? = ending else { return fail("\(String(describing: ending))") }
         } else {
             guard case .rolledBack? = ending else { return fail("\(String(describing: ending))") }
@@ -113,15 +113,15 @@ struct SwitchTests {
         #expect(stage.world.now < 45_000)
     }
 
-    /// No step is late, since they take turns: the new region is near, is asked to wait for, is not near any more.
-    @Test func aWayForwardThatDoesNotGetOnGoesBack() {
+    /// No single step times out, because the new region alternates between caught up and lagging.
+    @Test func aSwitchThatMakesNoProgressIsRolledBack() {
         var stage = Stage()
         var turn = 0
         stage.arrives = { $0.step != .stop }
         stage.to = {
             turn += 1
             var facts = $0
-            // So many looks of `Limits.pauseMS`, less than any step's limit.
+            // Twenty readings, `Limits.pauseMS` apart, take less time than any step's limit.
             facts.chain = turn / 20 % 2 == 0 ? .unknown : .none
             return .facts(facts)
         }
@@ -132,7 +132,7 @@ struct SwitchTests {
         #expect(stage.world.active == ["east"])
     }
 
-    @Test func theOldRegionDoesNotStopBeforeTheNewOneIsNear() {
+    @Test func theOldRegionDoesNotStopUntilTheNewOneHasCaughtUp() {
         for chain in [Chain.unknown, .nodeos(behind: 5, holders: 2, of: nil, needed: 2)] {
             var stage = Stage()
             stage.to = {
@@ -145,7 +145,7 @@ struct SwitchTests {
         }
     }
 
-    /// The block must be that very one.
+    /// The block ID must match, not only the height.
     @Test func aNodeosOnAnotherBranchDoesNotCount() {
         var stage = Stage()
         stage.to = {
@@ -173,7 +173,7 @@ struct SwitchTests {
         #expect(states.contains("west is active"))
     }
 
-    @Test func behindAnUnsealedDoorItStaysHalfway() {
+    @Test func aRollbackStaysHalfwayUntilTheNewRegionCanBeFenced() {
         var stage = Stage()
         _ = stage.run { $0.world.east.activity == .activating }
         stage.engine.rollBack()
@@ -197,7 +197,7 @@ struct SwitchTests {
         return (stage, request)
     }
 
-    @Test func aRefusedRequestTurnsBackAtOnce() throws {
+    @Test func aRefusedRequestRollsBackAtOnce() throws {
         let (begun, request) = try activating()
         var stage = begun
         stage.engine.refused(request, because: "base_refused")
@@ -206,7 +206,7 @@ struct SwitchTests {
         #expect(why.contains("base_refused") && stage.world.now - began < 1_000)
     }
 
-    @Test func whatWasPutOffUntilItWasTooLateIsNamed() throws {
+    @Test func aRollbackReportsWhyTheActivationWasPostponed() throws {
         let (begun, request) = try activating()
         var stage = begun
         stage.engine.postponed(request, because: "another region is active")
@@ -222,7 +222,7 @@ struct SwitchTests {
         #expect(stage.world.active == ["west"])
     }
 
-    @Test func nothingIsBegunWhereItCannotBe() {
+    @Test func aSwitchIsRefusedWhenAPreconditionFails() {
         var other = Stage()
         other.world.east.openSwitch = other.world.newRecord("other", from: "east", to: "north")
         var ahead = Stage()
@@ -245,9 +245,9 @@ struct SwitchTests {
         }
     }
 
-    /// Above all that the lost region may have got to by planned steps.
+    /// The epoch must exceed any that the lost region could have reached by planned steps.
     @Test(arguments: [(0, 1_000_000), (999_999, 1_000_000), (1_000_000, 2_000_000)] as [(UInt64, UInt64)])
-    func aForcedSwitchTakesTheNextMillion(_ known: UInt64, _ epoch: UInt64) {
+    func aForcedSwitchRaisesTheEpochToTheNextMillion(_ known: UInt64, _ epoch: UInt64) {
         var stage = Stage(.forced, known: known)
         stage.world.allowsTwoActive = true
         guard case .done? = stage.run() else { return fail("not done") }
@@ -261,7 +261,7 @@ struct SwitchTests {
         #expect(stage.world.now < 1_000)
     }
 
-    /// Each step is in time, and together they are not.
+    /// Each step stays within its limit, but their sum does not.
     @Test func theTimeWithoutAProducerIsBounded() {
         var stage = Stage()
         var (readings, sendings) = (0, 0)
@@ -298,7 +298,7 @@ struct SwitchTests {
         #expect(stage.world.east.activity == .standby)
     }
 
-    @Test func whatIsKnownIsNotForgottenForAnOldReading() {
+    @Test func aStaleReadingDoesNotUndoProgress() {
         var stage = Stage()
         _ = stage.run { $0.world.east.activity == .standby }
         let old = stage.world.facts("east")
@@ -310,7 +310,7 @@ struct SwitchTests {
         #expect(stage.world.active == ["west"])
     }
 
-    @Test func aRegionThatIsActiveIsNotSealed() {
+    @Test func aRollbackDoesNotFenceAnActiveRegion() {
         var stage = Stage(.forced)
         stage.world.allowsTwoActive = true
         _ = stage.run { $0.world.west.openSwitch != nil }

@@ -3,7 +3,7 @@
 import Failover
 import Vocabulary
 
-/// Two regions, what is on its way to them, and what must hold after everything that reaches them.
+/// Two regions, the requests in flight to them, and the invariants checked after each delivery.
 struct World {
     var east = ModelRegion(
         name: "east", epoch: 5, activity: .active, activatedEpoch: 4,
@@ -13,20 +13,20 @@ struct World {
     )
     var rules = Rules.all
     var now: Int64 = 0
-    /// The regions' nodeos have the other one's blocks so long after it made them.
+    /// The time that a block takes to reach the other region's nodeos.
     var lagMS: Int64 = 30
     var allowsTwoActive = false
-    /// Regions may be read as they stood long before they were asked. No such reading may do harm, but then an engine
-    /// cannot know whether the logs have been told.
+    /// Whether readings may be stale. A stale reading must do no harm, but the engine then cannot know whether the logs
+    /// have recorded the end of the switch.
     var hasOldReadings = false
     private(set) var broken: String?
     private var trace: [(at: Int64, Event)] = []
-    /// As they were, the oldest first.
+    /// Earlier states of the regions, oldest first.
     private(set) var past: [(east: ModelRegion, west: ModelRegion)] = []
     /// When each block was made.
     private var times: [UInt32: Int64] = [100: 0]
     private var headSince: Int64 = 0
-    /// Switches of which nothing may change anything any more.
+    /// Finished switches, whose requests must no longer have any effect.
     private var settled: Set<String> = []
     private var ends: [String: SwitchResult] = [:]
 
@@ -38,7 +38,7 @@ struct World {
 
     mutating func note(_ event: Event) { trace.append((now, event)) }
 
-    /// What happened, for whoever reads of a failure.
+    /// The trace to print when a test fails.
     var story: String {
         trace.map { at, event in
             switch event {
@@ -144,9 +144,9 @@ struct World {
         return facts
     }
 
-    /// What a log says of a switch's end must be so then, and the other log must not say otherwise.
+    /// Checks that a recorded outcome matches the regions' state, and that both logs agree.
     private mutating func judge(_ outcome: SwitchResult, of record: SwitchRecord) {
-        // Where somebody forces, what was true when it was read need not be any more.
+        // In a forced switch, the state may have changed since it was read.
         if allowsTwoActive { return }
         let (from, to) = (self[record.from].activity, self[record.to].activity)
         let isTrue =
@@ -159,7 +159,7 @@ struct World {
         ends[record.id] = outcome
     }
 
-    /// An engine that ends must tell the truth, and what is still on its way must be of no effect.
+    /// Checks that the engine's result matches the logs. From then on its late requests must have no effect.
     mutating func judge(_ ending: Ending, of engine: RegionSwitch, by name: String) {
         note(.ended(name, ending))
         let record = engine.record
@@ -179,7 +179,7 @@ struct World {
     var openPapers: SwitchRecord? { east.openSwitch ?? west.openSwitch }
     var active: [String] { [east, west].filter { $0.activity == .active }.map(\.name) }
 
-    /// New record from how the regions stand.
+    /// Creates a switch record from the regions' current epochs.
     func newRecord(_ id: String, from: String, to: String, kind: SwitchKind = .planned) -> SwitchRecord {
         SwitchRecord(id: id, kind: kind, from: from, to: to, fromExpects: self[from].epoch, toExpects: self[to].epoch)
     }

@@ -35,7 +35,7 @@ import Vocabulary
         let returned = history("home-7", who: OperatorAct.prodha, at: 5000)
         #expect(!home.mayReturn(after: returned, at: 14_999))
         #expect(home.mayReturn(after: returned, at: 15_000))
-        // What an operator did says nothing about the site.
+        // An operator's transfer says nothing about the site.
         #expect(home.mayReturn(after: history("home-7", who: "alice", at: 5000), at: 5001))
     }
 }

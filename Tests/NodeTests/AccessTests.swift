@@ -9,7 +9,7 @@ import Testing
 @testable import Node
 @testable import Transport
 
-/// Who may do what with which token, certificate or socket.
+/// The permissions that tokens, certificates and the unix socket grant.
 @Suite struct AccessTests {
     private static let operatorToken = "operator-0123456789"
     private static let readToken = "reader-0123456789-abc"
@@ -41,8 +41,8 @@ import Testing
     private let nobody = Access.Verdict.permitted(.nobody)
     private let elsewhere = ClientOrigin.network([10, 0, 0, 1])
 
-    /// Another peer passes a call on, and says what its caller may do there. This peer's own tokens and doors do not matter then.
-    @Test func aCallByWayOfAnotherPeerMayDoWhatItsCallerMayDoThere() throws {
+    /// Another peer forwards a call with its caller's permission. This peer's own credentials then do not apply.
+    @Test func aForwardedCallHasThePermissionOfItsCaller() throws {
         let closed = try access(Self.operatorToken, Self.readToken)
         let needs = [Permission.nothing, .reading, .inspecting, .operating]
         for (permission, most) in [(Permission.reading, 2), (.inspecting, 3), (.operating, 4)] {
@@ -71,7 +71,7 @@ import Testing
             ] {
                 #expect(verdicts(both, [wrong], from: origin) == [nobody, .tokenWrong, .tokenWrong], "\(wrong)")
             }
-            // Which of two counts nobody could tell.
+            // Two tokens in one request are ambiguous.
             #expect(verdicts(both, [asOperator, asReader], from: origin)[2] == .tokenWrong)
             #expect(verdicts(Access(), from: origin) == [nobody, nobody, nobody])
             #expect(verdicts(Access(), [asReader], from: origin) == [nobody, nobody, nobody])
@@ -92,7 +92,7 @@ import Testing
             #expect(verdicts(access, from: elsewhere, subject: "/CN=alice") == [nobody, alice, alice])
             let user = Access.Verdict.permitted(.user(1000))
             #expect(verdicts(access, from: .unixSocket, user: 1000) == [nobody, user, user])
-            // And where there is such a door, the others are not open.
+            // Once any authentication is configured, anonymous callers are restricted.
             #expect(verdicts(access, from: .loopback) == [nobody, nobody, .tokenMissing])
             #expect(verdicts(access, from: elsewhere) == [nobody, .tokenMissing, .tokenMissing])
         }
@@ -123,7 +123,7 @@ import Testing
         ("operator-0123456789", 0o640, "chmod 600"), ("operator-0123456789", 0o604, "chmod 600"),
         ("operator-0123456789", 0o700, "chmod 600"),
     ])
-    func aFileThatHoldsNoTokensOrThatOthersReadIsRefused(_ text: String, _ mode: Int, _ words: String) throws {
+    func anInvalidOrWorldReadableTokenFileIsRefused(_ text: String, _ mode: Int, _ words: String) throws {
         let path = try file(text, mode: mode)
         let error = #expect(throws: PlainError.self) { try TokenList(file: path) }
         #expect(error?.description.contains(words) == true && error?.description.contains(path) == true, "\(error)")
@@ -139,7 +139,7 @@ import Testing
         #expect(throws: PlainError.self) { try TokenList(file: file(String(repeating: "#", count: 1 << 20))) }
     }
 
-    @Test func whatIsNoFileIsTold() {
+    @Test func aMissingOrIrregularTokenFileIsReported() {
         #expect(throws: PlainError("/nowhere: No such file or directory")) {
             try TokenList(file: "/nowhere")
         }
@@ -159,7 +159,7 @@ import Testing
         }
     }
 
-    @Test func wrongOnesAreBoundedAndToldOnceAMinute() {
+    @Test func wrongTokensAreBoundedAndReportedOnceAMinute() {
         var wrong = WrongTokens()
         for _ in 0..<WrongTokens.most {
             let begins = wrong.begin()
@@ -175,7 +175,7 @@ import Testing
         #expect(told == [1, nil, nil, 3, nil, 2])
     }
 
-    @Test func expiringCertificatesAreToldOnceADay() {
+    @Test func expiringCertificatesAreReportedOnceADay() {
         let day: Int64 = 86400
         var certificates = OwnCertificates()
         certificates.byUse = [(.api, OwnCertificate(subject: "/CN=a", expiresAt: 30 * day))]

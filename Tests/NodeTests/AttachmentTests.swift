@@ -34,18 +34,18 @@ private func id(_ number: UInt32, _ fill: UInt8 = 1) -> BlockID {
                 let report = PeerReport(edit: edit, nodeos: nodeos, regions: [region, region])
                 let read = PeerReport(encoded: report.encoded())
                 #expect(read?.edit == edit && read?.nodeos == nodeos && read?.regions == [region, region])
-                // As a version wrote it that knew no regions.
+                // The encoding of a version without regions.
                 let old = PeerReport(edit: edit, nodeos: nodeos)
                 #expect(PeerReport(encoded: Array(old.encoded().dropLast()))?.regions == [])
-                // Where it is cut the whole ones before stand.
+                // A truncated report keeps its complete regions.
                 #expect(PeerReport(encoded: Array(report.encoded().dropLast()))?.regions == [region])
-                // What a later version adds behind.
+                // Bytes appended by a later version are ignored.
                 #expect(PeerReport(encoded: report.encoded() + [1, 2, 3])?.nodeos == nodeos)
             }
         }
     }
 
-    /// What a peer of this group tells of another region answers no question of this peer.
+    /// A report of another region that comes from a peer of this group is never current.
     @Test func aPeersReportOfOtherRegionsIsSecondHand() throws {
         var told = region
         told.report.isCurrent = true
@@ -87,7 +87,7 @@ private func id(_ number: UInt32, _ fill: UInt8 = 1) -> BlockID {
         #expect(ids[5] == id(5))
     }
 
-    @Test func thePlacesOfANodeosAreTheLatest() {
+    @Test func recentBlockIDsKeepOnlyTheLatest() {
         var recentBlocks = RecentIDs<BlockID>(limit: PeerReport.mostBlocks)
         for number in 1...40 as ClosedRange<UInt32> {
             recentBlocks.insert(id(number))
@@ -106,7 +106,7 @@ private func id(_ number: UInt32, _ fill: UInt8 = 1) -> BlockID {
             name: name, epoch: epoch, activity: activity, activatedEpoch: activated, isCurrent: true, head: head)
     }
 
-    @Test func theHeadOfTheRegionThatIsRightIsKeptAsItGoesOn() {
+    @Test func theHeadOfTheLatestActiveRegionIsKeptUpToDate() {
         var heads = FetchedHeads()
         var watch = RegionWatch(others: ["east", "west"])
         for number in [5, 7] as [UInt32] {
@@ -127,7 +127,7 @@ private func id(_ number: UInt32, _ fill: UInt8 = 1) -> BlockID {
         #expect(!heads.wants(report("west", id(9), epoch: 1, activated: 0, .standby), as: watch))
     }
 
-    @Test func whatAnotherRegionWentOnWithoutIsNeitherFetchedNorGiven() {
+    @Test func anOrphanedHeadIsNeitherFetchedNorServed() {
         var heads = FetchedHeads()
         var watch = RegionWatch(others: ["east", "west"])
         let lost = report("east", id(7300), epoch: 1, activated: 1)
@@ -149,7 +149,7 @@ private func id(_ number: UInt32, _ fill: UInt8 = 1) -> BlockID {
         #expect(heads.held(of: "east", as: watch) == nil && heads.wants(same, as: watch))
         heads.keep([2], id(7300, 2), of: same)
         #expect(heads.block(id(7300, 2), as: watch) == [2])
-        // What was asked for before comes last.
+        // The answer to an earlier request arrives last.
         heads.keep([1], id(7301), of: lost)
         #expect(heads.held(of: "east", as: watch) == id(7300, 2))
     }
@@ -202,13 +202,13 @@ private func id(_ number: UInt32, _ fill: UInt8 = 1) -> BlockID {
         }
     }
 
-    @Test func aRightKeyIsTaken() throws {
+    @Test func aMatchingKeyIsAccepted() throws {
         let settings = try #require(try settings(file: Self.wif + "\n"))
         #expect(settings.signer?.keys.map(\.publicKey.description) == [Self.key])
         #expect(settings.producers == .only([try Name("bp1")]))
     }
 
-    @Test func wrongKeysAreToldByName() {
+    @Test func wrongKeysAreReportedByName() {
         let other = "EOS4toFS3YXEQCkuuw1aqDLrtHim86Gz9u3hBdcBw5KNPZcursVHq"
         let wrong = complaint { try settings(key: other, file: Self.wif) }
         #expect(wrong.contains(Self.key) && wrong.contains(other) && !wrong.contains(Self.wif), "\(wrong)")
@@ -230,12 +230,12 @@ private func id(_ number: UInt32, _ fill: UInt8 = 1) -> BlockID {
         // It is set by a little, as clocks are.
         clock.update(wall: 1_002_500, isOff: false, at: at(3))
         #expect(clock.time(at: at(3)) == 1_002_500)
-        // It jumps, and nobody has said anything of it yet; then the others disagree.
+        // The clock jumps before any peer has compared it. Then the others disagree with it.
         clock.update(wall: 1_304_500, isOff: false, at: at(5))
         clock.update(wall: 1_306_500, isOff: true, at: at(7))
         clock.update(wall: 1_318_500, isOff: true, at: at(19))
         #expect(clock.time(at: at(19)) == 1_018_500)
-        // They agree, for long enough: it was wrong before.
+        // The others agree for long enough, so the new time is accepted.
         clock.update(wall: 1_319_500, isOff: false, at: at(20))
         clock.update(wall: 1_328_500, isOff: false, at: at(29))
         #expect(clock.time(at: at(29)) == 1_028_500)

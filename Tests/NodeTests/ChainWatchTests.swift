@@ -35,7 +35,7 @@ private func at(_ seconds: Int) -> Instant { Instant(nanoseconds: 0) + .seconds(
         #expect(lag(own: (100, 500), peers: (112, 512), clock: 504) == 12)
     }
 
-    @Test func freshBlocksOnADeadBranchAreNoExcuse() {
+    @Test func aNodeosWithRecentBlocksOnADeadBranchLags() {
         #expect(lag(own: (100, 600), peers: (190, 590), clock: 600) == 90)
         // The peer on the chain does not lag behind that branch.
         #expect(lag(own: (190, 590), peers: (100, 600), clock: 600) == nil)
@@ -66,7 +66,7 @@ private func at(_ seconds: Int) -> Instant { Instant(nanoseconds: 0) + .seconds(
         #expect(blocks.contains(id(5), signedWith: real))
     }
 
-    @Test func theOldestAreForgotten() {
+    @Test func theOldestArrivedBlocksAreForgotten() {
         let blocks = arrived(1...UInt32(ArrivedBlocks.capacity + 1))
         #expect(blocks.previous(of: id(1)) == nil && blocks.previous(of: id(2)) == id(1))
     }
@@ -186,7 +186,7 @@ private func at(_ seconds: Int) -> Instant { Instant(nanoseconds: 0) + .seconds(
 
 @Suite struct PeerChainReportTests {
     @Test(arguments: [nil, ChainHead(number: 0xfedc_ba98, slot: BlockTimestamp(slot: 77))])
-    func theChainIsReadAsItWasWrittenOrNotAtAll(head: ChainHead?) {
+    func aChainReportIsDecodedCompletelyOrNotAtAll(head: ChainHead?) {
         let chain = PeerReport.Chain(acceptsOtherProducers: head == nil, head: head, finalizerKeys: [1, .max])
         let (bytes, released) = (PeerReport(chain: chain).encoded(), PeerReport().encoded())
         #expect(PeerReport(encoded: bytes)?.chain == chain)

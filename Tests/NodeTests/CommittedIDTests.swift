@@ -10,7 +10,8 @@ import Vocabulary
 @testable import Gate
 @testable import Node
 
-/// What the gates are told about a height. A region went on from block 100 and made more; then another one went on without it.
+/// How the gates classify a block by its height. In most tests a region takes over at block 100 and produces more
+/// blocks, and another region then continues without some of them.
 @Suite struct CommittedIDTests {
     private final class Log {
         var state = GroupState()
@@ -18,7 +19,7 @@ import Vocabulary
         /// The block of each height, as this log has it.
         var made: [UInt32: BlockID] = [:]
 
-        /// Goes on from a block of that number, and makes as many more.
+        /// Activates the region on a base block of that number, and produces `count` more blocks.
         init(from number: UInt32, making count: Int) throws {
             try change(.standby)
             try change(.active, base: .other(number))
@@ -33,7 +34,7 @@ import Vocabulary
             try apply(.init(expects: epoch, epoch: epoch + 1, activity: activity, isPaused: false, base: base))
         }
 
-        func isOvertaken(fork: BlockID?) throws {
+        func supersede(fork: BlockID?) throws {
             let epoch = state.region.epoch
             let by = RegionReport(
                 name: "west", epoch: 90, activity: .active, activatedEpoch: 90, isCurrent: true, inherited: fork)
@@ -43,8 +44,8 @@ import Vocabulary
                     lostFrom: state.region.lostFrom(after: by)))
         }
 
-        /// As it had stopped.
-        func isOrphaned(fork: BlockID?) throws {
+        /// Stops the region, and then records that another region orphaned it.
+        func orphan(fork: BlockID?) throws {
             let by = RegionReport(
                 name: "west", epoch: 90, activity: .active, activatedEpoch: 90, isCurrent: true, inherited: fork)
             try change(.standby)
@@ -72,7 +73,7 @@ import Vocabulary
 
     private func other(_ number: UInt32) throws -> BlockID { try SignedBlock(parsing: [UInt8].other(number)).id }
 
-    @Test func aRegionThatIsRightTellsWhatItsLogHas() throws {
+    @Test func anActiveRegionReportsTheBlocksInItsLogAsCommitted() throws {
         let log = try Log(from: 100, making: 10)
         for number in UInt32(100)...110 {
             #expect(log.height(try log.own(number)) == .committed(try log.own(number)))
@@ -82,39 +83,39 @@ import Vocabulary
         #expect(log.height(try other(99)) == .belowTheLog)
     }
 
-    /// - Parameter base: what the other one says that it went on from: a block that both have, another block than this region's,
-    ///   one that is far above since it has moved, and none.
+    /// - Parameter base: the fork point that the other region reports: a block that both regions have, a different
+    ///   block at one of this region's heights, a block far above the head, or none.
     @Test(
         arguments: [
             (105, true, 106), (100, true, 101), (105, false, 101), (195, false, 101), (nil, false, 101),
             (95, false, 95),
         ]
             as [(UInt32?, Bool, UInt32)])
-    func whatAnotherRegionMayHaveGoneOnWithoutIsNotTheChains(base: UInt32?, isShared: Bool, first: UInt32) throws {
+    func blocksAboveAPossibleForkAreOrphaned(base: UInt32?, isShared: Bool, first: UInt32) throws {
         let log = try Log(from: 100, making: 10)
         let id = try base.map { isShared ? try log.own($0) : try other($0) }
-        try log.isOvertaken(fork: id)
+        try log.supersede(fork: id)
         for number in UInt32(100)...110 {
             let own = try log.own(number)
             #expect(log.height(own) == (number < first ? .belowTheLog : .orphaned), "height \(number)")
-            // The chain's blocks are none of that.
+            // Other blocks at the same heights are not orphaned.
             if number > 100 { #expect(log.height(try other(number)) == .belowTheLog) }
-            // Of several producers the chain may have taken up what this region made.
+            // With several producers, the chain may have adopted this region's blocks.
             #expect(log.height(own, ofAllProducers: false) == .belowTheLog)
         }
-        // Where it is not in the log any more nobody can tell.
+        // Once a block has left the log, it is unknown whether it was orphaned.
         log.ids.removeAll()
         let isAtBase = base.map { $0 >= 100 && isShared } ?? false
         #expect(log.height(try log.own(108)) == .maybeOrphaned)
         if isAtBase, let id { #expect(log.height(id) == .belowTheLog) }
     }
 
-    /// A switch of its own that came to nothing moved its base; the other one went on from a block below that.
-    @Test(arguments: [true, false]) func blocksOfBeforeASwitchBackAreNotTheChains(isForkKnown: Bool) throws {
+    /// An abandoned switch moved this region's base, and the other region continued from a block below that base.
+    @Test(arguments: [true, false]) func blocksFromBeforeARolledBackSwitchAreOrphaned(isForkKnown: Bool) throws {
         let log = try Log(from: 90, making: 30)
         try log.change(.standby)
         try log.change(.active)
-        try log.isOvertaken(fork: isForkKnown ? try log.own(100) : try other(300))
+        try log.supersede(fork: isForkKnown ? try log.own(100) : try other(300))
         for number in UInt32(90)...120 {
             let isLost = number > (isForkKnown ? 100 : 90)
             #expect(log.height(try log.own(number)) == (isLost ? .orphaned : .belowTheLog), "height \(number)")
@@ -123,22 +124,22 @@ import Vocabulary
         for number in [101, 120] as [UInt32] { #expect(log.height(try log.own(number)) == .belowTheLog) }
     }
 
-    @Test func otherRegionsAreToldOfTheLastBlocksUntilItGivesWay() throws {
+    @Test func recentBlocksAreSharedWithOtherRegionsUntilTheRegionIsSuperseded() throws {
         let log = try Log(from: 100, making: 120)
-        for (number, isTold) in [(220, true), (120, true), (119, false)] as [(UInt32, Bool)] {
-            #expect(log.state.mayShare(try log.own(number)) == isTold, "height \(number)")
+        for (number, isShareable) in [(220, true), (120, true), (119, false)] as [(UInt32, Bool)] {
+            #expect(log.state.mayShare(try log.own(number)) == isShareable, "height \(number)")
         }
         #expect(!log.state.mayShare(try other(221)))
         #expect(!GroupState().mayShare(try other(1)))
-        try log.isOvertaken(fork: try log.own(150))
+        try log.supersede(fork: try log.own(150))
         for number in [150, 151, 220] as [UInt32] { #expect(!log.state.mayShare(try log.own(number))) }
         try log.change(.active, base: .other(230))
         #expect(log.state.mayShare(try other(230)))
     }
 
-    /// What a region is read to say of where it went on.
-    @Test func aRegionIsTakenAtItsLowestWordUnlessThisOneKnowsBetter() throws {
-        func heard(base: UInt32?, inherited: UInt32?, here: UInt32? = nil, head: UInt32? = nil) throws -> UInt32? {
+    /// How the fork point is derived from another region's report.
+    @Test func theLowestReportedForkIsUsedUnlessTheBaseIsKnownHere() throws {
+        func forkHeight(base: UInt32?, inherited: UInt32?, here: UInt32? = nil, head: UInt32? = nil) throws -> UInt32? {
             func reference(_ number: UInt32?) throws -> BlockReference? {
                 try number.map { BlockReference(try other($0)) }
             }
@@ -151,24 +152,26 @@ import Vocabulary
             return try #require(read).inherited?.blockNumber
         }
         for here in [nil, 120] as [UInt32?] {
-            #expect(try heard(base: nil, inherited: nil, here: here) == nil)
-            #expect(try heard(base: 300, inherited: 100, here: here) == 100)
+            #expect(try forkHeight(base: nil, inherited: nil, here: here) == nil)
+            #expect(try forkHeight(base: 300, inherited: 100, here: here) == 100)
         }
-        // It goes on from its own last block, and this region went on from there as well.
-        #expect(try heard(base: 120, inherited: 50, here: 120) == 120)
-        // It was given this region's last block, below its own.
-        #expect(try heard(base: 120, inherited: 50, here: 100, head: 120) == 120)
-        #expect(try heard(base: 120, inherited: 50, here: 100, head: 121) == 50)
-        // A version that knows of none.
-        #expect(try heard(base: 120, inherited: nil) == 120)
+        // The other region continues from its own last block, which this region also inherited.
+        #expect(try forkHeight(base: 120, inherited: 50, here: 120) == 120)
+        // The other region's base is this region's head.
+        #expect(try forkHeight(base: 120, inherited: 50, here: 100, head: 120) == 120)
+        #expect(try forkHeight(base: 120, inherited: 50, here: 100, head: 121) == 50)
+        // An older version reports no inherited block.
+        #expect(try forkHeight(base: 120, inherited: nil) == 120)
     }
 
     @Test(arguments: [RegionActivity.active, .standby], [(150, true), (111, true), (108, true), (150, false)])
-    func aBlockThatIsGivenIsTheChains(activity: RegionActivity, story: (base: UInt32, hadStopped: Bool)) throws {
-        let (base, hadStopped) = story
+    func aNewBaseIsCommittedAndReplacesTheBlocksInDoubt(
+        activity: RegionActivity, scenario: (base: UInt32, hadStopped: Bool)
+    ) throws {
+        let (base, hadStopped) = scenario
         let log = try Log(from: 100, making: 10)
         let fork = try log.own(105)
-        try hadStopped ? log.isOrphaned(fork: fork) : log.isOvertaken(fork: fork)
+        try hadStopped ? log.orphan(fork: fork) : log.supersede(fork: fork)
         for number in UInt32(105)...110 {
             let own = try log.own(number)
             #expect(log.height(own) == (number > 105 ? .orphaned : .belowTheLog), "height \(number)")
@@ -179,13 +182,13 @@ import Vocabulary
             #expect(log.height(try log.own(number)) == .belowTheLog, "height \(number)")
             #expect(log.height(try other(number)) == .belowTheLog, "height \(number)")
         }
-        // What is not in doubt stays known.
+        // The block that was never in doubt stays committed.
         #expect(log.height(try log.own(100)) == .committed(try log.own(100)))
     }
 
-    /// A block that is given at most one above the head: branches part nobody knows where, unless it follows one of the log's.
-    @Test func whatAGivenBlockDoesNotStandOnIsForgotten() throws {
-        func isKept(giving base: (Log) throws -> [UInt8]) throws -> [UInt32] {
+    /// If the new base is at most one above the head, the fork point is unknown unless the base's parent is in the log.
+    @Test func blocksThatMayNotBeAncestorsOfANewBaseAreForgotten() throws {
+        func keptHeights(giving base: (Log) throws -> [UInt8]) throws -> [UInt32] {
             let log = try Log(from: 100, making: 10)
             let base = try base(log)
             try log.change(.standby, base: base)
@@ -194,19 +197,20 @@ import Vocabulary
             let below = UInt32(100)..<min(111, given.blockNumber)
             return try below.filter { log.height(try log.own($0)) != .belowTheLog }
         }
-        #expect(try isKept { _ in try .other(112) } == Array(100...110))
-        #expect(try isKept { _ in try .other(111) } == [])
-        #expect(try isKept { _ in try .other(110) } == [])
-        #expect(try isKept { _ in try .other(105) } == [])
-        // On the head, in its place, in another's place, and one of its own.
-        #expect(try isKept { try .block(on: $0.own(110), slot: 400) } == Array(100...110))
-        #expect(try isKept { try .block(on: $0.own(109), slot: 400) } == Array(100...109))
-        #expect(try isKept { try .block(on: $0.own(104), slot: 400) } == Array(100...104))
-        #expect(try isKept { try .block(on: $0.own(104), slot: 105) } == Array(100...104))
+        #expect(try keptHeights { _ in try .other(112) } == Array(100...110))
+        #expect(try keptHeights { _ in try .other(111) } == [])
+        #expect(try keptHeights { _ in try .other(110) } == [])
+        #expect(try keptHeights { _ in try .other(105) } == [])
+        // The base extends the head, replaces the head, replaces an earlier block, or is one of the region's own
+        // blocks.
+        #expect(try keptHeights { try .block(on: $0.own(110), slot: 400) } == Array(100...110))
+        #expect(try keptHeights { try .block(on: $0.own(109), slot: 400) } == Array(100...109))
+        #expect(try keptHeights { try .block(on: $0.own(104), slot: 400) } == Array(100...104))
+        #expect(try keptHeights { try .block(on: $0.own(104), slot: 105) } == Array(100...104))
     }
 
-    /// What is irreversible in a nodeos that cannot take the group's blocks may be what another region went on without.
-    @Test func aNodeosOnAnotherBranchHasNothingOfTheChain() throws {
+    /// A nodeos that cannot accept the group's blocks may have made orphaned blocks irreversible.
+    @Test func irreversibleBlocksOfADivergedNodeosAreIgnored() throws {
         var status = NodeosStatus(condition: .well)
         #expect(!status.hasMadeIrreversible(1))
         status.irreversible = try other(110)

@@ -11,13 +11,13 @@ import Testing
         log.add(type, "", type == .commit ? ["block_id": "07"] : [:], at: 0)
     }
 
-    @Test func aReaderGetsWhatCameSinceItsLastOne() {
+    @Test func aReaderGetsTheEventsAfterItsLastID() {
         var log = EventLog(session: 77, region: "east", peer: PeerID(1))
         #expect(log.since("x").events.isEmpty)
         let events = (0..<10).map { add($0.isMultiple(of: 3) ? .region : .commit, to: &log) }
         #expect(log.since(events[3].id) == (Array(events[4...]), false))
         #expect(log.since(log.lastID) == ([], false))
-        // Of a run that is over, of the future, of nobody.
+        // IDs of another run, and malformed IDs.
         let other = EventLog(session: 78, region: "east", peer: PeerID(1)).lastID
         for id in [other, "", "-", "25", "25-", "25-x", "25-1-1", "-3"] {
             #expect(log.since(id) == (events, true), "\(id)")
@@ -26,7 +26,7 @@ import Testing
     }
 
     /// Blocks come twice a second: a pause of last week must still be there.
-    @Test func blocksDoNotPushOutWhatIsRare() {
+    @Test func commitEventsDoNotEvictRareEvents() {
         var log = EventLog(session: 1, region: "east", peer: PeerID(1))
         let pause = add(.region, to: &log)
         for _ in 0..<5000 { _ = add(.commit, to: &log) }
@@ -46,7 +46,7 @@ private func == (
 
 @Suite struct LogLineTests {
     /// A reason with a line break in it must not look like a line of ours.
-    @Test func whatOthersWroteStaysOnOneLine() {
+    @Test func foreignTextStaysOnOneLogLine() {
         #expect(
             LineLogHandler.onOneLine("a reason=two\n2026-11-29 info leads\u{1b}[2J\u{2028}x")
                 == "a reason=two?2026-11-29 info leads?[2J?x")

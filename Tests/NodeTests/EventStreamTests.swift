@@ -10,7 +10,7 @@ import Testing
 @testable import HTTP
 @testable import Node
 
-/// Readers of events, on a loop whose turns are made here.
+/// Event streams on an embedded loop that the test runs by hand.
 @Suite struct EventStreamTests {
     private final class Reader {
         let channel: EmbeddedChannel
@@ -41,8 +41,8 @@ import Testing
             }
         }
 
-        /// What the events said that it was told, in order.
-        var told: [String] {
+        /// The messages of the events received, in order.
+        var messages: [String] {
             writes.joined().split(separator: "\n").filter { $0.hasPrefix("data: ") }.compactMap { line in
                 line.firstRange(of: #/"message":"([^"]*)"/#).map { String(line[$0].dropFirst(11).dropLast()) }
             }
@@ -75,14 +75,15 @@ import Testing
         try turn(all, some)
         for number in 0..<5 { streams.emit(number.isMultiple(of: 2) ? .region : .role, "event \(number)") }
         try turn(all, some)
-        #expect(all.told == (0..<5).map { "event \($0)" })
-        #expect(some.told == ["event 0", "event 2", "event 4"])
+        #expect(all.messages == (0..<5).map { "event \($0)" })
+        #expect(some.messages == ["event 0", "event 2", "event 4"])
         streams.emit(.role, "event 5")
         try turn(all, some)
-        #expect(all.told.last == "event 5" && some.told.last == "event 4")
+        #expect(all.messages.last == "event 5" && some.messages.last == "event 4")
     }
 
-    /// A reader that comes between two events of a turn is told each once, or as if it had come before or behind.
+    /// A reader that connects between two events of one loop turn gets each event at most once, as if it had connected
+    /// between turns.
     @Test func readersThatComeInTheMiddleOfATurnMissNothingAndGetNothingTwice() throws {
         let early = try Reader(server, on: loop)
         try turn(early)
@@ -95,9 +96,9 @@ import Testing
         streams.emit(.role, "first")
         loop.assumeIsolated().execute { [streams] in streams.emit(.role, "second") }
         try turn(early, late, resuming)
-        #expect(early.told == ["before", "first", "second"])
-        #expect(late.told == ["second"])
-        #expect(resuming.told == ["first", "second"])
+        #expect(early.messages == ["before", "first", "second"])
+        #expect(late.messages == ["second"])
+        #expect(resuming.messages == ["first", "second"])
     }
 
     /// Far more bytes than a reader may leave waiting.
@@ -106,17 +107,17 @@ import Testing
         try turn(reader)
         for number in 0..<5000 { streams.emit(.role, "event \(number)") }
         try turn(reader)
-        #expect(reader.channel.isActive && reader.told == (0..<5000).map { "event \($0)" })
+        #expect(reader.channel.isActive && reader.messages == (0..<5000).map { "event \($0)" })
         #expect(reader.writes.map(\.utf8.count).reduce(0, +) > HTTPLimits().maxStreamBytes)
     }
 
-    @Test func theLastWordsComeBeforeTheEnd() throws {
+    @Test func pendingEventsAreSentBeforeTheStreamEnds() throws {
         let reader = try Reader(server, on: loop)
         try turn(reader)
         streams.emit(.role, "leads no more")
         _ = server.stop()
         try turn(reader)
-        #expect(reader.told == ["leads no more"] && reader.writes.last == "0\r\n\r\n")
+        #expect(reader.messages == ["leads no more"] && reader.writes.last == "0\r\n\r\n")
         #expect(!reader.channel.isActive)
     }
 }

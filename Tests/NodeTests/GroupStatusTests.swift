@@ -5,7 +5,7 @@ import Testing
 
 @testable import Node
 
-/// What is known of a peer is what it said itself, and how long ago.
+/// A peer keeps the last status of each other peer, with its age.
 @Suite struct GroupStatusTests {
     private func status(_ id: Int, region: String = "east") -> StatusDocument {
         StatusDocument(
@@ -33,7 +33,7 @@ import Testing
         #expect(known == KnownStatus(id: 2, ageMS: 5000, status: status(2)))
     }
 
-    @Test func whatIsNotThatPeersStatusIsNotTold() {
+    @Test func anInvalidOrForeignStatusIsDiscarded() {
         let now = Clock.now()
         var other = status(2)
         other.schemaVersion = 2

@@ -19,7 +19,7 @@ import Testing
             .flatMap(PreferredSite.init)
     }
 
-    @Test func onlyPeersOfOtherSitesSendLeadershipHome() {
+    @Test func onlyPeersOfOtherSitesHandOverToThePreferredSite() {
         #expect(plan(for: 1) == nil && plan(for: 5) == nil)
         let members = (1...3).map { id in
             var peer = Peer()

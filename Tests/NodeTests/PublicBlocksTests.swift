@@ -5,7 +5,8 @@ import Testing
 
 @testable import Node
 
-/// Which blocks are the chain's though the log has not got them. Two branches: `a` is the chain, `b` was abandoned at 5.
+/// Which blocks are public although the log does not have them. Branch `a` is the chain, and branch `b` forks from it
+/// after block 5.
 @Suite struct PublicBlocksTests {
     private func id(_ number: UInt32, _ branch: UInt8 = 0xaa) throws -> BlockID {
         BlockID(number: number, digest: try #require(Checksum256([UInt8](repeating: branch, count: 32))))
@@ -16,7 +17,7 @@ import Testing
         return try self.id(id.blockNumber - 1, branch)
     }
 
-    @Test func whatLiesBelowOneIsTheChainsAndNothingElse() throws {
+    @Test func onlyAncestorsOfAPublicBlockArePublic() throws {
         var blocks = PublicBlocks()
         // The log has 9 and 10 alone.
         blocks.insert(try id(10), above: 2) { $0.blockNumber == 10 ? try? id(9) : nil }
@@ -28,11 +29,11 @@ import Testing
             #expect(blocks.contains(try id(number)))
             #expect(!blocks.contains(try id(number, 0xbb)))
         }
-        // nodeos never undoes its own ones below: they need no proof.
+        // Blocks at or below this height are irreversible, and need no proof.
         #expect(!blocks.contains(try id(2)))
     }
 
-    @Test func anAnswerForWhatNobodyAskedIsPassedOver() throws {
+    @Test func anUnrequestedAnswerIsIgnored() throws {
         var blocks = PublicBlocks()
         blocks.insert(try id(10), above: 2) { _ in nil }
         blocks.adopt(try id(7, 0xbb), previous: try id(6, 0xbb), above: 2) { _ in nil }
@@ -43,7 +44,7 @@ import Testing
         #expect(blocks.orphans.isEmpty)
     }
 
-    @Test func theyAreBounded() throws {
+    @Test func publicBlocksAndOrphansAreBounded() throws {
         var blocks = PublicBlocks()
         // From a node that sends blocks without those before them.
         for number in stride(from: UInt32(10), to: 20_000, by: 2) {

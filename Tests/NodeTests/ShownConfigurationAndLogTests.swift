@@ -7,7 +7,7 @@ import Testing
 @testable import Configuration
 @testable import Node
 
-/// What a peer shows of itself to who has to find out what is wrong with it.
+/// The configuration and log lines that a peer exposes for diagnosis.
 @Suite struct SupportTests {
     private static let password = "p@ss/w:rd%"
     private static let argument = "https://hooks.example.com/T0/secret-0123456789"
@@ -74,7 +74,7 @@ import Testing
     }
 
     @Test(arguments: ["keosd", "key file", "defaults", "taurus"])
-    func whatIsShownIsAFileThatGivesTheSame(_ kind: String) throws {
+    func theShownConfigurationLoadsAsTheSameConfiguration(_ kind: String) throws {
         var configuration: Configuration
         switch kind {
         case "keosd": configuration = try load(Self.file)
@@ -98,7 +98,7 @@ import Testing
         }
         var again = try reloaded(configuration.shown)
         #expect(again.shown == configuration.shown)
-        // Of the secrets there is a mark.
+        // Secrets are replaced by a mark.
         if configuration.amqp != nil {
             #expect(
                 again.amqp?.address.password == Scrubber.mark && configuration.amqp?.address.password == Self.password)
@@ -156,8 +156,8 @@ import Testing
         #expect(recent.lines == [""])
     }
 
-    /// Cut after the secrets are out, on one line whatever is in it.
-    @Test func whatIsKeptOfALineHasNoSecret() throws {
+    /// A line is truncated only after its secrets are masked, and never spans several lines.
+    @Test func aRetainedLogLineHasNoSecret() throws {
         let secret = "geheim-0123456789"
         let mark = "\(UUID())"
         var logger = Logger(label: "test") { _ in LineLogHandler(level: .info, secrets: [secret]) }

@@ -6,7 +6,7 @@ import Testing
 @testable import Node
 
 @Suite struct StandstillWatchTests {
-    @Test func itTellsOnceThenOnceAMinuteThenTheEnd() {
+    @Test func aStandstillIsReportedOnceAMinuteAndWhenItEnds() {
         var watch = StandstillWatch()
         let lines = (0...200).compactMap { second -> (Int64, StandstillWatch.Line)? in
             let isStill = (5..<150).contains(second)
@@ -22,7 +22,7 @@ import Testing
             ])
     }
 
-    @Test func aShortOneIsNothing() {
+    @Test func aShortStandstillIsNotReported() {
         var watch = StandstillWatch()
         for second in 0...100 {
             let line = watch.update(

@@ -26,7 +26,7 @@ import Testing
         #expect(!watch.isSilent(votes: vote(at(20_000)), now: at(20_100)))
     }
 
-    @Test func whereNothingIsMadeOrNobodyVotesNoneAreMissed() {
+    @Test func votesAreNotMissedWithoutBlocksOrVoters() {
         var watch = VoteWatch()
         #expect(!watch.isSilent(votes: vote(nil), now: at(60_000)))
         watch.sawIrreversible(1, now: at(10))

@@ -41,10 +41,10 @@ import Vocabulary
         RegionReport(name: "west", epoch: 7, activity: .active, activatedEpoch: 7, isCurrent: true, inherited: fork)
     }
 
-    /// A region that comes back with blocks that another one went on without, and goes on from that one's blocks later: as it is
-    /// active again, or as an operator gives it one while it is standby.
+    /// A region returns with orphaned blocks, and later gets a base from the other region: either on activation, or
+    /// from an operator while it is standby.
     @Test(arguments: [RegionActivity.active, .standby])
-    func whatAnotherRegionWentOnWithoutIsForgotten(goesOnAs activity: RegionActivity) throws {
+    func orphanedBlocksAreForgottenOnANewBase(goesOnAs activity: RegionActivity) throws {
         var blocks = BlockIndex()
         for number in UInt32(10)...30 { blocks.append(number: number, index: LogIndex(number)) }
         blocks.follow(
@@ -56,7 +56,7 @@ import Vocabulary
         let base = try Chain.block(on: nil, slot: 1)
         let number = try Chain.ref(base).number
         blocks.follow(RegionChange(expects: 9, epoch: 10, activity: activity, isPaused: false, base: base).turn)
-        // At once: what comes later is the chain's.
+        // They are dropped at once, so later blocks belong to the chain.
         blocks.append(number: number, index: LogIndex(number))
         for height in UInt32(21)..<number { #expect(blocks.index(ofHeight: height) == nil, "height \(height)") }
         #expect(blocks.index(ofHeight: number) == LogIndex(number) && blocks.index(ofHeight: 20) == 20)
@@ -93,9 +93,9 @@ import Vocabulary
         blocks.append(number: try Chain.ref(base).number, index: 10_000)
     }
 
-    /// A region is given a block, by an operator's own hand perhaps, which may be of any branch. The rule is the same for who
-    /// has the ids and who reads them in the log.
-    @Test func whatAGivenBlockDoesNotStandOnIsForgotten() throws {
+    /// A new base, perhaps chosen by an operator, may be on any branch. The result is the same whether the IDs are
+    /// cached or read from the log.
+    @Test func blocksThatMayNotBeAncestorsOfANewBaseAreForgotten() throws {
         let chain = try Self.chain(6)
         let own = chain.map(\.block)
         let numbers = own.map(\.number)
@@ -119,26 +119,27 @@ import Vocabulary
         #expect(try isKept(chain[3].bytes) == numbers.dropLast(3))
         #expect(try isKept(block(on: own[2], 90)) == numbers.dropLast(3))
         #expect(try isKept(block(on: own[5], 90)) == numbers)
-        // Of another branch: below the head, at its height and one above.
+        // Bases on another branch: below the head, at its height, and one above.
         let fourth = try Chain.ref(block(on: Chain.ref(block(on: own[1], 91)), 92))
         let fifth = try Chain.ref(block(on: fourth, 93))
         let sixth = try Chain.ref(block(on: fifth, 94))
         #expect(try isKept(block(on: fourth, 93)) == [])
         #expect(try isKept(block(on: fifth, 94)) == [])
         #expect(try isKept(block(on: sixth, 95)) == [])
-        // Where that one left is known, unless the block is below.
+        // The fork point is known, and applies unless the base is below it.
         for base in [try block(on: fourth, 93), try block(on: fifth, 94), try block(on: sixth, 95)] {
             #expect(try isKept(base, lostFrom: numbers[2]) == numbers.dropLast(4))
         }
         #expect(try isKept(block(on: fourth, 93), lostFrom: numbers[5]) == [])
-        // Further up, those in between are not known, and the region's own are the chain's.
+        // With a base further up, the blocks in between are unknown, and the region's own are assumed to be on the
+        // chain.
         let seventh = try Chain.ref(block(on: sixth, 95))
         #expect(try isKept(block(on: seventh, 96)) == numbers)
         #expect(try isKept(block(on: seventh, 96), lostFrom: numbers[2]) == numbers.dropLast(4))
     }
 
     /// Among several producers the log has not every block, and so not every parent.
-    @Test func aBlockOfItsOwnIsKnownWithoutItsParent() throws {
+    @Test func aBaseFromTheOwnLogIsRecognizedWithoutItsParent() throws {
         let chain = try Self.chain(4)
         let between = try Chain.ref(Chain.block(on: chain[3].block, slot: 90))
         let last = try Chain.block(on: between, slot: 91)
@@ -164,8 +165,8 @@ import Vocabulary
         }
     }
 
-    /// Of which the ids are read when a peer starts.
-    @Test func theHighestBlocksAreTold() {
+    /// A peer reads the IDs of these blocks at start.
+    @Test func theIndicesOfTheHighestBlocksAreListed() {
         var blocks = BlockIndex()
         #expect(blocks.highest(3) == [])
         for (number, index) in [(10, 1), (11, 2), (12, 5), (20, 6), (21, 7)] as [(UInt32, LogIndex)] {
@@ -175,8 +176,8 @@ import Vocabulary
         #expect(blocks.highest(4) == [2, 5, 6, 7] && blocks.highest(99) == [1, 2, 5, 6, 7])
     }
 
-    /// What another region says that it has of others may be far above where it left this one, or as far below.
-    @Test func whatMayBeLostBeginsAboveWhatOthersMadeOrBelow() {
+    /// The inherited block that another region reports may be far above or below the real fork point.
+    @Test func theLossBeginsAboveTheInheritedBlockUnlessTheForkIsLower() {
         func id(_ number: UInt32) -> BlockID { BlockID(number: number, digest: .zero) }
         var region = RegionState()
         #expect(region.lostFrom(after: report(fork: id(5))) == 0 && region.lostFrom(after: report(fork: nil)) == 0)

@@ -59,8 +59,8 @@ import Testing
         #expect(trio.replicas[1].state.head?.bytes == base && trio.replicas[1].state.region.epoch == 3)
     }
 
-    /// What one leader was told is of no use to the next: it asks anew.
-    @Test func aLeaderThatLosesLeadershipForgetsIt() throws {
+    /// The next leader ignores the previous leader's bootstrap data, and asks again.
+    @Test func bootstrapDataIsForgottenWhenLeadershipIsLost() throws {
         let trio = try Trio.serving(awaitsBootstrap: true)
         trio.cut = [0]
         trio.bootstrap(0, .init(chainID: .zero, base: try Chain.block(on: nil, slot: 10)))
@@ -73,7 +73,7 @@ import Testing
         for replica in trio.replicas { #expect(replica.state.chainID == chain && replica.state.head?.bytes == base) }
     }
 
-    @Test func whoEndsHandsOverToAPeerWhoseNodeosIsWell() throws {
+    @Test func aStoppingLeaderPrefersAPeerWithAHealthyNodeos() throws {
         for preferred in 1...2 {
             let trio = try Trio.serving()
             trio.replicas[0].peersWithHealthyNodeos = [PeerID(preferred)]
@@ -81,7 +81,7 @@ import Testing
             trio.deliver()
             #expect(trio.replicas[preferred].raft.role == .leader)
         }
-        // Where there is none, to any.
+        // If there is no such peer, any will do.
         let trio = try Trio.serving()
         trio.shutDown(0)
         trio.deliver()

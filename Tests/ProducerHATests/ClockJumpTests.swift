@@ -25,7 +25,7 @@ import Testing
         jump(trio, by: .milliseconds(milliseconds))
         #expect(lease(trio) == .expired)
         #expect(trio.obstacle(0) == .leaseExpired)
-        // What was sent before says nothing; the next heartbeat goes out at once.
+        // Heartbeats from before the jump do not count. The next one goes out at once.
         trio.step(0, .tick)
         #expect(lease(trio) == .expired)
         trio.deliver()
@@ -41,7 +41,7 @@ import Testing
         }
         jump(trio, by: .milliseconds(300))
         #expect(lease(trio) == .held(remaining: before - .milliseconds(300) - .nanoseconds(1)))
-        // A small step back is what two readings take.
+        // A small step back is tolerated, because the two clocks are not read at the same instant.
         jump(trio, by: .milliseconds(-350))
         #expect(lease(trio) == .held(remaining: before - .nanoseconds(2)))
     }

@@ -5,7 +5,7 @@ import ProducerHA
 import Raft
 import Testing
 
-/// What a commit costs, in writes and messages: neither may grow unnoticed.
+/// The number of writes and messages per commit, which must not grow unnoticed.
 @Suite struct CommitCostTests {
     private func chain(_ count: Int, on trio: Trio) throws -> [[UInt8]] {
         var head = trio.replicas[0].state.head?.block
@@ -20,8 +20,8 @@ import Testing
         if case .committed = answer { true } else { false }
     }
 
-    /// Whichever way they came: clients that send at the same time do not know of each other.
-    @Test(arguments: 1...8 as ClosedRange<UInt64>) func blocksThatComeTogetherCostAsOne(seed: UInt64) throws {
+    /// The order does not matter, because concurrent clients do not coordinate.
+    @Test(arguments: 1...8 as ClosedRange<UInt64>) func blocksSubmittedTogetherShareOneWrite(seed: UInt64) throws {
         let trio = try Trio.serving()
         var random = SplitMix64(seed: seed)
         let blocks = try chain(64, on: trio).shuffled(using: &random)
@@ -46,7 +46,7 @@ import Testing
     }
 
     /// The bounds hold for those that come together as well.
-    @Test func moreThanMayBeOnTheWayIsRefused() throws {
+    @Test func blocksBeyondTheUncommittedLimitsAreRefused() throws {
         var limits = Limits()
         limits.uncommittedEntries = 10
         let byCount = try Trio.serving(limits: limits)
@@ -63,7 +63,7 @@ import Testing
         #expect(byBytes.answers[tickets[4]] == nil && byBytes.answers[tickets[5]] == .refused(.overloaded))
     }
 
-    /// A block takes one write on each disk, and each follower gets its entry and word of its commit.
+    /// Each follower gets one message with the entry, and one with its commit.
     @Test func eachBlockCostsOneWriteAndTwoMessagesToEachFollower() throws {
         let trio = try Trio.serving()
         let blocks = try chain(100, on: trio)

@@ -5,16 +5,16 @@ import Raft
 import Testing
 import Vocabulary
 
-/// What the files of a group say of its region, and what follows.
+/// How `is_active_raft_cluster` in the peers' files changes the state of the region.
 @Suite struct FileFlagTests {
-    /// Peer 0 leads an active region, and nobody has told anything of the files yet, which say true.
+    /// Peer 0 leads an active region. All files say true, and no peer has reported its flag yet.
     private func trio() throws -> Trio {
         let trio = try Trio.serving()
         for id in 0..<3 { #expect(trio.replicas[id].readFlag(true) == FlagRecord(lastRead: true)) }
         return trio
     }
 
-    private func tell(_ trio: Trio, from sourcePeer: Int) {
+    private func reportFlag(_ trio: Trio, from sourcePeer: Int) {
         for id in 0..<3 where id != sourcePeer {
             trio.replicas[id].hear(trio.replicas[sourcePeer].flagReport, from: PeerID(sourcePeer))
         }
@@ -22,7 +22,7 @@ import Vocabulary
 
     private func edit(_ trio: Trio, _ id: Int, to isActive: Bool) {
         #expect(trio.replicas[id].readFlag(isActive) != nil)
-        tell(trio, from: id)
+        reportFlag(trio, from: id)
     }
 
     private func follow(_ trio: Trio) throws -> RegionActivity? {
@@ -35,11 +35,11 @@ import Vocabulary
         return change.activity
     }
 
-    @Test func aNewLeaderHearsTheFilesBeforeItProduces() throws {
+    @Test func aNewLeaderWaitsForFlagReportsBeforeItProduces() throws {
         let trio = try trio()
         #expect(trio.obstacle(0) == .termNotApplied)
-        tell(trio, from: 1)
-        // No two of three can say false any more.
+        reportFlag(trio, from: 1)
+        // Two files say true, so no quorum can say false.
         #expect(trio.obstacle(0) == nil)
         guard case .committed? = try trio.answer(to: try Chain.block(on: nil, slot: 10), at: 0) else {
             Issue.record("the block was not committed")
@@ -56,10 +56,10 @@ import Vocabulary
         #expect(trio.obstacle(0) == .termNotApplied)
     }
 
-    @Test func aFileThatSaysFalseCountsAtOnce() throws {
+    @Test func aLeaderWhoseFileSaysFalseStopsProducingAtOnce() throws {
         let trio = try trio()
-        tell(trio, from: 1)
-        tell(trio, from: 2)
+        reportFlag(trio, from: 1)
+        reportFlag(trio, from: 2)
         edit(trio, 0, to: false)
         #expect(trio.obstacle(0) == .regionStandby)
         // One file does not stop the region: somebody else can lead it.
@@ -71,7 +71,7 @@ import Vocabulary
         #expect(trio.replicas.allSatisfy { $0.state.region.activity == .standby })
     }
 
-    @Test func twoOtherFilesForbidItBeforeTheChangeIsCommitted() throws {
+    @Test func aQuorumOfFalseFlagsStopsProductionBeforeTheChangeIsCommitted() throws {
         let trio = try trio()
         edit(trio, 1, to: false)
         #expect(trio.obstacle(0) == .regionStandby)
@@ -83,7 +83,7 @@ import Vocabulary
     }
 
     /// The files were edited back before the change for their earlier value was committed.
-    @Test func anEditStandsThroughAChangeThatFilesMade() throws {
+    @Test func anEditSurvivesAChangeMadeByEarlierEdits() throws {
         let trio = try trio()
         edit(trio, 0, to: false)
         edit(trio, 1, to: false)
@@ -94,13 +94,13 @@ import Vocabulary
             return
         }
         trio.lead(for: .milliseconds(100))
-        for id in 0..<3 { tell(trio, from: id) }
+        for id in 0..<3 { reportFlag(trio, from: id) }
         #expect(try follow(trio) == .active)
         #expect(trio.obstacle(0) == nil)
         #expect(try follow(trio) == nil)
     }
 
-    @Test func anEditIsOldOnceAnOperatorHasChangedTheRegion() throws {
+    @Test func anEditExpiresWhenAnOperatorChangesTheRegion() throws {
         let trio = try trio()
         edit(trio, 1, to: false)
         let act = OperatorAct(operation: "p", who: "somebody", from: "here", reason: "", at: 1)
@@ -113,7 +113,7 @@ import Vocabulary
             }
         }
         trio.lead(for: .milliseconds(100))
-        tell(trio, from: 1)
+        reportFlag(trio, from: 1)
         edit(trio, 2, to: false)
         #expect(trio.replicas[0].changeByFiles(at: trio.now) == nil)
         edit(trio, 0, to: false)
@@ -121,7 +121,7 @@ import Vocabulary
     }
 
     /// A peer whose disk was replaced reads `false` as its first value.
-    @Test(arguments: [true, false]) func falseWithoutAnEditCountsWhereFilesMadeTheRegionActive(byFiles: Bool) throws {
+    @Test(arguments: [true, false]) func anUneditedFalseFlagAppliesOnlyIfFilesActivatedTheRegion(byFiles: Bool) throws {
         let trio = try Trio.serving()
         for id in 0..<2 { _ = trio.replicas[id].readFlag(true) }
         for id in 0..<2 { edit(trio, id, to: false) }
@@ -134,10 +134,10 @@ import Vocabulary
         try #require(trio.replicas[2].state.region.activity == .active)
 
         #expect(trio.replicas[2].readFlag(false) == FlagRecord(lastRead: false))
-        tell(trio, from: 2)
+        reportFlag(trio, from: 2)
         #expect(trio.replicas[2].isForbidden() == byFiles)
         #expect(trio.obstacle(0) == nil)
-        // The leader's own file is forgotten.
+        // Only the leader's own file still says true.
         edit(trio, 1, to: false)
         #expect(trio.obstacle(0) == (byFiles ? .regionStandby : nil))
         #expect(try follow(trio) == (byFiles ? .standby : nil))
@@ -216,7 +216,7 @@ import Vocabulary
     }
 
     @Test(arguments: [true, false], [true, false])
-    func whoActivatedTheRegionOutlivesTheHistoryAndASnapshot(byFiles: Bool, pausing: Bool) throws {
+    func theSourceOfAnActivationSurvivesHistoryTrimmingAndSnapshots(byFiles: Bool, pausing: Bool) throws {
         let trio = try reactivated(byFiles: byFiles)
         operate(trio, times: History.kept + 2, pausing: pausing)
         let state = trio.replicas[2].state
@@ -230,8 +230,7 @@ import Vocabulary
     }
 
     /// The peer was down from before the files changed the region until the history had dropped those changes.
-    @Test(arguments: [true, false]) func anEditStandsThroughChangesByFilesThatTheHistoryHasDropped(byFiles: Bool) throws
-    {
+    @Test(arguments: [true, false]) func anEditSurvivesFileChangesThatTheHistoryHasDropped(byFiles: Bool) throws {
         let trio = try reactivated(byFiles: byFiles)
         operate(trio, times: History.kept + 2)
         let flag = FlagRecord(lastRead: true, edit: .init(isActive: true, epoch: 1))
@@ -239,7 +238,7 @@ import Vocabulary
         #expect(replica.flagReport?.epoch == (byFiles ? 3 : 1))
     }
 
-    @Test func aReleasedSnapshotGivesTheActivationThatItsHistoryStillHas() throws {
+    @Test func aReleasedSnapshotRecoversTheActivationSourceFromItsHistory() throws {
         let trio = try reactivated(byFiles: true)
         operate(trio, times: History.kept - 2)
         let released = trio.replicas[2].state.snapshotWithoutAuthorship()
@@ -256,11 +255,11 @@ import Vocabulary
         #expect(state.snapshot().state == [6] + older.dropFirst() + [0b10] + Array(repeating: 0, count: 8))
     }
 
-    @Test func theFoundersOfAGroupFollowItsFirstLeadersFile() throws {
+    @Test func aNewGroupFollowsItsFirstLeadersFile() throws {
         let trio = try Trio.serving()
         for id in 0..<3 {
             _ = trio.replicas[id].readFlag(id == 0)
-            tell(trio, from: id)
+            reportFlag(trio, from: id)
         }
         #expect(trio.obstacle(0) == nil)
         #expect(try follow(trio) == nil)
@@ -284,7 +283,9 @@ import Vocabulary
         }
     }
 
-    @Test(arguments: [0, 1] as [Term]) func falseOnANewDiskCountsInARegionThatBeganActive(voterSince: Term) throws {
+    @Test(arguments: [0, 1] as [Term]) func aFalseFlagOnAReplacedDiskAppliesInARegionThatBeganActive(voterSince: Term)
+        throws
+    {
         let old = try Trio.serving().replicas[2]
         var hardState = old.raft.hardState
         hardState.voterSince = voterSince

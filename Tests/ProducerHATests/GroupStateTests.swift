@@ -14,7 +14,7 @@ import Vocabulary
             state.apply(Entry(index: state.index + 1, term: 3, kind: kind, payload: payload))
         }
 
-        func found(_ producers: ChainProducers = .sole) throws {
+        func bootstrap(_ producers: ChainProducers = .sole) throws {
             let id = try #require(GroupID(bytes: Array(1...16)))
             #expect(apply(.settings, GroupSettings(groupID: id, producers: producers).encoded()) == .accepted)
         }
@@ -32,7 +32,7 @@ import Vocabulary
 
     @Test func soleProducersBlocksFollowEachOther() throws {
         let group = Group()
-        try group.found()
+        try group.bootstrap()
         let first = try Chain.block(on: nil, slot: 10)
         #expect(group.apply(.block, first) == .accepted)
         let head = try #require(group.state.head)
@@ -51,9 +51,9 @@ import Vocabulary
         #expect(group.state.refused == [4, 5, 6, 7, 8])
     }
 
-    @Test func aRegionGoesOnFromTheLastBlockOfTheOneThatWasActiveSince() throws {
+    @Test func aRegionContinuesFromTheHeadOfALaterActiveRegion() throws {
         let group = Group()
-        try group.found()
+        try group.bootstrap()
         #expect(group.change(expects: 0, epoch: 3) == .accepted)
         let own = try Chain.block(on: nil, slot: 10)
         #expect(group.apply(.block, own) == .accepted)
@@ -76,7 +76,7 @@ import Vocabulary
 
     @Test func aRegionBecomesActiveWithAnEpochAboveAllThatAreKnown() throws {
         let group = Group()
-        try group.found()
+        try group.bootstrap()
         #expect(group.change(expects: 0, epoch: 3, .standby) == .accepted)
         func epoch(heard: UInt64) -> UInt64 {
             var watch = RegionWatch(others: ["west"])
@@ -88,15 +88,15 @@ import Vocabulary
         #expect(RegionWatch().epochOfActivation(group.state.region) == 4)
         #expect(epoch(heard: 2) == 4)
         #expect(epoch(heard: 1_000_001) == 1_000_002)
-        // What no region ever has is not believed: no epoch would be left above it.
+        // An impossibly large epoch is ignored, because no epoch would be left above it.
         #expect(epoch(heard: RegionState.largestEpoch + 1) == 4 && epoch(heard: .max) == 4)
         #expect(
             group.change(expects: 3, epoch: RegionState.largestEpoch + 1, .active) == .refused(.malformed))
     }
 
-    @Test func severalProducersBlocksRise() throws {
+    @Test func withSeveralProducersHeightsAndSlotsMustIncrease() throws {
         let group = Group()
-        try group.found(.several)
+        try group.bootstrap(.several)
         let first = try Chain.ref(try Chain.block(on: nil, slot: 10))
         #expect(group.apply(.block, try Chain.block(on: nil, slot: 10)) == .accepted)
         let foreign = try Chain.ref(try Chain.block(on: first, slot: 11))
@@ -109,7 +109,7 @@ import Vocabulary
 
     @Test func aSoleProducersGroupCanAdmitOthersButNeverGoBack() throws {
         let group = Group()
-        try group.found(.sole)
+        try group.bootstrap(.sole)
         let (id, foreign) = (try #require(group.state.groupID), try #require(GroupID(bytes: Array(2...17))))
         for settings in [
             GroupSettings(groupID: foreign, producers: .several),
@@ -140,7 +140,7 @@ import Vocabulary
 
     @Test func aBaseBecomesTheHead() throws {
         let group = Group()
-        try group.found()
+        try group.bootstrap()
         let base = try Chain.block(on: nil, slot: 10)
         #expect(group.change(expects: 0, epoch: 1, base: base) == .accepted)
         #expect(group.state.head?.bytes == base)
@@ -151,10 +151,10 @@ import Vocabulary
         #expect(group.apply(.block, try Chain.block(on: try Chain.ref(base), slot: 11)) == .accepted)
     }
 
-    @Test func otherKinds() throws {
+    @Test func noOpsAreAcceptedAndInvalidEntriesAreRefused() throws {
         let group = Group()
         #expect(group.apply(.noop) == .accepted)
-        try group.found()
+        try group.bootstrap()
         let id = try #require(GroupID(bytes: Array(2...17)))
         #expect(
             group.apply(.settings, GroupSettings(groupID: id, producers: .sole).encoded()) == .refused(.alreadySet))
@@ -164,7 +164,7 @@ import Vocabulary
         #expect(group.state.groupID == GroupID(bytes: Array(1...16)))
     }
 
-    @Test func theRefusedOnesAreBounded() {
+    @Test func theListOfRefusedEntriesIsBounded() {
         let group = Group()
         for _ in 0..<200 { #expect(group.apply(.block, []) == .refused(.malformed)) }
         #expect(group.state.refused == Array(137...200))
@@ -173,7 +173,7 @@ import Vocabulary
     private func states() throws -> [GroupState] {
         let group = Group()
         var states = [group.state]
-        try group.found()
+        try group.bootstrap()
         states.append(group.state)
         _ = group.change(expects: 0, epoch: 1, base: try Chain.block(on: nil, slot: 10))
         _ = group.apply(.block, [])
@@ -189,8 +189,7 @@ import Vocabulary
         for state in try states() { #expect(GroupState(state.snapshot()) == state) }
     }
 
-    /// A group that was founded without a nodeos has no chain; its snapshots are as they were before there was one. The
-    /// second version knew nothing of operators.
+    /// Version 1 has no chain ID, like a group bootstrapped without nodeos. Version 2 has no operator records.
     @Test func snapshotsOfEarlierVersionsAreRead() throws {
         for state in try states() where state.history.items.isEmpty {
             #expect(GroupState(asVersion(2, state)) == state)
@@ -212,7 +211,7 @@ import Vocabulary
             snapshot.state.removeLast(17)
         }
         if version < 2 {
-            // Behind version, group and kind of producers stands the length of the chain's id: none.
+            // The length of the chain ID, here zero, follows the version, the group ID and the kind of producers.
             let chain = 1 + 8 + (state.groupID == nil ? 0 : 16) + 1
             #expect(snapshot.state[chain..<chain + 8].allSatisfy { $0 == 0 })
             snapshot.state.removeSubrange(chain..<chain + 8)
@@ -221,7 +220,7 @@ import Vocabulary
         return snapshot
     }
 
-    @Test func theChainIsPartOfTheStateForGood() throws {
+    @Test func theChainIDCannotChangeOnceSet() throws {
         var state = GroupState()
         let group = try #require(GroupID(bytes: [UInt8](repeating: 3, count: 16)))
         let chain = try #require(Checksum256([UInt8](repeating: 9, count: 32)))
@@ -236,7 +235,7 @@ import Vocabulary
         #expect(GroupState(state.snapshot()) == state)
     }
 
-    /// Whatever the bytes are, they are read or refused; never more.
+    /// Arbitrary bytes are either decoded or rejected.
     @Test func damagedSnapshotsDoNotTrap() throws {
         var random = SplitMix64(seed: 5)
         for state in try states() {
@@ -251,9 +250,9 @@ import Vocabulary
                     let at = Int.random(in: 0..<damaged.state.count, using: &random)
                     damaged.state[at] = UInt8.random(in: 0...255, using: &random)
                 }
-                // What is read is the only way to write that state.
+                // Any snapshot that decodes must encode to the same bytes.
                 guard let read = GroupState(damaged) else { continue }
-                // Earlier versions say less, and what they do not say is made up.
+                // Earlier versions have fewer fields, and the missing ones get defaults.
                 guard damaged.state[0] == snapshot.state[0] else { continue }
                 #expect(asVersion(damaged.state[0], read) == damaged)
             }
@@ -290,7 +289,7 @@ import Vocabulary
 
     @Test func blocksFromOutsideAreJudgedByTheHead() throws {
         let group = Group()
-        try group.found()
+        try group.bootstrap()
         var blocks = BlockIndex()
         let first = try Chain.block(on: nil, slot: 10)
         let second = try Chain.block(on: try Chain.ref(first), slot: 11)

@@ -7,8 +7,8 @@ import Vocabulary
 
 @testable import ProducerHA
 
-/// The last block that a region has of others: those above it in its log it made itself, and they are what another region may go
-/// on without.
+/// The inherited block is the last block that a region took from another. The region produced the blocks above it, and
+/// those are the ones that a forced switch can orphan.
 @Suite struct InheritedBlockTests {
     /// A region's log, and the entries that hold its blocks.
     final class Region {
@@ -72,7 +72,7 @@ import Vocabulary
 
         func has(_ number: UInt32) -> Bool { blocks.index(ofHeight: number) != nil }
 
-        /// What it says of itself.
+        /// The region's report about itself.
         func report(activated epoch: UInt64) -> RegionReport {
             RegionReport(
                 name: name, epoch: epoch, activity: .active, activatedEpoch: epoch, isCurrent: true, head: head,
@@ -99,7 +99,7 @@ import Vocabulary
         return region
     }
 
-    @Test func aGroupThatBeginsWithABlockHasThatOfOthers() throws {
+    @Test func theFirstBaseBlockIsTheInheritedBlock() throws {
         // It is standby, or active already when it is given its first block.
         for activity in [RegionActivity.standby, .active] {
             let region = try Region("east")
@@ -112,10 +112,10 @@ import Vocabulary
         }
     }
 
-    @Test func ofAGroupThatBeganWithoutOneNothingIsKnown() throws {
+    @Test func anOlderSnapshotHasNoInheritedBlockUntilTheNextTakeover() throws {
         let region = try Region("east")
         try region.change(.active, base: other(100))
-        // As a version left it that knew nothing of it.
+        // A snapshot as written by a version without inherited blocks.
         var old = region.state.snapshot()
         old.state.removeLast(8 + 32)
         old.state[old.state.count - 1] = 0
@@ -123,7 +123,7 @@ import Vocabulary
         #expect(state.region.inherited == nil && state.region.base == region.state.region.base)
         region.state = state
         try region.make(through: 110)
-        // One that is rolled back, or given a block that says nothing of those below.
+        // Neither a rollback nor a rebase shows who produced the blocks below.
         for base in [nil, try other(105), try other(300)] {
             try region.change(.active, base: base, renews: true)
             #expect(region.inherited == nil)
@@ -136,7 +136,7 @@ import Vocabulary
         #expect(region.inherited == 400)
     }
 
-    @Test func whatTheRegionThatWasActiveSinceCameToIsOfOthers() throws {
+    @Test func aBaseAboveAStoppedRegionsHeadBecomesTheInheritedBlock() throws {
         for activity in [RegionActivity.active, .standby, .activating] {
             let region = try stopped()
             try region.change(activity, base: other(200))
@@ -144,8 +144,8 @@ import Vocabulary
         }
     }
 
-    @Test func aRegionThatGoesBackMadeWhatIsBelow() throws {
-        // The number, and what it has of others then.
+    @Test func aBaseAtOrBelowTheHeadNeverRaisesTheInheritedBlock() throws {
+        // Each pair is the height of the base and the expected inherited height.
         for (number, inherited) in [(100, 90), (95, 90), (91, 90), (90, 90), (80, 80)] as [(UInt32, UInt32)] {
             for activity in [RegionActivity.active, .standby] {
                 let region = try stopped()
@@ -155,13 +155,13 @@ import Vocabulary
                 if number == inherited { #expect(region.state.region.inherited == (try Chain.ref(block).id)) }
             }
         }
-        // Its own last block, named.
+        // The base is the region's own last block.
         let region = try stopped()
         try region.change(.active, base: region.lastBlock)
         #expect(region.inherited == 90 && region.state.region.base == region.head)
     }
 
-    @Test func anActiveRegionThatIsGivenABlockMadeWhatIsBelow() throws {
+    @Test func rebasingAnActiveRegionNeverRaisesTheInheritedBlock() throws {
         let region = try stopped()
         try region.change(.active)
         for (number, inherited) in [(300, 90), (95, 90), (310, 90), (70, 70), (320, 70)] as [(UInt32, UInt32)] {
@@ -172,7 +172,7 @@ import Vocabulary
         #expect(region.inherited == 70)
     }
 
-    @Test func aRegionThatGoesOnByItselfMadeWhatIsBelow() throws {
+    @Test func reactivationWithoutABaseKeepsTheInheritedBlock() throws {
         let region = try stopped()
         try region.change(.active)
         try region.make(through: 120)
@@ -180,7 +180,7 @@ import Vocabulary
         #expect(region.inherited == 90 && region.state.region.base?.blockNumber == 120)
     }
 
-    @Test func aRegionTellsTheLastBlockThatItHasOfOthers() throws {
+    @Test func aRegionReportIncludesTheInheritedBlock() throws {
         let trio = try Trio.serving()
         #expect(trio.replicas[0].regionReport(named: "east", at: trio.now)?.inherited == nil)
         let first = try other(100)
@@ -199,8 +199,8 @@ import Vocabulary
         }
     }
 
-    /// A snapshot that says that something follows which does not, or the other way round.
-    @Test func snapshotsAreReadInOneWayOnly() throws {
+    /// The flags of the snapshot announce a field that is missing, or omit one that is present.
+    @Test func aSnapshotWhoseFlagsContradictItsFieldsIsRejected() throws {
         let region = try stopped()
         let snapshot = region.state.snapshot()
         let place = snapshot.state.count - 8 - 32 - 1
@@ -209,7 +209,7 @@ import Vocabulary
             var damaged = snapshot
             damaged.state[place] = byte
             if length == 8 {
-                // An id of no bytes.
+                // The block ID is empty.
                 damaged.state.removeLast(40)
                 damaged.state += Array(repeating: 0, count: 8)
             }
@@ -217,9 +217,9 @@ import Vocabulary
         }
     }
 
-    /// East, cut off, goes on by itself after a switch that came to nothing; west, forced, does not have its last blocks, and has
-    /// been given another one since.
-    @Test(arguments: [true, false]) func blocksAreLostHoweverFarTheBasesHaveMoved(isRebased: Bool) throws {
+    /// East is cut off and resumes after an abandoned switch. West is forced active without east's last blocks, and
+    /// later gets a new base.
+    @Test(arguments: [true, false]) func lostBlocksAreFoundAfterBothBasesHaveMoved(isRebased: Bool) throws {
         let east = try Region("east")
         try east.change(.active, base: other(90))
         try east.make(through: 100)
@@ -241,7 +241,7 @@ import Vocabulary
 
         try east.change(.standby, superseder: west.report(activated: 90))
         let superseded = try #require(east.state.region.superseded)
-        // Where west went on, which a gate and the list of what was lost look up in east's log.
+        // The gates and the list of lost blocks look up this fork point in east's log.
         #expect(superseded.lostFrom == 91 && superseded.by.inherited?.blockNumber == 100)
         #expect(superseded.head?.blockNumber == 125 && east.has(125) && east.has(91))
         try west.make(through: 310)

@@ -7,14 +7,14 @@ import Vocabulary
 
 @testable import ProducerHA
 
-/// A region that stopped, as a step of a switch or by hand, and then another one was forced to go on without its last blocks: it is
-/// not active, so nothing makes it give way, and it has to know all the same.
+/// A region is orphaned when it has stopped, in a switch or by hand, and another region is then forced to continue
+/// without its last blocks. It is not active, so it is never fenced, but it must still record the loss.
 @Suite struct LeftBehindTests {
     private typealias Region = InheritedBlockTests.Region
 
     private func other(_ number: UInt32) throws -> [UInt8] { try InheritedBlockTests.other(number) }
 
-    /// Took over at 90, made blocks through 100, and stopped.
+    /// A region that took over at block 90, produced through block 100, and stopped.
     private func stopped(_ activity: RegionActivity = .standby) throws -> Region {
         let region = try Region("east")
         try region.change(.active, base: other(90))
@@ -23,7 +23,7 @@ import Vocabulary
         return region
     }
 
-    /// What a region says of itself that was forced active with that epoch.
+    /// The report of a region that was forced active at the given epoch.
     private func forced(from fork: [UInt8]?, activated: UInt64 = 50) throws -> RegionReport {
         let west = try Region("west")
         if let fork { try west.change(.active, base: fork) }
@@ -32,13 +32,13 @@ import Vocabulary
         return report
     }
 
-    // MARK: - When
+    // MARK: - When a region is orphaned
 
-    @Test func plannedSwitchesThereAndBackLeaveNothingBehind() throws {
+    @Test func plannedSwitchesOrphanNoRegion() throws {
         let regions = [try Region("east"), try Region("west"), try Region("north")]
         var epoch: UInt64 = 1
         var activated: [UInt64] = [0, 0, 0]
-        func nobodyIsLeftBehind(_ what: String) {
+        func expectNoOrphanedRegion(_ what: String) {
             for (one, region) in regions.enumerated() {
                 for (two, another) in regions.enumerated() where one != two {
                     let report = another.report(activated: activated[two])
@@ -53,53 +53,54 @@ import Vocabulary
         }
         try activates(0, base: try other(90))
         var (active, number): (Int, UInt32) = (0, 90)
-        // Who is next, and how many blocks the one before makes; none too, and whoever goes back then has the last one already.
+        // Each pair is the next region and the number of blocks produced before the switch. With zero blocks, a
+        // returning region already has the last one.
         for (next, made) in [
             (1, 10), (0, 10), (1, 0), (0, 0), (1, 5), (2, 0), (1, 0), (0, 7), (2, 3), (0, 0), (2, 0), (1, 1), (2, 1),
             (0, 4),
         ] as [(Int, UInt32)] {
             number += made
             try regions[active].make(through: number)
-            nobodyIsLeftBehind("\(regions[active].name) made \(number)")
+            expectNoOrphanedRegion("\(regions[active].name) made \(number)")
             try regions[active].change(.activating)
-            nobodyIsLeftBehind("\(regions[active].name) stopped at \(number)")
+            expectNoOrphanedRegion("\(regions[active].name) stopped at \(number)")
             let last = regions[active].lastBlock
             try activates(next, base: regions[next].head == regions[active].head ? nil : last)
-            nobodyIsLeftBehind("\(regions[next].name) took over at \(number)")
+            expectNoOrphanedRegion("\(regions[next].name) took over at \(number)")
             try regions[active].change(.standby)
             active = next
         }
     }
 
     @Test(arguments: [RegionActivity.standby, .activating])
-    func aRegionThatStoppedIsLeftBehindByOneThatWentOnFromBelow(activity: RegionActivity) throws {
+    func aStoppedRegionIsOrphanedByOneThatContinuedWithoutItsLastBlock(activity: RegionActivity) throws {
         let region = try stopped(activity)
-        // Where the other one went on, and whether it did so without this one's last block.
+        // Each pair is the other region's base block and whether it orphans this region.
         for (fork, isLeft) in [
             (try other(80), true), (try other(90), true), (try other(95), true), (try other(100), true),
             (region.lastBlock, false), (try other(101), false), (nil, false),
         ] {
             let number = try fork.map { try Chain.ref($0).number }
             #expect(try region.state.isOrphaned(by: forced(from: fork)) == isLeft, "\(number ?? 0)")
-            // One that was active before it went on from there.
+            // An activation that precedes this region's own never orphans it.
             #expect(try !region.state.isOrphaned(by: forced(from: fork, activated: 2)), "\(number ?? 0)")
         }
     }
 
-    @Test func aRegionThatMadeNothingIsNotLeftBehind() throws {
+    @Test func aRegionThatProducedNothingIsNotOrphaned() throws {
         let report = try forced(from: other(80))
-        // It was never active.
+        // The region was never active.
         let region = try Region("east")
         #expect(!region.state.isOrphaned(by: report))
         try region.change(.standby, base: other(100))
         #expect(!region.state.isOrphaned(by: report))
-        // Of a version that knew nothing of what it has of others.
+        // A snapshot of an older version has no inherited block.
         var old = region.state.snapshot()
         old.state.removeLast(8 + 32)
         old.state[old.state.count - 1] = 0
         let state = try #require(GroupState(old))
         #expect(state.region.inherited == nil && !state.isOrphaned(by: report))
-        // It was, and stands on another one's block.
+        // The region was active, but its head is another region's block.
         try region.change(.active)
         try region.change(.standby)
         #expect(!region.state.isOrphaned(by: report))
@@ -110,8 +111,8 @@ import Vocabulary
         #expect(region.state.isOrphaned(by: report))
     }
 
-    /// It went back to this one's last block, forced, and says of others only what it had before.
-    @Test func aRegionThatStandsOnItsLastBlockLeftNothingBehind() throws {
+    /// The other region was forced back to this region's last block, but still reports its earlier inherited block.
+    @Test func aRegionWithTheSameHeadDoesNotOrphanThisOne() throws {
         let region = try stopped()
         var report = try forced(from: other(95))
         report.head = region.head
@@ -120,14 +121,15 @@ import Vocabulary
         #expect(region.state.isOrphaned(by: report))
     }
 
-    /// A region that knows where it was left, and is given a block above that: it made none of those below.
+    /// An orphaned region knows the fork point. If it is given a block above that point, it did not produce the blocks
+    /// in between.
     @Test(arguments: [RegionActivity.active, .standby])
-    func aBlockAboveTheForkIsOfOthers(activity: RegionActivity) throws {
-        // What it is given, and what it has of others then.
+    func aBaseAboveTheForkBecomesTheInheritedBlock(activity: RegionActivity) throws {
+        // Each pair is the base block and the expected inherited height.
         for (base, inherited) in [
             (try other(97), 97), (try other(91), 91), (try other(90), 90), (nil, 90), (try other(150), 150),
         ] as [([UInt8]?, UInt32)] {
-            // That one changes nothing while it is standby.
+            // Its own last block would change nothing in a standby region.
             if base == nil, activity == .standby { continue }
             let region = try stopped()
             _ = try region.isLeft(by: forced(from: other(95)))
@@ -136,16 +138,16 @@ import Vocabulary
         }
     }
 
-    /// One that took its own last block up again, and made none since, has those of before.
-    @Test(arguments: [true, false]) func blocksOfAnEarlierActivationCount(isNamed: Bool) throws {
+    /// The region was reactivated on its own last block and has produced nothing since.
+    @Test(arguments: [true, false]) func blocksOfAnEarlierActivationCanBeOrphaned(isNamed: Bool) throws {
         let region = try stopped()
         try region.change(.active, base: isNamed ? region.lastBlock : nil)
         try region.change(.standby)
         #expect(try region.state.isOrphaned(by: forced(from: other(95))))
     }
 
-    /// A region's first block of all stands on one that others made.
-    @Test func aRegionThatBeganWithAnEmptyLogTellsWhereItBegan() throws {
+    /// The parent of a region's very first block was produced elsewhere.
+    @Test func aRegionWithAnEmptyLogInheritsTheParentOfItsFirstBlock() throws {
         let region = try Region("west")
         try region.change(.active)
         let first = try Chain.block(on: Chain.ref(other(98)), slot: 99)
@@ -156,9 +158,9 @@ import Vocabulary
         #expect(try stopped().state.isOrphaned(by: region.report(activated: 50)))
     }
 
-    // MARK: - What follows
+    // MARK: - Effects of being orphaned
 
-    @Test func itIsToldOnce() throws {
+    @Test func orphaningIsRecordedOncePerActivation() throws {
         let region = try stopped()
         let (first, again) = (try forced(from: other(95)), try forced(from: other(60), activated: 50))
         let epoch = region.state.region.epoch
@@ -173,7 +175,7 @@ import Vocabulary
         let items = region.state.history.items.count
         for report in [first, again] { #expect(try region.isLeft(by: report) == .refused(.changesNothing)) }
         #expect(region.state.region.superseded == superseded && region.state.history.items.count == items)
-        // Another one, later. What was in doubt stays so.
+        // Later activations are recorded too. The first height in doubt never rises.
         #expect(try region.isLeft(by: forced(from: other(60), activated: 60)) == .accepted)
         #expect(region.state.region.superseded?.lostFrom == 60)
         #expect(try region.isLeft(by: forced(from: other(97), activated: 70)) == .accepted)
@@ -181,7 +183,7 @@ import Vocabulary
         #expect(region.state.region.superseded?.lostFrom == 60)
     }
 
-    @Test func whatDoesNotFitChangesNothing() throws {
+    @Test func anOrphaningRecordThatDoesNotApplyChangesNothing() throws {
         let report = try forced(from: other(95))
         let active = try stopped()
         try active.change(.active)
@@ -195,9 +197,9 @@ import Vocabulary
         }
     }
 
-    /// What the region had is told until it goes on from another block, and not from then on.
+    /// The region keeps its last blocks in the index until it gets a new base.
     @Test(arguments: [RegionActivity.active, .standby])
-    func itsLastBlocksAreForgottenWhenItGoesOn(activity: RegionActivity) throws {
+    func orphanedBlocksAreDroppedWhenTheRegionGetsANewBase(activity: RegionActivity) throws {
         let region = try stopped()
         let report = try forced(from: other(95))
         _ = try region.isLeft(by: report)
@@ -209,8 +211,10 @@ import Vocabulary
         #expect(!region.state.isOrphaned(by: report))
     }
 
-    /// An operator gave it a block of the chain: what it had above the fork is gone, and that is not said again.
-    @Test(arguments: [93, 95, 100, 150] as [UInt32]) func aBlockThatItWasGivenSinceIsTheChains(number: UInt32) throws {
+    /// An operator gave the region a block of the public chain, which replaced its blocks above the fork.
+    @Test(arguments: [93, 95, 100, 150] as [UInt32]) func aRegionWithANewBaseIsNotOrphanedUntilItProducesAgain(
+        number: UInt32
+    ) throws {
         let region = try stopped()
         try region.change(.standby, base: other(number))
         #expect(try !region.state.isOrphaned(by: forced(from: other(92))))
@@ -220,7 +224,7 @@ import Vocabulary
         #expect(try region.state.isOrphaned(by: forced(from: other(92))))
     }
 
-    @Test func historiesAreReadInOneWayOnly() throws {
+    @Test func theSnapshotOfAnOrphanedRegionHasOnlyOneEncoding() throws {
         let region = try stopped()
         _ = try region.isLeft(by: forced(from: other(95)))
         let snapshot = region.state.snapshot()
@@ -228,15 +232,15 @@ import Vocabulary
         for _ in 0..<3000 {
             var damaged = snapshot
             damaged.state[.random(in: 0..<damaged.state.count, using: &random)] = .random(in: 0...255, using: &random)
-            // In the older forms some of it stands elsewhere.
+            // Older snapshot versions have a different layout.
             guard damaged.state[0] == snapshot.state[0], let read = GroupState(damaged) else { continue }
             #expect(read.snapshot().state == damaged.state)
         }
     }
 
-    // MARK: - By a group
+    // MARK: - In a group
 
-    @Test func theLeaderWritesItDown() throws {
+    @Test func theLeaderRecordsOnceThatTheRegionIsOrphaned() throws {
         let trio = try Trio(otherRegions: ["west"])
         trio.elect(0)
         trio.lead(for: .milliseconds(1500))
@@ -261,7 +265,7 @@ import Vocabulary
             }
         }
         let head = try Chain.ref(second).id
-        // The switch is done: west has all.
+        // The switch is done, and west has every block.
         var report = RegionReport(
             name: "west", epoch: 3, activity: .active, activatedEpoch: 3, isCurrent: true, head: head, inherited: head)
         trio.hear(report, at: 0)
@@ -296,7 +300,7 @@ import Vocabulary
         #expect(items.count == 1)
     }
 
-    @Test func ofSeveralTheLatestIsTold() throws {
+    @Test func theLatestOfSeveralOrphaningRegionsIsReported() throws {
         let region = try stopped()
         var watch = RegionWatch(others: ["west", "north"])
         let west = try forced(from: other(95))
@@ -313,15 +317,15 @@ import Vocabulary
         #expect(watch.orphaningRegion(of: region.state) == nil)
     }
 
-    /// A peer that has not applied its region's first block yet.
-    @Test func whereARegionBeganIsNotForgotten() throws {
+    /// The second report comes from a peer that has not applied its region's first block yet.
+    @Test func aLaggingPeersReportDoesNotEraseTheInheritedBlock() throws {
         var watch = RegionWatch(others: ["west"])
         let report = try forced(from: other(95))
         var behind = report
         (behind.head, behind.inherited) = (nil, nil)
         for report in [report, behind] { watch.hear(report, from: PeerID(4), at: Instant(nanoseconds: 1)) }
         #expect(watch.heard["west"]?.report.inherited == report.inherited)
-        // Another epoch is another story.
+        // A report of a new epoch does replace it.
         (behind.epoch, behind.activatedEpoch) = (90, 90)
         watch.hear(behind, from: PeerID(4), at: Instant(nanoseconds: 1))
         #expect(watch.heard["west"]?.report.inherited == nil)

@@ -107,7 +107,7 @@ import Testing
         #expect(ask(trio, .add(.init(id: PeerID(3)))) == .refused(.busy))
     }
 
-    @Test func whatWouldStopTheGroupIsRefused() throws {
+    @Test func aMemberChangeThatWouldStopTheGroupIsRefused() throws {
         let trio = try Trio.serving()
         #expect(ask(trio, .remove(PeerID(0), isForced: false)) == .refused(.member(.leads)))
         #expect(ask(trio, .remove(PeerID(7), isForced: false)) == .refused(.member(.unknownPeer)))
@@ -149,8 +149,8 @@ import Testing
         #expect(again.after(.join, of: .init(id: PeerID(5))) != nil)
     }
 
-    /// From three to five and to three others: no two neighbours have quorums without a common voter.
-    @Test func neighboursOverlap() throws {
+    /// The quorums before and after any single change have a voter in common.
+    @Test func quorumsOfSuccessiveMembershipsOverlap() throws {
         for count in 3...9 {
             for quorum in count / 2 + 1...count {
                 let members = GroupMembers((1...count).map { .init(id: PeerID($0)) }, quorum: quorum)
@@ -182,7 +182,7 @@ import Testing
         }
     }
 
-    /// A snapshot has them as well, and one without a change is as it was.
+    /// The snapshot keeps its earlier version until the members change.
     @Test func aSnapshotHasTheMembers() throws {
         let trio = try Trio.serving()
         #expect(trio.replicas[0].state.snapshot().state.first == 4)
@@ -192,7 +192,7 @@ import Testing
         #expect(GroupState(state.snapshot()) == state && state.members?[PeerID(3)]?.isLearner == true)
     }
 
-    @Test func aMemberWithoutAVoteIsNobodysSuccessor() throws {
+    @Test func aLearnerIsNeverChosenAsSuccessor() throws {
         let trio = try Trio.serving()
         _ = ask(trio, .add(.init(id: PeerID(3))))
         trio.step(0, .transfer(to: PeerID(3)))

@@ -6,7 +6,7 @@ import Raft
 import Testing
 
 @Suite struct MissedSlotTests {
-    /// What is found in these blocks, given as slot and term, with other entries between them.
+    /// The missed slots found in these blocks, each given as slot and term, with another entry between them.
     private func missed(_ producers: ChainProducers, _ blocks: (UInt32, Term)..., between: Entry? = nil) throws
         -> [MissedSlots]
     {

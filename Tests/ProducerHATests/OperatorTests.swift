@@ -6,7 +6,7 @@ import Testing
 
 @testable import ProducerHA
 
-/// What operators change and what is kept of it.
+/// Changes made by operators, and their records in the history.
 @Suite struct OperatorTests {
     private static func act(_ operation: String, reason: String = "why", at: Int64 = 1000) -> OperatorAct {
         OperatorAct(operation: operation, who: "alice@bp1", from: "10.0.0.1", reason: reason, at: at)
@@ -58,7 +58,7 @@ import Testing
                 var damaged = bytes
                 let at = Int.random(in: 0..<damaged.count, using: &random)
                 damaged[at] = UInt8.random(in: 0...255, using: &random)
-                // What is read is the only way to write it.
+                // Any record that decodes must encode to the same bytes.
                 if let read = Record(encoded: damaged) { #expect(read.encoded() == damaged) }
             }
         }
@@ -75,7 +75,7 @@ import Testing
         #expect(Record.transfer(to: PeerID(1), act).encoded().count <= 1024)
     }
 
-    @Test func aPauseSaysWhoseItIsUntilItEnds() {
+    @Test func aPauseKeepsItsOperatorUntilItEnds() {
         let log = Log()
         #expect(log.pause(false, nil) == .accepted)
         #expect(log.state.region.pause == nil)
@@ -119,7 +119,7 @@ import Testing
         log.apply(.leads(PeerID(1), at: 100), term: 3)
         log.apply(.transfer(to: PeerID(2), Self.act("good", at: 200)), term: 3)
         #expect(log.state.history.item(of: "good")?.ending == nil)
-        // Not by a leader of its own term: that is who hands over.
+        // A leader of the same term does not end the transfer: it is the one handing over.
         log.apply(.leads(PeerID(1), at: 250), term: 3)
         #expect(log.state.history.item(of: "good")?.ending == nil)
         log.apply(.leads(PeerID(2), at: 300), term: 4)
@@ -136,7 +136,7 @@ import Testing
         #expect(
             log.state.history.item(of: "slow")?.ending
                 == History.Ending(isDone: false, summary: "it is behind", at: 700, term: 6))
-        // Its end is its end.
+        // The outcome of a finished transfer never changes.
         #expect(
             log.apply(.transferFailed(operation: "slow", why: "again", at: 800), term: 6) == .refused(.changesNothing))
         log.apply(.leads(PeerID(3), at: 900), term: 7)
@@ -145,7 +145,7 @@ import Testing
     }
 
     /// A group that elects all night must not forget what operators did, and the reverse.
-    @Test func neitherLeadersNorActsPushOutTheOther() {
+    @Test func electionsAndOperatorActsHaveSeparateHistoryLimits() {
         let log = Log()
         for number in 1...History.kept {
             log.apply(.transfer(to: PeerID(2), Self.act("t\(number)")), term: 3)
@@ -196,7 +196,7 @@ import Testing
         #expect(trio.replicas.allSatisfy { $0.state.region.isPaused })
     }
 
-    /// Its outcome is not known, and that is what is said.
+    /// The outcome is unknown, and the answer says so.
     @Test func aChangeWhoseLeaderIsLostIsNeitherDoneNorRefused() throws {
         let trio = try Trio.serving()
         trio.cut = [0]
@@ -208,7 +208,7 @@ import Testing
         #expect(!trio.replicas[1].state.region.isPaused)
     }
 
-    @Test func aPeerInMaintenanceIsNobodysSuccessor() throws {
+    @Test func aPeerInMaintenanceIsNeverChosenAsSuccessor() throws {
         let trio = try Trio.serving()
         #expect(trio.answer(to: maintenance(1), at: 0).map { if case .applied = $0 { true } else { false } } == true)
         #expect(trio.replicas.allSatisfy { $0.isInMaintenance(PeerID(1)) })
@@ -217,7 +217,7 @@ import Testing
         trio.step(1, .requestLeadership)
         trio.deliver()
         #expect(trio.replicas[0].raft.role == .leader && trio.replicas[0].raft.transfer == nil)
-        // Even one that asks as if it knew nothing of it.
+        // The leader also ignores a request from a peer that does not know it is in maintenance.
         trio.step(0, .received(.transferRequest(term: trio.replicas[0].raft.term), from: PeerID(1)))
         #expect(trio.replicas[0].raft.transfer == nil)
         trio.shutDown(0)
@@ -260,7 +260,7 @@ import Testing
         #expect(trio.replicas[2].state.head?.block == block)
     }
 
-    /// After a restart of the whole group it stands aside from the beginning.
+    /// After a restart of the whole group, the low priority applies from the first election.
     @Test func aRestartedPeerInMaintenanceHasLowPriority() throws {
         let settings = Settings(
             id: PeerID(1), peers: [0, 1, 2].map { PeerID($0) }, quorum: 2, leaseLength: .seconds(1),

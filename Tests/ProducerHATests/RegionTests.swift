@@ -66,25 +66,25 @@ import Vocabulary
         #expect(log.state.region.activatedEpoch == 1)
         log.change(.active, epoch: 1_000_000)
         #expect(log.state.region.activatedEpoch == 1_000_000)
-        // Active anew, although it is active.
+        // Only a renewal activates a region that is already active.
         #expect(log.change(.active) == .refused(.changesNothing))
         #expect(log.change(.active, renews: true) == .accepted)
         #expect(log.state.region.activatedEpoch == 1_000_001)
         #expect(GroupState(log.state.snapshot()) == log.state)
     }
 
-    @Test func aSealRaisesTheEpochOfWhatStandsAlready() {
+    @Test func aRenewalRaisesTheEpochOfAStandbyRegion() {
         let log = Log()
         log.change(.standby)
         #expect(log.change(.standby) == .refused(.changesNothing))
         #expect(log.change(.standby, renews: true) == .accepted)
         #expect(log.state.region.epoch == 2 && log.state.region.activatedEpoch == 0)
-        // What was asked for with the epoch before comes too late.
+        // A change that expects the previous epoch is refused.
         #expect(log.change(.active, expects: 1, epoch: 50) == .refused(.epochChanged(2)))
         #expect(log.state.region.activity == .standby)
     }
 
-    @Test func oneSwitchAtATime() {
+    @Test func onlyOneSwitchIsOpenAtATime() {
         let log = Log()
         log.change(.active)
         #expect(log.change(.standby, switchID: "a") == .refused(.noSuchSwitch))
@@ -126,7 +126,7 @@ import Vocabulary
         let base = try Chain.block(on: nil, slot: 10)
         log.change(.standby, base: base)
         let lost = GivenUpRegion(region: "east", known: Self.known)
-        // It names no block to go on from, and the record has it all the same.
+        // The change names no base block, but the history still records one.
         #expect(log.change(.active, epoch: 1_000_000, givenUp: lost) == .accepted)
         let state = try #require(GroupState(log.state.snapshot()))
         #expect(state == log.state)
@@ -136,8 +136,9 @@ import Vocabulary
         #expect(state.history.items.dropLast().allSatisfy { $0.givenUp == nil })
     }
 
-    /// Of two that are active since the same epoch one is declared right. It did not begin there.
-    @Test func aRegionThatIsActiveAnewGoesOnFromItsHead() throws {
+    /// An operator chooses between two regions that were activated at the same epoch. The head of the chosen region
+    /// becomes its base, but is not the fork point.
+    @Test func aRenewedActivationContinuesFromTheRegionsHead() throws {
         let log = Log()
         log.change(.active)
         let base = try Chain.block(on: nil, slot: 10)
@@ -148,12 +149,12 @@ import Vocabulary
         #expect(log.change(.active, epoch: 1_000_000, renews: true, givenUp: lost) == .accepted)
         #expect(log.state.region.base == (try Chain.ref(block).id))
         let item = try #require(log.state.history.items.last)
-        // How far the other one came does not say what is lost.
+        // The history records no base: the other region's height does not show which blocks are lost.
         #expect(item.givenUp == lost && item.event == .region(.active, isPaused: false, base: nil))
     }
 
-    /// An operator gives a region that was overtaken the chain's block, which is not lost then.
-    @Test func aBlockThatIsGivenSettlesWhatWasLost() throws {
+    /// An operator gives a superseded region a block of the public chain.
+    @Test func aNewBaseBlockClearsTheSupersededState() throws {
         let log = Log()
         log.change(.active)
         let report = Self.report(.active, epoch: 91, activated: 91)
@@ -167,7 +168,7 @@ import Vocabulary
         #expect(log.state.region.superseded == nil && log.state.region.activity == .standby)
     }
 
-    @Test func aRecordOfWhatWasKnownIsReadAsItWasWritten() {
+    @Test func aGivenUpRegionSurvivesEncodingAndDecoding() {
         let head = BlockID(number: 123, digest: .zero)
         let regions = [
             GivenUpRegion(region: ""), GivenUpRegion(region: "east", epoch: 1 << 60),
@@ -194,7 +195,7 @@ import Vocabulary
         #expect(RegionChange(encoded: change.encoded()) == nil)
     }
 
-    @Test func ofTwoWordsTheHigherBlockCountsAndThenTheYoungerOne() {
+    @Test func mergingPrefersTheHigherBlockAndThenTheNewerReport() {
         func word(_ number: UInt32, _ age: Milliseconds) -> GivenUpRegion.Known {
             .init(
                 block: BlockReference(BlockID(number: number, digest: .zero)), toldBy: nil, source: .command, ageMS: age
@@ -210,14 +211,14 @@ import Vocabulary
         #expect(own.merged(with: region(122, 0)) == own && own.merged(with: region(123, 1300)) == own)
         #expect(own.merged(with: region(124, 9000)).known == word(124, 9000))
         #expect(own.merged(with: region(123, 1100)).known == word(123, 1100))
-        // Each of the two counts for itself.
+        // The epoch and the block are merged independently.
         #expect(
             own.merged(with: region(122, 0, epoch: 7)) == GivenUpRegion(region: "east", epoch: 7, known: Self.known))
         #expect(region(1, 0, epoch: 7).merged(with: own) == GivenUpRegion(region: "east", epoch: 7, known: Self.known))
     }
 
-    /// Two peers that tell each other what they heard must not make it young again.
-    @Test func whatWasHeardOfARegionGrowsOld() {
+    /// Two peers that exchange second-hand reports must not reset the age of a report.
+    @Test func secondHandReportsDoNotResetTheAgeOfAReport() {
         func report(_ number: UInt32, epoch: UInt64 = 3) -> RegionReport {
             RegionReport(
                 name: "west", epoch: epoch, activity: .active, activatedEpoch: 2, isCurrent: false,
@@ -228,14 +229,14 @@ import Vocabulary
         #expect(watch.givenUp(nil, at: at(1000)) == GivenUpRegion(region: ""))
         watch.hear(report(7), from: PeerID(2), at: at(1000))
         for time in stride(from: Int64(2000), through: 9000, by: 1000) {
-            // Another peer of this group tells what it heard then.
+            // Another peer of this group passes on the same old report.
             watch.hear(report(7).asSecondHand, from: PeerID(2), at: at(1000))
             #expect(watch.heard["west"]?.at == at(1000))
             #expect(watch.givenUp(nil, at: at(time)).known?.ageMS == Milliseconds(Double(time - 1000)))
         }
-        // One that is behind says so of the head alone, and the block stays the word of whoever told it.
+        // A report from a lagging peer changes neither the known block nor its source.
         watch.hear(report(5), from: PeerID(3), at: at(10_000))
-        // Nor does it make old what was heard here since.
+        // An old second-hand report does not make a newer report look older.
         watch.hear(report(7).asSecondHand, from: PeerID(2), at: at(1000))
         let known = watch.givenUp("west", at: at(10_500))
         #expect(
@@ -294,15 +295,15 @@ import Vocabulary
         return trio
     }
 
-    @Test func aRegionThatWasOvertakenStopsAtOnceAndFencesItself() throws {
+    @Test func aSupersededRegionStopsAtOnceAndFencesItself() throws {
         let trio = try trio()
         #expect(trio.obstacle(0) == nil)
         trio.hear(Self.report(.standby, epoch: 90, activated: 1, isCurrent: false), at: 0)
-        // A standby region's epoch says nothing, nor does an activation before this region's own.
+        // Neither a standby region's epoch nor an earlier activation blocks production.
         #expect(trio.obstacle(0) == nil)
         trio.cut = [1, 2]
         trio.hear(Self.report(.active, epoch: 91, activated: 91), at: 0)
-        // Before anything is committed.
+        // The leader stops producing before the change is committed.
         #expect(trio.obstacle(0) == .regionsInConflict)
         let block = try Chain.block(on: nil, slot: 10)
         #expect(try trio.answer(to: block, at: 0) == .refused(.init(.regionsInConflict)))
@@ -312,7 +313,7 @@ import Vocabulary
             #expect(replica.state.region.activity == .standby && replica.state.region.epoch == 2)
             #expect(replica.state.region.superseded?.by.activatedEpoch == 91)
         }
-        // Active again, after the other: the right one.
+        // A later activation than the other region's lets this region produce again.
         let change = RegionChange(expects: 2, epoch: 92, activity: .active, isPaused: false)
         guard case .applied? = trio.answer(to: .region(change), at: 0) else {
             Issue.record("it was not activated again")
@@ -322,39 +323,39 @@ import Vocabulary
     }
 
     /// The other region may have been made standby since by a planned switch to a third one.
-    @Test func anActivationCountsEvenWhenItIsOver() throws {
+    @Test func aLaterActivationFencesTheRegionEvenAfterItHasEnded() throws {
         let trio = try trio()
         trio.hear(Self.report(.standby, epoch: 93, activated: 91, isCurrent: false), at: 0)
         trio.lead(for: .milliseconds(300))
         #expect(trio.replicas[1].state.region.activity == .standby)
     }
 
-    @Test func whatAFollowerHearsIsNotForgottenWhenItLeads() throws {
+    @Test func aNewLeaderActsOnReportsItReceivedAsAFollower() throws {
         let trio = try trio()
         trio.hear(Self.report(.active, epoch: 91, activated: 91), at: 1)
         #expect(trio.replicas[1].state.region.activity == .active)
         trio.cut = [0]
         trio.elect(1)
-        // At no moment may it produce.
+        // The new leader must not produce, even briefly.
         #expect(trio.obstacle(1) != nil)
         trio.lead(for: .milliseconds(1500))
         #expect(trio.replicas[1].state.region.activity == .standby)
     }
 
-    @Test func withEqualEpochsBothStopUntilOneGivesWay() throws {
+    @Test func regionsWithEqualEpochsStopUntilOneBecomesStandby() throws {
         let trio = try trio()
         trio.hear(Self.report(.active, epoch: 1, activated: 1), at: 0)
         #expect(trio.obstacle(0) == .regionsInConflict)
         trio.lead(for: .milliseconds(300))
-        // Neither is right, so neither gives way by itself.
+        // Neither activation is later, so neither region fences itself.
         #expect(trio.replicas[0].state.region.activity == .active && trio.obstacle(0) == .regionsInConflict)
-        // What is old does not undo what is new.
+        // An older report does not replace a newer one.
         trio.hear(Self.report(.standby, epoch: 2, activated: 1), at: 0)
         trio.hear(Self.report(.active, epoch: 1, activated: 1), at: 0)
         #expect(trio.obstacle(0) == nil)
     }
 
-    @Test func regionsThatAreNotConfiguredAreNotBelieved() throws {
+    @Test func reportsOfUnconfiguredRegionsAreIgnored() throws {
         let trio = try trio()
         trio.hear(Self.report(.active, epoch: 91, activated: 91, name: "north"), at: 0)
         #expect(trio.obstacle(0) == nil)
@@ -364,9 +365,9 @@ import Vocabulary
 
     @Test func aGroupThatComesBackAsksTheOthersFirst() throws {
         let trio = try trio(returnGate: .seconds(10))
-        // A new group: no block says that it was alive a moment ago.
+        // The group is new, so it has no recent block to show that it was producing.
         #expect(trio.obstacle(0) == .regionUnconfirmed)
-        // One that does not know how its region stands, and what a peer heard of one, are no answers.
+        // A report that is not current, or is second-hand, does not confirm the region.
         trio.hear(Self.report(.standby, epoch: 1, activated: 0, isCurrent: false), at: 0)
         trio.hear(Self.report(.standby, epoch: 1, activated: 0).asSecondHand, at: 0)
         #expect(trio.obstacle(0) == .regionUnconfirmed)
@@ -374,7 +375,7 @@ import Vocabulary
         #expect(trio.obstacle(0) == nil)
     }
 
-    @Test func anAnswerFromBeforeItLedIsNone() throws {
+    @Test func aReportFromBeforeTheElectionDoesNotConfirmTheRegion() throws {
         let trio = try trio(returnGate: .seconds(10))
         trio.hear(Self.report(.standby, epoch: 1, activated: 0), at: 1)
         trio.lead(for: .seconds(1))
@@ -386,7 +387,7 @@ import Vocabulary
         #expect(trio.obstacle(1) == nil)
     }
 
-    @Test(arguments: [0, 19, 20, 21, 22, 3000]) func aFreshHeadNeedsNoAnswer(age: UInt32) throws {
+    @Test(arguments: [0, 19, 20, 21, 22, 3000]) func aRecentHeadBlockConfirmsTheRegion(age: UInt32) throws {
         let trio = try trio(returnGate: .seconds(10))
         trio.hear(Self.report(.standby, epoch: 1, activated: 0), at: 0)
         guard case .committed? = try trio.answer(to: try Chain.block(on: nil, slot: 5000), at: 0) else {
@@ -403,7 +404,7 @@ import Vocabulary
         #expect(trio.obstacle(1) == (age <= 20 ? nil : .regionUnconfirmed))
     }
 
-    @Test func aFreshBlockThatItWasGivenIsNoAnswer() throws {
+    @Test func aRecentBaseBlockDoesNotConfirmTheRegion() throws {
         let trio = try trio(returnGate: .seconds(10))
         let rebase = RegionChange(
             expects: 1, epoch: 2, activity: .active, isPaused: false, base: try Chain.block(on: nil, slot: 5000))
@@ -416,7 +417,7 @@ import Vocabulary
         #expect(trio.obstacle(0) == .regionUnconfirmed)
     }
 
-    @Test func anOperatorsWordIsGoodUntilTheNextBlock() throws {
+    @Test func anOperatorsConfirmationLastsUntilTheNextBlock() throws {
         let trio = try trio(returnGate: .seconds(10))
         #expect(
             trio.answer(to: .record(.confirm(expects: 7, Self.act("c"))), at: 0)
@@ -427,7 +428,7 @@ import Vocabulary
             return
         }
         #expect(trio.obstacle(0) == nil)
-        // It is the group's, not the leader's.
+        // The confirmation is replicated, so it survives a change of leader.
         trio.cut = [0]
         trio.elect(1)
         trio.lead(for: .milliseconds(1500))
@@ -444,11 +445,11 @@ import Vocabulary
         #expect(trio.obstacle(2) == .regionUnconfirmed)
     }
 
-    @Test func withoutAGateNobodyIsAsked() throws {
+    @Test func withoutAReturnGateNoConfirmationIsNeeded() throws {
         #expect(try trio(returnGate: nil).obstacle(0) == nil)
     }
 
-    @Test func onlyWhoKnowsHowItsRegionStandsSaysThatItIsSo() throws {
+    @Test func aPeerOutOfContactDoesNotMarkItsReportAsCurrent() throws {
         let trio = try trio()
         for replica in trio.replicas {
             #expect(replica.regionReport(named: "east", at: trio.now)?.isCurrent == true)

@@ -19,7 +19,7 @@ import Testing
     private var givenUp: Bytes { join(text("west"), numbers(7), [2], id(51), numbers(3, 200)) }
     private var members: Bytes { join(numbers(1, 4, 1, 2), text("a:1"), text("http://a:2"), text("site"), [1]) }
 
-    @Test func records() throws {
+    @Test func recordsKeepTheirReleasedEncoding() throws {
         let who = OperatorAct(operation: "op", who: "alice", from: "here", reason: "why", at: 9)
         let drill = SwitchRecord(id: "s", kind: .drill, from: "east", to: "west", fromExpects: 4, toExpects: 5)
         let west = try #require(RegionReport(encoded: report))
@@ -43,7 +43,7 @@ import Testing
         }
     }
 
-    @Test func regionChanges() throws {
+    @Test func regionChangesKeepTheirReleasedEncoding() throws {
         let common = join(numbers(3, 4), [2, 0, 1], text("block"))
         let newest = join([3], common, [0b111011], act, text("s"), report, numbers(40), givenUp)
         for bytes in [join([1], common), join([2], common, act), newest] {
@@ -54,14 +54,14 @@ import Testing
         }
     }
 
-    @Test func memberChanges() throws {
+    @Test func memberChangesKeepTheirReleasedEncoding() throws {
         let bytes = join([1], numbers(3), [2], numbers(2), members, numbers(9), [1], act)
         let change = try #require(MemberChange(encoded: bytes))
         #expect(change.encoded() == bytes)
         #expect(change.step == .vote && change.members.isWitness(PeerID(2)))
     }
 
-    @Test func snapshots() throws {
+    @Test func snapshotsKeepTheirReleasedEncoding() throws {
         let events = [
             join([1], numbers(2)), join([2], numbers(2)), join([3], numbers(2)), join([4], numbers(2)),
             join([5, 1, 0], numbers(51)), [6], join([7], openSwitch), join([8], text("west"), numbers(6, 50)),

@@ -70,7 +70,7 @@ import Vocabulary
         #expect(CommitBlockReason(.noLeader).rawValue == "not_leader")
     }
 
-    @Test func noBlockComesAfterAStandbyThatIsOnItsWay() throws {
+    @Test func noBlockIsAcceptedAfterAPendingStandbyOrPause() throws {
         for stop in [(RegionActivity.standby, false), (.active, true)] {
             let trio = try Trio.serving()
             let first = try Chain.block(on: nil, slot: 1)
@@ -97,7 +97,7 @@ import Vocabulary
         #expect(trio.replicas[2].raft.role == .leader)
     }
 
-    @Test func lostLeadershipMeansUnknown() throws {
+    @Test func losingLeadershipLeavesTheOutcomeUnknown() throws {
         let trio = try Trio.serving()
         trio.cut = [0]
         let ticket = try trio.commit(try Chain.block(on: nil, slot: 1), at: 0)
@@ -117,18 +117,18 @@ import Vocabulary
 
 /// Every reason why a peer may not produce.
 @Suite struct ObstacleTests {
-    @Test func aServingLeaderHasNone() throws {
+    @Test func aServingLeaderMayProduce() throws {
         let trio = try Trio.serving()
         #expect(trio.obstacle(0) == nil)
         #expect(trio.obstacle(1) == .notLeader)
     }
 
-    @Test func withoutALeader() throws {
+    @Test func nobodyProducesWithoutALeader() throws {
         let trio = try Trio()
         #expect(trio.obstacle(0) == .noLeader)
     }
 
-    @Test func untilTheEarlierLeaseIsOver() throws {
+    @Test func aNewLeaderWaitsUntilTheEarlierLeaseIsOver() throws {
         let trio = try Trio.serving()
         trio.step(0, .transfer(to: PeerID(1)))
         trio.deliver()
@@ -140,7 +140,7 @@ import Vocabulary
         #expect(trio.obstacle(2) == .leaseWait)
     }
 
-    @Test func aQuietQuorum() throws {
+    @Test func aLeaderWithoutAnswersLosesItsLeaseAndThenItsQuorum() throws {
         let trio = try Trio.serving()
         trio.cut = [0]
         trio.now = trio.now + .milliseconds(1500)
@@ -150,7 +150,7 @@ import Vocabulary
     }
 
     /// The others have heard from it, so that it holds the lease, and cannot finish any write.
-    @Test func beforeItsOwnTermIsApplied() throws {
+    @Test func aLeaderDoesNotProduceBeforeItsOwnTermIsApplied() throws {
         let trio = try Trio.serving()
         trio.step(0, .transfer(to: PeerID(1)))
         trio.deliver { trio.replicas[1].raft.role == .leader }
@@ -161,7 +161,7 @@ import Vocabulary
         #expect(trio.obstacle(1) == .termNotApplied)
     }
 
-    @Test func aStandbyRegion() throws {
+    @Test func aStandbyRegionDoesNotProduce() throws {
         let trio = try Trio.serving(startsActive: false)
         #expect(trio.obstacle(0) == .regionStandby)
         #expect(trio.change(0))
@@ -172,7 +172,7 @@ import Vocabulary
         #expect(trio.obstacle(0) == .regionStandby)
     }
 
-    @Test func aPausedRegion() throws {
+    @Test func aPausedRegionDoesNotProduce() throws {
         let trio = try Trio.serving()
         #expect(trio.change(0, isPaused: true))
         #expect(trio.obstacle(0) == .regionPaused)
@@ -183,7 +183,7 @@ import Vocabulary
         #expect(trio.obstacle(0) == nil)
     }
 
-    @Test func aHandOver() throws {
+    @Test func aLeaderDoesNotProduceDuringAHandOver() throws {
         let trio = try Trio.serving()
         trio.cut = [1]
         _ = try trio.commit(try Chain.block(on: nil, slot: 1), at: 0)
@@ -192,7 +192,7 @@ import Vocabulary
         #expect(trio.obstacle(0) == .draining)
     }
 
-    @Test func aShutDown() throws {
+    @Test func aStoppingLeaderStopsProducingAndHandsOver() throws {
         let trio = try Trio.serving()
         trio.cut = [0]
         trio.shutDown(0)

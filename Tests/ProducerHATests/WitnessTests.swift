@@ -9,7 +9,7 @@ import Testing
     private let witness = PeerID(2)
 
     /// Two of three have the last block, and the one with a nodeos dies. The other one lacks it, and must lead all the same.
-    @Test func aWitnessPassesOnWhatItAloneHas() throws {
+    @Test func aWitnessLeadsUntilAnotherPeerHasTheLastBlock() throws {
         let trio = try Trio.serving(witnesses: [witness])
         let block = try trio.loseLeader(withBlockUnknownTo: 1)
         let start = trio.now
@@ -33,7 +33,7 @@ import Testing
         #expect(trio.obstacle(1) == nil)
     }
 
-    @Test func aWitnessIsNobodysSuccessor() throws {
+    @Test func aWitnessIsNeverChosenAsSuccessor() throws {
         let trio = try Trio.serving(witnesses: [witness])
         trio.step(0, .transfer(to: witness))
         #expect(trio.transfers.last?.2 == .targetIsWitness)

@@ -14,7 +14,7 @@ import Testing
 
     @Test func thereAreScenarios() { #expect(Self.files.count >= 15) }
 
-    @Test(arguments: files) func goesAsItSays(file: String) throws {
+    @Test(arguments: files) func everyScenarioMeetsItsExpectations(file: String) throws {
         let text = try String(contentsOf: Self.folder.appending(path: file), encoding: .utf8)
         do {
             try Script.play(text)

@@ -88,13 +88,13 @@ import Testing
 @Suite struct LeaseGrantTests {
     private let start = Instant(nanoseconds: 1_000_000_000)
 
-    @Test func countsFromTheStartOfTheProcess() {
+    @Test func aGrantCountsFromTheStartOfTheProcess() {
         let grant = LeaseGrant(longest: .seconds(5), startedAt: start)
         #expect(grant.remaining(at: start + .seconds(2)) == .seconds(3))
         #expect(grant.remaining(at: start + .seconds(9)) == .zero)
     }
 
-    @Test func theOneThatEndsLastCounts() {
+    @Test func theGrantThatEndsLastCounts() {
         var grant = LeaseGrant(longest: .zero, startedAt: start)
         let isLonger = grant.acknowledge(.seconds(5), at: start)
         let isLongerAgain = grant.acknowledge(.seconds(1), at: start + .seconds(2))
@@ -105,7 +105,7 @@ import Testing
     }
 
     /// After a restart the longest one that may still run counts, so it is kept until it has ended.
-    @Test func aLongOneIsForgottenWhenItHasEnded() {
+    @Test func aLongGrantIsForgottenWhenItHasEnded() {
         var grant = LeaseGrant(longest: .seconds(5), startedAt: start)
         _ = grant.acknowledge(.seconds(5), at: start + .seconds(1))
         var changes: [Double] = []
@@ -115,11 +115,11 @@ import Testing
             if second <= 6 { #expect(grant.longest == .seconds(5), "it runs until 6 s, and this is \(second) s") }
         }
         #expect(changes.count == 1 && grant.longest == .seconds(1))
-        // What is forgotten costs nothing more after a restart.
+        // A forgotten grant causes no wait after a restart.
         #expect(LeaseGrant(longest: grant.longest, startedAt: start).remaining(at: start) == .seconds(1))
     }
 
-    @Test func aReadingOfTheClockThatIsOlderTakesNothingBack() {
+    @Test func anOlderClockReadingDoesNotShortenAGrant() {
         var grant = LeaseGrant(longest: .seconds(5), startedAt: start)
         _ = grant.acknowledge(.seconds(5), at: start + .seconds(3))
         _ = grant.acknowledge(.seconds(5), at: start + .seconds(1))
@@ -158,7 +158,7 @@ import Testing
         #expect(progress.next == 7)
     }
 
-    @Test func anOldAcknowledgementTakesNothingBack() {
+    @Test func anOldAcknowledgementDoesNotLowerTheMatchIndex() {
         var progress = Progress(next: 1, isLinked: true)
         progress.replicate()
         progress.sent(through: 9, bytes: 1)
@@ -168,7 +168,7 @@ import Testing
         #expect(progress.next == 10)
     }
 
-    @Test func aNewLinkBeginsAnew() {
+    @Test func aNewLinkResetsProgressButKeepsTheGrant() {
         var progress = Progress(next: 1, isLinked: true)
         progress.isVoter = true
         progress.acknowledgedRound = Instant(nanoseconds: 5)

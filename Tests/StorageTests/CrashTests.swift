@@ -7,11 +7,11 @@ import Testing
 
 @testable import Storage
 
-/// A process that is killed while it writes, 18 times `PRODHA_ROUNDS`. What it was told is durable must be there. (That syncs happen at all, a
-/// killed process cannot show: the system still writes what it had handed over.)
+/// A process is killed while it writes, 18 times `PRODHA_ROUNDS`. Every write that was reported durable must survive.
+/// This cannot show that syncs happen, because the system still writes out a killed process's data.
 @Suite struct CrashTests {
     @Test(arguments: [1, 2, 3] as [UInt64])
-    func whatWasAcknowledgedSurvivesKilling(seed: UInt64) async throws {
+    func acknowledgedWritesSurviveAKill(seed: UInt64) async throws {
         let place = try Place()
         var random = SplitMix64(seed: seed)
         var acknowledged: UInt64 = 0
@@ -75,7 +75,7 @@ import Testing
     }
 }
 
-/// Damage to the files: an error that says so, or what was written; never anything else.
+/// Damaged files yield an error or data that was written, and nothing else.
 @Suite struct DamageTests {
     enum Damage: CaseIterable {
         case flippedBits, garbage, zeros, truncation, swappedPages
@@ -135,8 +135,8 @@ import Testing
         }
     }
 
-    /// SQLite takes a damaged frame for the end of its log. What is found then may be older than what was there, in parts,
-    /// but each part is one that was written, and together they are a possible log.
+    /// SQLite treats a damaged frame as the end of its log. Parts of the result may then be older, but each part was
+    /// written, and together they form a valid log.
     @Test(arguments: Damage.allCases, 1...40 as ClosedRange<UInt64>)
     func aDamagedLogGivesOnlyWhatWasWritten(damage: Damage, seed: UInt64) throws {
         var random = SplitMix64(seed: seed)
@@ -181,7 +181,7 @@ import Testing
         "UPDATE peer SET promise_ns = 0, commit_index = 0", "DELETE FROM peer", "DELETE FROM shape",
         "UPDATE snapshot SET i = 2", "UPDATE snapshot SET state = zeroblob(2)", "DELETE FROM snapshot",
     ])
-    func whatIsNotAsItWasWrittenIsNotHandedOut(change: String) throws {
+    func tamperedDataIsReportedAsDamage(change: String) throws {
         let place = try Place()
         do {
             let store = try place.open()

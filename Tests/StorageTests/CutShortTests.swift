@@ -101,8 +101,7 @@ import Testing
         return outcomes
     }
 
-    /// What the log has lost it has lost with all that came after, so it is never an error. That is so for a log that was
-    /// copied into the database before, too.
+    /// A truncated log loses only a suffix of its writes, which is never an error. This also holds after a checkpoint.
     @Test(arguments: 1...3 as ClosedRange<UInt64>, [0, 20, 40])
     func aLogCutShortOpensToAnEarlierState(seed: UInt64, checkpoint: Int) throws {
         let history = try History(seed: seed, checkpointAfter: checkpoint, of: 40)
@@ -114,7 +113,7 @@ import Testing
     }
 
     @Test(arguments: 1...3 as ClosedRange<UInt64>)
-    func aDatabaseCutShortOpensWhereTheLogHasAllOfIt(seed: UInt64) throws {
+    func aTruncatedDatabaseOpensIfTheLogHasAllItsPages(seed: UInt64) throws {
         let history = try History(seed: seed, checkpointAfter: 40, of: 40)
         let outcomes = try outcomes(history, cutting: .database, seed: seed)
         #expect(outcomes.wrong == [])
@@ -123,9 +122,9 @@ import Testing
         #expect(outcomes.latest > 20)
     }
 
-    /// A page may be cut off in part where there was nothing in it. Nobody may find less than what was there.
+    /// Cutting off the unused part of a page is harmless. The store must never open with less data than it had.
     @Test(arguments: 1...3 as ClosedRange<UInt64>, [true, false])
-    func aDatabaseCutShortIsRefusedWhereItMatters(seed: UInt64, hasLog: Bool) throws {
+    func aTruncatedDatabaseIsRefusedIfDataIsMissing(seed: UInt64, hasLog: Bool) throws {
         var history = try History(seed: seed, checkpointAfter: hasLog ? 36 : 40, of: 40)
         if !hasLog { history.log = [] }
         let outcomes = try outcomes(history, cutting: .database, seed: seed)

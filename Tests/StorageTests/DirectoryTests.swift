@@ -80,7 +80,7 @@ import Testing
         withExtendedLifetime(held) {}
     }
 
-    @Test func whatIsNoDirectoryIsRefused() throws {
+    @Test func aPathThatIsNotADirectoryIsRefused() throws {
         let file = place.path + "/file"
         try #require(FileManager.default.createFile(atPath: file, contents: nil))
         for path in [file, file + "/below", "", "/proc/none"] {

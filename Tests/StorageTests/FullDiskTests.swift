@@ -46,7 +46,7 @@ final class SmallDisk {
         try disk.fill(leaving: 1 << 20)
         for number in 1...60 as ClosedRange<UInt64> { thread.write([persist(number)]) }
         #expect(reports.wait { $0.list.contains("full") })
-        // Several tries later it has been said once, and readers are not left waiting.
+        // After several retries the full disk has been reported once, and reads are refused promptly.
         usleep(700_000)
         thread.entries(from: 1, through: 1) { [reports] found in
             if case .failure(.full) = found { reports.note("read refused") }
@@ -62,7 +62,7 @@ final class SmallDisk {
         #expect(try Model(try disk.place.open()).log == entries(1...60, bytes: 50_000))
     }
 
-    @Test func stoppingOnAFullDiskSaysWhatIsNotWritten() throws {
+    @Test func stoppingOnAFullDiskReportsTheFailure() throws {
         let disk = try #require(try SmallDisk(megabytes: 16))
         let reports = Reports()
         let thread = try startThread(disk.place, reports)
@@ -151,7 +151,7 @@ final class SmallDisk {
     }
 
     @Test(arguments: [ENOSPC, EDQUOT])
-    func noRoomIsFullAndTriedAgain(error: Int32) throws {
+    func noSpaceIsReportedAsFullAndCanBeRetried(error: Int32) throws {
         let place = try Place()
         let store = try place.open()
         try store.write([.persist(Persist(state(term: 1), entries(1...5)))])

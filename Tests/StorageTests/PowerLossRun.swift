@@ -8,7 +8,7 @@ import Testing
 
 @testable import Storage
 
-/// How often the tests with chance run, times what they do at least: `PRODHA_ROUNDS`, 1 unless told.
+/// A multiplier for the number of random runs: `PRODHA_ROUNDS`, 1 by default.
 let rounds = max(1, ProcessInfo.processInfo.environment["PRODHA_ROUNDS"].flatMap(Int.init) ?? 1)
 
 extension SimulatedDisk {
@@ -20,8 +20,8 @@ extension SimulatedDisk {
     }
 }
 
-/// One disk and the processes that live on it one after the other, each until the power is cut, it is killed, or it ends.
-/// What each finds must be what was acknowledged, or that with the batch that was under way.
+/// One disk and a series of processes on it, each ended by a power cut, a kill or an exit. Each must find the
+/// acknowledged writes, with or without the batch that was in progress.
 struct PowerLossRun {
     enum Durability {
         case honest
@@ -35,7 +35,7 @@ struct PowerLossRun {
         var description: String
     }
 
-    /// What came to pass, so that a test can tell that it tried what it is about.
+    /// Counts of the cases that occurred, so that a test can check its coverage.
     struct Counts {
         var crashes = 0
         var cutOpenings = 0
@@ -62,7 +62,7 @@ struct PowerLossRun {
     private let durability: Durability
     private let disk: SimulatedDisk
     private var random: SplitMix64
-    /// What the next process may find: what is acknowledged, and the batch under way on top if there was one.
+    /// The states that the next process may find: the acknowledged writes, with or without the batch in progress.
     private var permitted = [Model()]
     private(set) var counts = Counts()
 

@@ -13,7 +13,7 @@ import Testing
     /// Lives of processes on one disk; its content grows with them, and so does the time that each takes.
     private static let livesOnADisk = 12
 
-    @Test func whatIsAcknowledgedSurvivesEveryCut() {
+    @Test func acknowledgedWritesSurviveEveryPowerCut() {
         var counts = PowerLossRun.Counts()
         for seed in 1...UInt64(40 * rounds) {
             var run = PowerLossRun(seed: seed)
@@ -24,7 +24,7 @@ import Testing
             }
             counts += run.counts
         }
-        // All of what this is about did happen.
+        // Check that the runs reached each case often enough.
         #expect(counts.crashes >= 450 * rounds)
         #expect(counts.cutOpenings > 10)
         #expect(counts.checkpoints > 100)
@@ -35,8 +35,8 @@ import Testing
         if rounds > 1 { print("power loss: \(counts)") }
     }
 
-    /// The first start makes files and deletes one, in an order that matters. Every way to cut it off, and what is then
-    /// acknowledged must survive every way to cut off what follows.
+    /// The first start creates files and deletes one, in an order that matters. The test cuts the power at every step
+    /// of it, and again after the next acknowledged write.
     @Test(arguments: SimulatedDisk.Survival.allCases, SimulatedDisk.Survival.allCases)
     func aStoreSurvivesCutsWhileItIsMade(first: SimulatedDisk.Survival, second: SimulatedDisk.Survival) throws {
         var model = Model()
@@ -64,7 +64,7 @@ import Testing
         }
     }
 
-    /// The test finds what it is there to find: without syncs data is lost.
+    /// Shows that the test can detect a loss: without syncs, data is lost.
     @Test(arguments: [PowerLossRun.Durability.synchronousOff, .lyingDisk], 1...5 as ClosedRange<UInt64>)
     func withoutSyncsALossIsFound(durability: PowerLossRun.Durability, seed: UInt64) {
         #expect(throws: PowerLossRun.Loss.self) {

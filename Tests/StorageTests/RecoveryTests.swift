@@ -9,7 +9,7 @@ import Vocabulary
 
 @testable import Storage
 
-/// What a peer rebuilds when it starts is what it had when it ended.
+/// A peer rebuilds at start the state that it had when it stopped.
 @Suite struct RecoveryTests {
     /// A log, and what a replica makes of it by applying one entry after the other.
     private struct History {
@@ -116,7 +116,7 @@ import Vocabulary
         }
         let (state, log) = (history.state, history.log)
         var blocks = history.blocks
-        // What is not committed is there, and counts for nothing.
+        // Uncommitted entries are stored, but do not affect the state.
         for _ in 0..<Int.random(in: 0...5, using: &random) { try history.add(&random) }
         var hardState = HardState()
         (hardState.term, hardState.commit) = (history.log.last?.term ?? 1, LogIndex(committed))
@@ -150,7 +150,7 @@ import Vocabulary
         }
     }
 
-    /// What another region went on without stands in a record, and the snapshot counts it already.
+    /// A record marks the orphaned blocks, and the snapshot already includes that record.
     @Test func abandonedBlocksStayForgotten() throws {
         var history = History()
         func change(to activity: RegionActivity) -> [UInt8] {
@@ -187,7 +187,7 @@ import Vocabulary
         }
     }
 
-    /// Whose data it has a peer must know at once, whatever was written since.
+    /// A peer must know its group at start, even if nothing was written since the commit.
     @Test(arguments: [false, true]) func aCommitIsRemembered(isWritten: Bool) throws {
         let disk = try Place()
         let group = try #require(GroupID(bytes: [UInt8](1...16)))

@@ -64,7 +64,7 @@ extension Persist {
     }
 }
 
-/// What a store should hold: the rules of `Store.write`, without a disk.
+/// The expected contents of a store: the rules of `Store.write`, without a disk.
 struct Model: Equatable {
     var state = HardState()
     var base: LogIndex = 0

@@ -13,7 +13,7 @@ import Testing
 
     private func reopened() throws -> Model { try Model(try place.open()) }
 
-    @Test func whatWasWrittenIsThereAfterReopening() throws {
+    @Test func writtenDataSurvivesReopening() throws {
         let snapshot = Snapshot(index: 3, term: 1, state: [1, 2, 3])
         let flag = FlagRecord(lastRead: false, edit: .init(isActive: true, epoch: .max))
         var expected = Model()
@@ -96,7 +96,7 @@ import Testing
             try store.write([.keep(snapshot, dropThrough: 1500, droppedTerm: 1)])
             #expect(try Model(store).log == entries(1501...2000))
             #expect(try rows(store) > 1000, "one write dropped all of a long log")
-            // What is dropped is gone for readers, whether it still takes room or not.
+            // Dropped entries are invisible to readers, even while they still take up space.
             #expect(try store.entries(from: 1500, through: 1600).isEmpty)
             #expect(try store.entries(from: 1501, through: 1600) == entries(1501...1600))
         }
@@ -163,8 +163,8 @@ import Testing
         }
     }
 
-    /// What the disk is asked for by one commit, or by as many as came at the same time: one sync, and as few pages as that
-    /// takes. The log's file is written again and again in the same place, so that it does not grow.
+    /// One commit, or several at the same time, costs one sync and as few pages as possible. The log's file is
+    /// overwritten in place, so that it does not grow.
     @Test(arguments: [1, 64]) func aWriteIsOneSyncAndFewPages(entriesOfOne count: Int) throws {
         let disk = SimulatedDisk(seed: 1)
         let shape = GroupShape(id: PeerID(1), peers: [PeerID(1), PeerID(2), PeerID(3)], quorum: 2)
@@ -204,9 +204,9 @@ import Testing
         #expect(checkpoints <= 500 * pages / 1000 + 1, "\(checkpoints) checkpoints")
     }
 
-    /// A write that only adds entries leaves the peer's own row as it is; what it would say stands in the last entry, until that
-    /// is cut off.
-    @Test func aPeersRowIsWrittenWhenTheLastEntryDoesNotSayIt() throws {
+    /// A write that only adds entries leaves the peer's row unchanged. The last entry carries the hard state instead,
+    /// until that entry is removed.
+    @Test func thePeerRowIsWrittenOnlyIfTheLastEntryLacksTheHardState() throws {
         func row(_ store: Store) throws -> [UInt64] {
             var values: [UInt64] = []
             try store.database.query("SELECT term, commit_index, writes FROM peer") { row in
@@ -306,7 +306,7 @@ import Testing
         GroupShape(id: PeerID(id), peers: peers.map { PeerID($0) }, quorum: quorum)
     }
 
-    /// As the daemon does. Only the log can tell whether the members have changed.
+    /// Starts as the daemon does. Only the log can tell whether the members have changed.
     private func start(_ shape: GroupShape) throws {
         let options = Replica.Options(
             newGroupID: try #require(GroupID(bytes: Array(repeating: 1, count: 16))),

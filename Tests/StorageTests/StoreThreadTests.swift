@@ -8,7 +8,7 @@ import Testing
 
 @testable import Storage
 
-/// What a thread reported and answered, in order.
+/// The reports and answers of a store thread, in order.
 final class Reports: Sendable {
     private let all = NIOLockedValueBox<[String]>([])
     private let persisted = NIOLockedValueBox<UInt64>(0)
