@@ -115,7 +115,7 @@ private let id1034 = String(repeating: "0", count: 5) + "40a" + String(repeating
         #expect(try OperatorRequest<RegionRequest>(json: request.json()) == request)
     }
 
-    @Test func whatIsKnownOfOthersIsSpelledAsTheReferenceSays() throws {
+    @Test func theGroupDocumentIsSpelledAsTheReferenceSays() throws {
         let group = GroupDocument(
             region: "east", peer: 1, peers: [.init(id: 1, ageMS: 0, status: status), .init(id: 2)])
         try expectJSON(
@@ -211,7 +211,7 @@ private let id1034 = String(repeating: "0", count: 5) + "40a" + String(repeating
         #expect(try TransactionDocument(json: document.json()) == document)
     }
 
-    @Test func whatSupportNeedsIsSpelledAsTheReferenceSays() throws {
+    @Test func diagnosticDocumentsAreSpelledAsTheReferenceSays() throws {
         let log = DaemonLogDocument(region: "east", peer: 1, dropped: 3, lines: ["info runs"])
         try expectJSON(
             log, #"{"schema_version": 1, "region": "east", "peer": 1, "dropped": 3, "lines": ["info runs"]}"#)
@@ -286,7 +286,7 @@ private let id1034 = String(repeating: "0", count: 5) + "40a" + String(repeating
         #expect(try StatusDocument(json: status.json()) == status)
     }
 
-    @Test func whatIsNotKnownIsNullAndNotLeftOut() throws {
+    @Test func anUnknownValueIsNullAndNotOmitted() throws {
         var status = status
         status.production.head = nil
         status.peers[0].lastContactMS = nil
@@ -349,7 +349,7 @@ private let id1034 = String(repeating: "0", count: 5) + "40a" + String(repeating
             #"{"schema_version":1,"healthy":false,"reason":"no_quorum","check":null}"#)
     }
 
-    @Test func whatOperatorsDoIsSpelledAsTheReferenceSays() throws {
+    @Test func operatorDocumentsAreSpelledAsTheReferenceSays() throws {
         let act = OperatorAct(
             operation: "pause-1", who: "alice@bp1", from: "10.0.0.1", reason: "disk",
             at: 0)
@@ -477,7 +477,7 @@ private let id1034 = String(repeating: "0", count: 5) + "40a" + String(repeating
     }
 
     /// The message once quoted an instant as it was.
-    @Test func whatIsWrongStaysOnItsLine() throws {
+    @Test func aDecodingErrorIsOneShortPrintableLine() throws {
         for text in ["20\\n\\u001b[2J\\u202e", String(repeating: "9", count: 9999)] {
             let json = """
                 {"first_index": 1, "last_index": 1, "commit_index": 1, "entries": [{"index": 1, "term": 1, "size": 1,
@@ -515,7 +515,7 @@ private let id1034 = String(repeating: "0", count: 5) + "40a" + String(repeating
         for message in messages { #expect(message.hasSuffix(".") && message.count > 20, "\(message)") }
     }
 
-    /// A block said to be lost that is committed later, or the reverse, would be the worst of lies.
+    /// A block that is reported as refused must never be committed later.
     @Test func onlyLostLeadershipLeavesTheOutcomeOpen() {
         for reason in CommitBlockReason.known {
             #expect(reason.isFinal == (reason != .leadershipLost))
@@ -538,8 +538,8 @@ private let id1034 = String(repeating: "0", count: 5) + "40a" + String(repeating
         try Array(text.utf8).withUnsafeBytes { try CommitBlockRequest(body: $0) }.block.bytes
     }
 
-    /// The short way must accept and refuse what the general one does.
-    @Test func theShortWayReadsWhatJSONReads() throws {
+    /// The fast path must accept and refuse the same bodies as the general decoder.
+    @Test func theFastPathAgreesWithTheJSONDecoder() throws {
         for text in [
             #"{"block":"00ab"}"#, " \n{\t\"block\" :\r\n \"00AB\" }\n", #"{"block":"00ab","more":{"x":"}"}}"#,
             #"{"more":1,"block":"00ab"}"#, #"{"block":"\u0030\u0030ab"}"#,

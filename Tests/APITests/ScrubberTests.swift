@@ -66,21 +66,21 @@ private let pem = """
         ("-----BEGIN PRIVATE KEY----------BEGIN PRIVATE KEY-----", "***"), ("", ""),
         ("plain ümlaut 👩‍👩‍👧", "plain ümlaut 👩‍👩‍👧"),
     ])
-    func whatIsSecretGoesAndNothingElse(_ text: String, _ expected: String) {
+    func secretsAreMaskedAndNothingElseChanges(_ text: String, _ expected: String) {
         let once = Scrubber().scrubbed(text)
         #expect(once == expected)
         #expect(Scrubber().scrubbed(once) == once, "the second time does more")
         #expect(Scrubber().scrubbed("line\n" + once + "\nline") == "line\n" + once + "\nline")
     }
 
-    @Test func whatIsKnownGoesWhereverItStands() {
+    @Test func aKnownSecretIsMaskedAnywhere() {
         let scrubber = Scrubber(known: ["operator-0123456789", "operator-0123456789-more", "short", "häßlich-geheim"])
         #expect(scrubber.scrubbed("xoperator-0123456789y") == "x***y")
         #expect(scrubber.scrubbed("operator-0123456789-more") == "***")
         #expect(scrubber.scrubbed("operator-012345678 short häßlich-geheim") == "operator-012345678 short ***")
     }
 
-    /// Texts come from the network: no form of them may take time beyond its length.
+    /// Texts come from the network, so scrubbing must take linear time for any input.
     @Test(
         .timeLimit(.minutes(1)),
         arguments: [

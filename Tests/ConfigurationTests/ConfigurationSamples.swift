@@ -1,6 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-// What the tests share: the sample files, and short ways to load them.
+// Shared by the tests: the sample files, and helpers that load them.
 
 import Foundation
 import Testing

@@ -4,7 +4,7 @@ import Testing
 
 @testable import Configuration
 
-/// Files that are well each for itself, and do not fit together.
+/// Files that are each valid, but do not agree with each other.
 @Suite struct CrossCheckTests {
     private static let peers = [
         #"{"id": 1, "address": "a:1000"}"#, #"{"id": 2, "address": "b:1000"}"#, #"{"id": 3, "address": "c:1000"}"#,
@@ -33,13 +33,13 @@ import Testing
             #expect(file.configuration != nil, "\(file.diagnostics)", sourceLocation: sourceLocation)
         }
         let found = CrossCheck.findings(files)
-        let isTold = found.contains {
+        let isReported = found.contains {
             $0.severity == severity && $0.file == name && $0.line == line && $0.key == key && $0.message.contains(text)
         }
-        #expect(found.count == 1 && isTold, "\(found)", sourceLocation: sourceLocation)
+        #expect(found.count == 1 && isReported, "\(found)", sourceLocation: sourceLocation)
     }
 
-    @Test func filesThatAgreeAndTimingsThatDiffer() {
+    @Test func timingsMayDifferBetweenFiles() {
         let other = file(2, #""leadership_expiry_ms": 2000, "heart_beat_interval_ms": 70,"#)
         #expect(CrossCheck.findings([file(1), other, file(3, #""data_dir": "x","#)]) == [])
         #expect(CrossCheck.findings([file(1)]) == [])
@@ -48,7 +48,7 @@ import Testing
         #expect(CrossCheck.findings([file(1), file(1, region: "west", quorum: 2, active: false)]) == [])
     }
 
-    @Test func whatAGroupMustAgreeOn() {
+    @Test func filesOfOneGroupMustAgreeOnSharedSettings() {
         let four = Self.peers + [#"{"id": 4, "address": "d:1000"}"#]
         let three = CrossCheck.findings([file(1), file(2, peers: four, quorum: 3)])
         #expect(
@@ -70,14 +70,14 @@ import Testing
         expect([file(1), file(1)], .warning, in: "east-1.json", line: 1, "self", "east/1")
     }
 
-    @Test func theQuorumOfFive() {
+    @Test func differentQuorumsInAGroupOfFiveAreAnError() {
         let five = Self.peers + [#"{"id": 4, "address": "d:1000"}"#, #"{"id": 5, "address": "e:1000"}"#]
         expect(
             [file(1, peers: five, quorum: 3), file(2, peers: five, quorum: 4)], .error, in: "east-2.json", line: 3,
             "leader_election_quorum_size", "4")
     }
 
-    @Test func regionsAmongEachOther() {
+    @Test func filesOfDifferentRegionsMustAgreeAboutEachOther() {
         func member(_ id: Int, _ host: String) -> String { #"{"id": \#(id), "api": "http://\#(host):2000"}"# }
         func regions(_ members: [String]) -> String {
             #""regions": [{"name": "west", "peers": [\#(members.joined(separator: ", "))]}],"#
@@ -94,7 +94,7 @@ import Testing
             "is_active_raft_cluster", "east")
     }
 
-    @Test func filesForOnePeerWhereTheCommandLineSaysWhich() {
+    @Test func filesMayShareASelfIfTheCommandLineOverridesIt() {
         #expect(CrossCheck.findings([file(1), file(1)], areForTheirPeers: false) == [])
     }
 }

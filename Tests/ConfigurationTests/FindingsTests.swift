@@ -44,7 +44,7 @@ import Testing
     }
 
     @Test(arguments: ["peer", "slef", "SELF", "zzzzzzzzzzzzzz"])
-    func aKeyThatCannotBeMeantIsPassedOver(_ key: String) {
+    func anUnknownKeyThatIsNoTypoIsIgnoredWithAWarning(_ key: String) {
         let result = load(Samples.taurus(extra: "\n \"\(key)\": 1,"))
         #expect(result.errors.isEmpty && result.has(.warning, key, "it has no effect"), "\(result.diagnostics)")
     }

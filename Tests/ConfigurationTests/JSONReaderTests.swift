@@ -115,7 +115,7 @@ private func failure(_ bytes: [UInt8]) -> SyntaxError? {
         [0xFF], [0xC0, 0x80], [0xC3], [0xE2, 0x82], [0xED, 0xA0, 0x80], [0xF4, 0x90, 0x80, 0x80], [0x80],
         [0xFF, 0xFE, 0x7B, 0x00], [0xF8, 0x88, 0x80, 0x80, 0x80],
     ])
-    func bytesThatAreNotUTF8AreRefusedWhereTheyStand(_ wrong: [UInt8]) {
+    func invalidUTF8IsRefusedAtItsPosition(_ wrong: [UInt8]) {
         let error = failure(Array("{\n\"\u{E9}".utf8) + wrong)
         #expect(error?.position == Position(line: 2, column: 3))
         #expect(error?.message.contains("UTF-8") == true)
@@ -137,7 +137,7 @@ private func failure(_ bytes: [UInt8]) -> SyntaxError? {
         (#"{"a": [1 "b: c"]}"#, 1, 8, "is not a key"),
     ])
     func theFirstErrorIsNamedWithItsPlaceAndWhatWasExpected(_ text: String, line: Int, column: Int, part: String) {
-        // Nothing else is said of a text that cannot be read; some slips are passed over, with the same words.
+        // An unreadable text gets only this finding. Some mistakes are tolerated, with the same message.
         let findings = load(text).diagnostics.filter { $0.line == line && $0.column == column }
         #expect(findings.contains { $0.description.contains(part) }, "\(findings)")
         #expect(failure(Array(text.utf8))?.position == Position(line: line, column: column))

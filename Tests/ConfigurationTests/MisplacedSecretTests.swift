@@ -12,7 +12,7 @@ struct MisplacedSecretTests {
     private static let base64 = "q8Zr/T1xK+v0mWn3Yb7cLd9EfAs2HjUp"
     private static let hex = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"
 
-    /// What is typed, and the part of it that is secret.
+    /// The typed value, and its secret part.
     static let secrets: [(String, String)] = [
         (wif, wif), (" \(wif) ", wif), (String(wif.dropLast()), wif), ("PVT_K1_\(base58)", base58),
         ("PVT_BLS_\(base58)", base58), ("\(Samples.publicKey)=KEY:\(wif)", wif),
@@ -37,7 +37,7 @@ struct MisplacedSecretTests {
         }
     }
 
-    @Test(arguments: secrets) func noKeyRepeatsIt(typed: String, secret: String) throws {
+    @Test(arguments: secrets) func noDiagnosticRepeatsASecretTypedIntoAnyKey(typed: String, secret: String) throws {
         let members = Self.files(Configuration.keys.map(\.known), "\"\(typed)\"")
         try #require(members.count > 70)
         for member in members {

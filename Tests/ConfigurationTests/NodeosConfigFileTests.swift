@@ -4,7 +4,7 @@ import Testing
 
 @testable import Configuration
 
-/// config.ini as people write it. What is expected is what boost::program_options 1.81 does with the same text.
+/// config.ini as people write it. The expected results are those of boost::program_options 1.81 for the same text.
 @Suite struct NodeosConfigFileTests {
     private func read(_ text: String) throws -> (entries: [String], findings: [Diagnostic]) {
         let findings = Findings(file: "config.ini")
@@ -22,13 +22,13 @@ import Testing
         ("pause-on-startup =", "1:1 pause-on-startup="),
         ("# Schlüssel\n\n  # x = y\nmax-clients = 1", "4:1 max-clients=1"),
     ])
-    func whatNodeosReadsIsReadAlike(_ text: String, _ entry: String) throws {
+    func validSyntaxIsReadAsNodeosReadsIt(_ text: String, _ entry: String) throws {
         let result = try read(text)
         #expect(result.entries == [entry])
         #expect(result.findings == [])
     }
 
-    @Test func windowsLineEndsAndRepeatedOptions() throws {
+    @Test func windowsLineEndsAndRepeatedOptionsAreRead() throws {
         let result = try read("plugin = a\r\n\r\nplugin = b\r\nmax-clients = 7\r\n")
         #expect(result.entries == ["1:1 plugin=a", "3:1 plugin=b", "4:1 max-clients=7"])
         #expect(result.findings == [])
@@ -57,7 +57,7 @@ import Testing
             (";max-clients = 7", nil, "1 error -; begin a comment with #"),
             ("hello there", nil, "1 error -; write an option as: NAME = VALUE"),
         ] as [(String, String?, String?)])
-    func whatNodeosRefuses(_ text: String, _ entry: String?, _ finding: String?) throws {
+    func syntaxThatNodeosRefusesIsAnError(_ text: String, _ entry: String?, _ finding: String?) throws {
         let result = try read(text)
         #expect(result.entries.first == entry)
         #expect(result.findings.map(\.brief) == [finding].compactMap { $0 })
@@ -67,7 +67,7 @@ import Testing
         #expect(try read("max-clients = 7\n[end]\n# nothing\n").findings == [])
     }
 
-    @Test func filesThatAreNoText() {
+    @Test func anUnreadableOrNonTextFileIsAnError() {
         var utf16: [UInt8] = [0xFF, 0xFE]
         for byte in Samples.nodeos().utf8 { utf16 += [byte, 0] }
         #expect(nodeosFindings(utf16).map(\.brief) == ["1 error -; save it as UTF-8"])

@@ -5,7 +5,7 @@ import Vocabulary
 
 @testable import Configuration
 
-/// What does not work behind the gates, and the line that does.
+/// Settings that do not work behind the gates, and the suggested replacements.
 @Suite struct NodeosConfigRuleTests {
     private static let gate = "KEOSD:http://127.0.0.1:10988/v1/wallet/sign_digest"
 
@@ -43,7 +43,7 @@ import Vocabulary
 
     // MARK: - Options and plugins
 
-    @Test func pluginsThatProdhaNeeds() {
+    @Test func thePluginsThatProdhaNeedsAreRequired() {
         expect(1, nil, ["2 error plugin; add: plugin = eosio::chain_api_plugin"])
         expect(2, "plugin = eosio::producer_plugin", ["2 error plugin; add: plugin = eosio::producer_api_plugin"])
         expect(1, "plugin = eosio::net_plugin,eosio::chain_api_plugin", [])
@@ -65,7 +65,7 @@ import Vocabulary
             ("private-key", "the signature gate"), ("producer-ha-config", "prodha run --config with that file"),
             ("amqp-trx-address", "amqp.address in prodha's file"), ("amqps-verify-peer", nil), ("filter-on", nil),
         ] as [(String, String?)])
-    func optionsThatNoSupportedVersionTakes(_ name: String, _ instead: String?) {
+    func anOptionThatNoSupportedVersionTakesIsAnError(_ name: String, _ instead: String?) {
         let suggestion = "remove this line" + (instead.map { ", and use \($0)" } ?? "")
         expect(adding: "\(name) = 1", found: ["13 error \(name); \(suggestion)"])
     }
@@ -77,7 +77,7 @@ import Vocabulary
             ("max-scheduled-transaction-time-per-block-ms", nil), ("incoming-defer-ratio", nil),
             ("max-nonprivileged-inline-action-size", nil), ("prometheus-exporter-address", nil),
         ] as [(String, String?)])
-    func optionsThatLeapTakesAndSpringRefuses(_ name: String, _ instead: String?) {
+    func anOptionThatOnlySpringRefusesIsAnErrorOnlyForSpring(_ name: String, _ instead: String?) {
         let suggestion = "remove this line" + (instead.map { ", and use \($0)" } ?? "")
         expect(adding: "\(name) = 1", found: ["13 warning \(name); for Spring, \(suggestion)"])
         // These lines show that the file is for Spring.
@@ -87,13 +87,13 @@ import Vocabulary
             found: ["13 error \(name); \(suggestion)"])
     }
 
-    @Test func taurusPlugins() {
+    @Test func aTaurusPluginIsAnError() {
         expect(
             adding: "plugin = eosio::producer_ha_plugin",
             found: ["13 error plugin; remove this line; prodha does its work"])
     }
 
-    @Test func optionsThatNodeosCannotRead() {
+    @Test func unknownAndMalformedOptionsAreReported() {
         expect(adding: "max-client = 0", found: ["13 error max-client; write: max-clients = 0"])
         expect(
             adding: "quantum-drive = 1",
@@ -134,7 +134,7 @@ import Vocabulary
 
     // MARK: - HTTP
 
-    @Test func whereNodeosServesHTTP() throws {
+    @Test func theHTTPAddressMustMatchProdhasFile() throws {
         let peer = try Samples.guarding()
         let write = "3 error http-server-address; write: http-server-address = 127.0.0.1:8888"
         expect(3, nil, [], peer)
@@ -173,14 +173,14 @@ import Vocabulary
         #expect(exposures(categories, "http-category-address = chain_rw,\(address)") == [])
     }
 
-    @Test func hostNamesThatNodeosRefuses() throws {
+    @Test func aHostNameThatNodeosRefusesNeedsAnAlias() throws {
         let peer = try Samples.guarding(http: "http://localhost:8888")
         expect(3, Samples.nodeosLines[2], ["3 error http-alias; add: http-alias = localhost:8888"], peer)
         expect(adding: "http-alias = localhost:8888", found: [], peer)
         expect(adding: "http-validate-host = false", found: [], peer)
     }
 
-    @Test func categoriesAtOneAddress() throws {
+    @Test func httpCategoriesMustBeServedWhereProdhaCallsThem() throws {
         let server = "http-server-address = http-category-address"
         func text(_ categories: String...) -> String {
             Samples.nodeos(3, server, adding: categories.map { "http-category-address = \($0)" })
@@ -198,7 +198,7 @@ import Vocabulary
             nodeosFindings(apart).map(\.brief) == [
                 "16 error http-category-address; add: http-category-address = producer_rw,localhost:8888"
             ])
-        // prodha was told where the producer API is.
+        // prodha's file names the address of the producer API.
         var told = try Samples.guarding(http: "http://127.0.0.1:8888")
         told.nodeos.producerHTTP = try ServiceURL(parsing: "http://127.0.0.1:7777")
         #expect(nodeosFindings(good, told).map(\.key) == ["http-category-address", "http-category-address"])
@@ -212,7 +212,7 @@ import Vocabulary
 
     // MARK: - Links
 
-    @Test func nodesThatNodeosDialsPastTheGate() throws {
+    @Test func aPeerAddressThatBypassesTheGateIsAnError() throws {
         let peer = try Samples.guarding()
         expect(
             adding: "p2p-peer-address = seed.example.org:9876:trx", "p2p-peer-address = [2001:db8::1]:9876:blk",
@@ -233,7 +233,7 @@ import Vocabulary
     }
 
     /// prodha gives nodeos the blocks of the group over p2p, with the gate or without.
-    @Test func whereNodeosIsGivenBlocks() throws {
+    @Test func nodeosMustListenForProdhasBlocks() throws {
         let write = "4 error p2p-listen-endpoint; write: p2p-listen-endpoint = 127.0.0.1:9876"
         for p2p in [nil, #""local_listen": "127.0.0.1:9878", "peers": ["a.example:1"]"#] {
             let peer = try Samples.guarding(p2p: p2p)
@@ -297,7 +297,7 @@ import Vocabulary
         #expect(gate?.listeners.map(\.description) == ["[::]:1", "c:2:trx"])
     }
 
-    @Test func howManyLinksNodeosTakes() throws {
+    @Test func linkLimitsMustLeaveRoomForTheGate() throws {
         expect(5, nil, ["4 warning max-clients; add: max-clients = 0"])
         expect(5, "max-clients = 25", ["5 warning max-clients; write: max-clients = 0"])
         expect(5, "max-clients = 60", [])
@@ -321,7 +321,7 @@ import Vocabulary
             try Samples.guarding())
     }
 
-    @Test func whereNodeosListens() throws {
+    @Test func theP2PEndpointMustMatchTheGate() throws {
         let peer = try Samples.guarding()
         let write = "4 error p2p-listen-endpoint; write: p2p-listen-endpoint = 127.0.0.1:9876"
         expect(4, nil, ["2 error p2p-listen-endpoint; add: p2p-listen-endpoint = 127.0.0.1:9876"])
@@ -343,7 +343,7 @@ import Vocabulary
 
     // MARK: - Signatures
 
-    @Test func whoSigns() throws {
+    @Test func theSignatureProviderMustBeTheGate() throws {
         let peer = try Samples.guarding()
         let line = "signature-provider = \(Samples.publicKey)=\(Self.gate)"
         let write = "10 error signature-provider; write: \(line)"
@@ -369,7 +369,7 @@ import Vocabulary
             try Samples.guarding(signer: nil))
     }
 
-    @Test func whoProducesAndWhen() throws {
+    @Test func productionSettingsMustMatchProdhasFile() throws {
         let sole = try Samples.guarding()
         let among = try Samples.guarding(#""producers": ["yourbp"]"#)
         expect(11, nil, ["10 error keosd-provider-timeout; add: keosd-provider-timeout = 300"])
@@ -396,7 +396,7 @@ import Vocabulary
 
     private static let finalizer = "signature-provider = PUB_BLS_Fmgk-x_iuA===KEY:PVT_BLS_NZhJ"
 
-    @Test func whatAFinalizerNeeds() {
+    @Test func aFinalizerNeedsALocalKeyAndASafeDirectory() {
         let folder = "finalizers-dir = /srv/finalizers"
         expect(adding: Self.finalizer, folder, found: [])
         func move(_ folder: String) -> String {
@@ -438,7 +438,7 @@ import Vocabulary
         expect(10, other, ["10 error signature-provider; add: \(Samples.nodeosLines[9])"], peer)
     }
 
-    @Test func oneFinalizerKeyOnTwoMachines() throws {
+    @Test func oneFinalizerKeyOnTwoMachinesIsAnError() throws {
         let folder = "finalizers-dir = /srv/finalizers"
         let files = [
             "a.ini": Samples.nodeos(adding: [Self.finalizer, Self.finalizer, folder]),
@@ -453,7 +453,7 @@ import Vocabulary
         #expect(double.message.contains("PUB_BLS_Fmgk") && double.message.contains("a.ini:13:"), "\(double)")
     }
 
-    @Test func aPeerThatDoesNotGuardNodeos() throws {
+    @Test func aPeerThatDoesNotGuardNodeosGetsAWarning() throws {
         let peer = try #require(load(Samples.extended()).configuration)
         #expect(
             nodeosFindings(Samples.nodeos(), peer).map(\.brief) == [

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-// What the tests of nodeos's config.ini share: a file without findings, the prodha beside it, and how findings are compared.
+// Shared by the tests of nodeos's config.ini: a file without findings, a matching prodha configuration, and the
+// comparison of findings.
 
 import Testing
 
@@ -36,7 +37,7 @@ extension Samples {
         return (lines + more).joined(separator: "\n") + "\n"
     }
 
-    /// What the prodha beside that nodeos is told.
+    /// The configuration of the prodha beside that nodeos.
     static func guarding(
         p2p: String? = #""node": "127.0.0.1:9876", "listen": "0.0.0.0:9877", "peers": ["seed.example.org:9876"]"#,
         signer: String? = #""public_key": "\#(publicKey)", "keosd_url": "http://127.0.0.1:6666""#,

@@ -11,7 +11,7 @@ import Vocabulary
             Samples.extended(#""nodeos": {"http": "http://127.0.0.1:8888"}, "amqp": {\#(amqp)}"#))
     }
 
-    @Test func whereTheFileIsSilentItIsAsWithTaurus() throws {
+    @Test func theQueueDefaultsAreThoseOfTaurus() throws {
         let result = load(#""address": "amqp://127.0.0.1""#)
         let amqp = try #require(result.configuration?.amqp, "\(result.errors)")
         #expect(
@@ -32,7 +32,7 @@ import Vocabulary
         #expect(result.has(.warning, "amqp.address", "they wait for its turn"), "\(result.diagnostics)")
     }
 
-    @Test func everythingIsRead() throws {
+    @Test func everyQueueSettingIsRead() throws {
         let result = load(
             """
             "address": "amqps://bp:s3c%40ret@broker.example.com:5999/taurus", "queue": "bptrx", "queue_size": 65535,
@@ -50,7 +50,7 @@ import Vocabulary
         #expect(amqp.replyFormat == .packed && amqp.startsStopped)
     }
 
-    /// As with EOSIO-Taurus, so that no password has to stand in the file.
+    /// EOSIO-Taurus allows this too. It keeps the password out of the file.
     @Test func theAddressMayComeFromTheEnvironment() throws {
         func load(_ amqp: String, _ environment: [String: String]) -> LoadResult {
             ConfigurationTests.load(

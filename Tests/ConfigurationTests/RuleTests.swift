@@ -188,7 +188,7 @@ struct Case: CustomTestStringConvertible, Sendable {
     }
 
     @Test(arguments: ["leader_election_quorum_size", "self", "peers"])
-    func whatIsRequiredIsAskedFor(_ key: String) {
+    func aMissingRequiredKeyIsAnError(_ key: String) {
         let text = Samples.taurus().replacing(#""\#(key)":"#, with: #""region": null, "x":"#)
         let result = load(text)
         #expect(result.errors.contains { $0.key == key && $0.line == 1 && $0.column == 1 }, "\(result.errors)")
@@ -286,7 +286,7 @@ struct Case: CustomTestStringConvertible, Sendable {
     @Test(arguments: [
         (-5, LoggingLevel.error), (2, .error), (3, .warning), (4, .info), (5, .debug), (6, .all), (9, .all),
     ])
-    func loggingLevelsAreTaurus(_ number: Int, _ level: LoggingLevel) {
+    func loggingLevelsAreThoseOfTaurus(_ number: Int, _ level: LoggingLevel) {
         let text = Samples.taurus().replacing(#""logging_level": 3"#, with: #""logging_level": \#(number)"#)
         #expect(load(text).configuration?.loggingLevel == level)
     }

@@ -39,7 +39,7 @@ import Testing
         #expect(lonely.has(.error, "peers", "none could take over"), "\(lonely.diagnostics)")
     }
 
-    @Test func namesOfSitesAreTheirOwn() {
+    @Test func siteNamesAreValidAndDistinctFromRegionNames() {
         var peers = Self.three
         peers[1] = #""site": "home""#
         #expect(load(peers).has(.error, "peers[1].site", "is a region, too"))
@@ -49,7 +49,7 @@ import Testing
         #expect(load(peers).has(.warning, "peers[1].site", "peer 2 has no site"))
     }
 
-    @Test func leadershipBelongsWhereAPeerCanProduce() {
+    @Test func thePreferredSiteMustHaveAPeerWithANodeos() {
         for site in ["north", "south"] {
             let result = load(Self.three, "\"preferred_site\": \"\(site)\",")
             #expect(result.has(.error, "preferred_site", "no peer with a nodeos stands"), "\(result.diagnostics)")

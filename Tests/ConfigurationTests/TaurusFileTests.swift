@@ -88,7 +88,7 @@ import Testing
         #expect(extended.has(.error, key, part), "\(extended.diagnostics)")
     }
 
-    @Test func whatIsUsedInsteadIsTheDefault() throws {
+    @Test func anInvalidValueFallsBackToTheDefault() throws {
         let configuration = try #require(
             load(Samples.taurus(extra: #" "leadership_expiry_ms": -1, "heart_beat_interval_ms": 0,"#)).configuration)
         #expect(configuration.leadershipExpiry == .milliseconds(750))
@@ -124,7 +124,7 @@ import Testing
         #expect(extended.errors.contains { $0.message.contains(part) }, "\(extended.errors)")
     }
 
-    /// What Taurus refuses too, and what no group survives.
+    /// Values that Taurus also refuses, or with which no group could work.
     @Test(arguments: [
         (#""snapshot_distance": 0,"#, "snapshot_distance"), (#""snapshot_distance": -5,"#, "snapshot_distance"),
         (
@@ -135,7 +135,7 @@ import Testing
         (#""enable_ssl": "yes","#, "enable_ssl"), (#""logging_level": 4,"#, "logging_level"),
         (#""enable_ssl": true,"#, "server_cert_file"),
     ])
-    func whatTaurusRefusesTooIsAnError(_ extra: String, _ key: String) {
+    func aValueThatTaurusAlsoRefusesIsAnError(_ extra: String, _ key: String) {
         let result = load(Samples.taurus(extra: extra))
         #expect(result.configuration == nil)
         #expect(result.errors.contains { $0.key == key }, "\(result.diagnostics)")
@@ -147,13 +147,13 @@ import Testing
         (#""heartbeat": 4,"#, "heartbeat"),
         (#""logging_level": 3,"#, "logging_level"),
     ])
-    func whatTaurusPassesOverIsAWarning(_ extra: String, _ key: String) {
+    func aKeyThatTaurusIgnoresIsAWarning(_ extra: String, _ key: String) {
         let result = load(Samples.taurus(extra: extra))
         #expect(result.configuration?.isTaurusFile == true, "\(result.errors)")
         #expect(result.has(.warning, key, key), "\(result.diagnostics)")
     }
 
-    @Test func aNoteOfAPeerIsAWarning() {
+    @Test func anUnknownKeyOfAPeerIsAWarning() {
         let named = Samples.peers.replacing(#""id": 2,"#, with: #""id": 2, "name": "bp2", "ip": "10.0.0.2","#)
         let result = load(Samples.taurus(peers: named))
         #expect(
@@ -161,19 +161,19 @@ import Testing
         #expect(result.has(.warning, "peers[1].ip", "no effect"), "\(result.diagnostics)")
     }
 
-    /// Whoever writes these wants something of prodha, and must not go without it.
+    /// These keys are meant to configure prodha, so ignoring them would be unsafe.
     @Test(arguments: [
         (#""regoin": "east","#, "regoin"), (#""require_tsl": true,"#, "require_tsl"),
         (#""token_file": "/t","#, "token_file"),
         (#""nodoes": {"http": "127.0.0.1:8888"},"#, "nodoes"), (#""signer": {},"#, "signer"),
         (#""nodeos": {"comment": 1},"#, "nodeos.comment"),
     ])
-    func aSlipInAKeyOfOursIsAnError(_ extra: String, _ key: String) {
+    func aMisspelledProdhaKeyIsAnError(_ extra: String, _ key: String) {
         let result = load(Samples.taurus(extra: extra))
         #expect(result.configuration == nil && result.errors.contains { $0.key == key }, "\(result.diagnostics)")
     }
 
-    @Test func slipsOfTheKeyboardThatLeaveNoDoubtAreWarnings() {
+    @Test func unambiguousSyntaxMistakesAreWarnings() {
         let file = Samples.taurus()
         let end = file.lastIndex(of: "}") ?? file.endIndex
         let variants = [
@@ -185,7 +185,7 @@ import Testing
             #expect(result.configuration?.isTaurusFile == true, "\(text): \(result.errors)")
             #expect(result.warnings.count > 3, "\(text): \(result.warnings)")
         }
-        // What follows was meant to count.
+        // The text after the closing brace was meant to be part of the file.
         let cut = file[..<end] + #"}, "nodeos": {"http": "127.0.0.1:8888"}}"#
         #expect(load(String(cut)).configuration == nil)
     }
@@ -198,7 +198,7 @@ import Testing
         }
     }
 
-    @Test func nothingIsGuardedWithoutANodeosAndThatIsSaid() {
+    @Test func aFileWithoutANodeosWarnsThatNothingIsGuarded() {
         let control = #""external_producer_control": true"#
         #expect(load(Samples.taurus()).has(.warning, "nodeos", "no nodeos is attached"))
         #expect(load(Samples.extended(#""region": "east""#)).has(.warning, "nodeos", control))

@@ -110,7 +110,7 @@ import Testing
         ("? a", ["1:1 object", "1:3 key a", "1:4 null"]),
         ("---", ["1:4 null"]),
     ])
-    func everyNodeStandsWhereItBegins(_ text: String, _ expected: [String]) throws {
+    func everyNodeHasThePositionOfItsStart(_ text: String, _ expected: [String]) throws {
         #expect(outline(try readStrictly(Array(text.utf8), file: "a.yaml")) == expected)
     }
 
@@ -139,7 +139,7 @@ import Testing
         "a: [1, 2", "a: b: c", "\ta: 1", "a: 'x", "a: \"\\q\"", "- 1\na: 2", "%", "a: *nothing", "a: 1\n---\nb: 2", "",
         "# only a note", "a: @x", "? [1]\n: 2", "<<: {a: 1}", "a: \u{7}", "a: \u{0}b",
     ])
-    func whatIsNotOneDocumentGivesOneErrorInsideTheFile(_ text: String) throws {
+    func anythingButOneValidDocumentGivesOneErrorInsideTheFile(_ text: String) throws {
         let result = load(text, "group.yaml")
         #expect(result.errors.count == 1, "\(result.diagnostics)")
         let error = try #require(result.errors.first)
@@ -157,7 +157,7 @@ import Testing
         #expect(error.column == column && error.message.hasPrefix(what) && error.suggestion != nil, "\(error)")
     }
 
-    @Test func whatLooksLikeAnAnchorOrTagInTextIsText() throws {
+    @Test func anchorAndTagCharactersInsideTextAreText() throws {
         let node = try readStrictly(Array("a: 'x&y *z !t'\nb&c: d*e!\n# &f *g !h".utf8), file: "a.yaml")
         #expect(
             outline(node) == ["1:1 object", "1:1 key a", #"1:4 "x&y *z !t""#, "2:1 key b&c", #"2:6 "d*e!""#])
@@ -209,7 +209,7 @@ import Testing
         ("a: \"\\q\"", "1:5"), ("a: 1\n---\nb: 2", "2:1"), ("a: 1\n...\nb: 2", "3:1"),
         ("a: \u{1F600}\u{7}", "1:5"), ("a: b\n# \u{2028}", "2:3"), ("\u{E9}\u{E9}: 1\n\u{E9}: b: c", "2:5"),
     ])
-    func anErrorStandsWhereReadingStopped(_ text: String, _ place: String) throws {
+    func anErrorHasThePositionWhereReadingStopped(_ text: String, _ place: String) throws {
         let error = try soleError(text, "group.yaml")
         #expect("\(error.line):\(error.column)" == place, "\(error)")
     }
@@ -243,7 +243,9 @@ import Testing
         ("a.yml", "{}", .yaml), ("a.conf", " \n{}", .json), ("a.conf", "a: 1", .yaml), ("json", "", .yaml),
         ("a", "[1]", .yaml),
     ])
-    func theNameElseTheFirstCharacterTellsTheFormat(_ file: String, _ text: String, _ format: DocumentReader.Format) {
+    func theFormatFollowsFromTheFileNameOrTheFirstCharacter(
+        _ file: String, _ text: String, _ format: DocumentReader.Format
+    ) {
         #expect(DocumentReader.format(of: file, Array(text.unicodeScalars)) == format)
     }
 }

@@ -56,7 +56,7 @@ private func said(_ said: PeerFixture...) -> [PeerReport] { said.map(\.report) }
         #expect(words("status -") == ["--watch"])
     }
 
-    @Test func valuesAreThoseThatAreAlive() {
+    @Test func valuesAreCompletedFromTheLiveGroup() {
         #expect(words("transfer --to ") == ["1", "2", "3"])
         #expect(words("transfer --region west --to ") == ["1", "2", "3"])
         #expect(words("transfer --region nowhere --to ") == [])
@@ -78,7 +78,7 @@ private func said(_ said: PeerFixture...) -> [PeerReport] { said.map(\.report) }
         #expect(words("watch status until ok ") == [])
     }
 
-    @Test func helpTellsWhatIsWantedWhereNothingCanBeListed() {
+    @Test func helpDescribesAValueThatCannotBeListed() {
         #expect(completer().help("transfer --reason ", width: 80) == "  TEXT  Why.\n")
         #expect(completer().help("maintenance ", width: 80) == "  on   Begin or end.\n  off  Begin or end.\n")
         #expect(completer().help("quit ", width: 80) == "  nothing known can come next\n")
@@ -93,7 +93,7 @@ private func said(_ said: PeerFixture...) -> [PeerReport] { said.map(\.report) }
         #expect(words("transfer --to ", Completer(grammar: grammar)) == [])
     }
 
-    @Test func shortFormsStandForOneThingOrNothing() throws {
+    @Test func anAbbreviationMustBeUnambiguous() throws {
         #expect(try grammar.command("st").name == "status")
         #expect(try grammar.command("log").name == "log")
         #expect(throws: CommandError.usage("t can be transfer, timing")) { try grammar.command("t") }

@@ -34,7 +34,7 @@ private func folder() throws -> String {
         #expect(Set(LineHistory(folder: folder).lines) == ["status", "peers", "log"])
     }
 
-    @Test func itIsBounded() throws {
+    @Test func theHistoryIsBounded() throws {
         let folder = try folder()
         defer { try? FileManager.default.removeItem(atPath: folder) }
         let text = (0..<(LineHistory.maxLines + 500)).map { "log --from \($0)\n" }.joined()
@@ -48,7 +48,7 @@ private func folder() throws -> String {
         #expect(kept.count == LineHistory.maxLines && kept.last == "status" && file.lines == kept.map(String.init))
     }
 
-    @Test func aFolderThatCannotBeWrittenIsSaidAndStopsNothing() {
+    @Test func anUnwritableFolderIsReportedAndStopsNothing() {
         var file = LineHistory(folder: "/proc/nowhere")
         file.add("status")
         #expect(file.lines == ["status"])
@@ -64,7 +64,7 @@ private func folder() throws -> String {
         #expect(throws: LineHistory.Failure.self) { try LineHistory.add("status", to: folder + "/lines") }
     }
 
-    @Test func aLockThatIsHeldIsNotPassedBy() throws {
+    @Test func aHeldLockPreventsWriting() throws {
         let folder = try folder()
         defer { try? FileManager.default.removeItem(atPath: folder) }
         try LineHistory.add("status", to: folder + "/lines")
@@ -75,7 +75,7 @@ private func folder() throws -> String {
         #expect(LineHistory(folder: folder).lines == ["status"])
     }
 
-    @Test func whatIsPrivateIsNotKept() {
+    @Test func secretsAndNonCommandsAreNotSaved() {
         #expect(LineHistory.isKept("status", isCommand: true, secrets: ["s3cret-token"]))
         #expect(!LineHistory.isKept("status " + String(repeating: "x", count: 5000), isCommand: true, secrets: []))
         #expect(!LineHistory.isKept(" status", isCommand: true, secrets: []))
@@ -103,7 +103,7 @@ private func folder() throws -> String {
         #expect(mode == 0o600)
     }
 
-    @Test func aFullDiskIsSaidOnceAndStopsNothing() throws {
+    @Test func aFullDiskIsReportedOnceAndStopsNothing() throws {
         let said = Counter()
         let transcript = try Transcript("/dev/full", secrets: []) { _ in said.count() }
         for _ in 0..<3 { transcript.note(.output, "x\n") }

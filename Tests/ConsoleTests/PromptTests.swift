@@ -14,7 +14,7 @@ import Testing
             .text { text, _ in text }
     }
 
-    @Test func itSaysWhatThePeerMayDo() {
+    @Test func thePromptShowsWhetherThePeerMayProduce() {
         #expect(prompt(.leader()) == "east/2 LEADER #1034 ok> ")
         #expect(prompt(.follower(3)) == "east/3 follower #1034> ")
         #expect(
@@ -31,13 +31,13 @@ import Testing
         #expect(prompt(.leader(), isEnabled: true) == "east/2 LEADER #1034 ok enabled> ")
     }
 
-    @Test func whatIsOldIsNeverShownAsIfItWereSo() {
+    @Test func aStaleStatusIsShownWithItsAge() {
         #expect(prompt(.leader(), age: .seconds(12)) == "east/2 LEADER #1034 ?12s> ")
         #expect(prompt(.leader(), age: .seconds(3)) == "east/2 LEADER #1034 ok> ")
         #expect(prompt(nil) == "10.0.0.2:9988 ?> ")
     }
 
-    @Test func whatAPeerSaysOfItselfCannotPaintTheTerminal() {
+    @Test func aPeersStatusCannotInjectEscapeSequences() {
         #expect(!prompt(.follower(3) { $0.reason = .init(rawValue: "\u{1b}[31m") }).contains("\u{1b}"))
     }
 }
@@ -50,7 +50,7 @@ import Testing
 
     private let well = [PeerFixture.follower(1), .leader(), .follower(3)].map(\.report)
 
-    @Test func nothingIsToldWhereNothingHasChanged() {
+    @Test func noEventIsReportedWithoutAChange() {
         #expect(events(well, well) == [])
         let moved = [
             PeerFixture.follower(1) { ($0.head, $0.commit) = (1040, 130) },
@@ -60,7 +60,7 @@ import Testing
         #expect(events(well, moved.map(\.report)) == [])
     }
 
-    @Test func aNewLeaderAndItsLeaseAreTold() {
+    @Test func aNewLeaderAndItsLeaseAreReported() {
         let new = [
             PeerFixture.leader(1) { ($0.term) = 8 }, .follower(2) { ($0.term, $0.leader) = (8, 1) },
             .follower(3) { ($0.term, $0.leader) = (8, 1) },
@@ -69,7 +69,7 @@ import Testing
             events(well, new) == ["east: peer 1 leads now (was peer 2), term 8", "east: peer 1 holds the lease"])
     }
 
-    @Test func aLeaseThatIsLostIsTold() {
+    @Test func aLostLeaseIsReported() {
         let new = [
             PeerFixture.follower(1), .leader { ($0.can, $0.lease, $0.reason) = (false, false, .leaseExpired) },
             .follower(3),
@@ -77,19 +77,19 @@ import Testing
         #expect(events(well, new) == ["east: nobody holds the lease (peer 2 did)"])
     }
 
-    @Test func peersThatGoAndComeAreTold() {
+    @Test func peersThatStopAndResumeAnsweringAreReported() {
         let without = [missing(1)] + [PeerFixture.leader(), .follower(3)].map(\.report)
         #expect(events(well, without) == ["east: peer 1 does not answer (connection refused)"])
         #expect(events(without, well) == ["east: peer 1 answers now"])
     }
 
-    @Test func whereNobodyAnswersNothingElseIsToldToHaveChanged() {
+    @Test func whenNoPeerAnswersOnlyTheSilenceIsReported() {
         let silent = [missing(1), missing(2), missing(3)]
         #expect(events(well, silent).allSatisfy { $0.contains("does not answer") })
         #expect(events(silent, well).allSatisfy { $0.contains("answers now") })
     }
 
-    @Test func anotherStandingAndAPauseAreTold() {
+    @Test func aChangeOfTheRegionsStateIsReported() {
         let stopped = [1, 2, 3].map { id in
             PeerFixture(
                 id: id, role: id == 2 ? .leader : .follower, active: false, epoch: 4,

@@ -54,11 +54,11 @@ import Testing
         [], ["5"], ["0", "status"], ["1e9", "status"], ["nan", "status"], ["status", "until"], ["until", "ok"],
         ["status", "until", "ok", "x"],
     ])
-    func whatMakesNoSenseIsRefused(_ words: [String]) {
+    func anInvalidWatchRequestIsRefused(_ words: [String]) {
         #expect(throws: CommandError.self) { try WatchRequest(words) }
     }
 
-    @Test func conditionsSayWhenItEnds() {
+    @Test func conditionsDecideWhenAWatchEnds() {
         #expect(
             WatchRequest.Condition.ok.isMet(exitCode: 0, output: "", first: "")
                 && !WatchRequest.Condition.ok.isMet(exitCode: 2, output: "", first: ""))

@@ -35,7 +35,7 @@ struct AuditTests {
         return all
     }
 
-    @Test func equalLogsWithAllThatWasAcknowledgedAreGood() {
+    @Test func equalLogsWithEveryAcknowledgedBlockPass() {
         let chain = [id(2), id(3), id(4)]
         let verdict = verdict([1: chain, 2: chain, 3: chain], chain)
         #expect(verdict.isGood)
@@ -56,7 +56,7 @@ struct AuditTests {
         #expect(verdict([:], [id(2)]).missing == [2])
     }
 
-    @Test func whatASnapshotHoldsIsNotMissing() {
+    @Test func blocksCoveredByASnapshotAreNotMissing() {
         let late = [id(5), id(6)]
         #expect(verdict([1: [id(4)] + late, 2: late, 3: late], [id(4), id(5), id(6)]).isGood)
         let verdict = verdict([1: late, 2: late, 3: late], [id(4), id(5)])
@@ -81,7 +81,7 @@ struct AuditTests {
         #expect(verdict.heights == 4)
     }
 
-    @Test func whatASwitchLeavesBehindMustBeTold() {
+    @Test func blocksOrphanedByASwitchMustBeReported() {
         let (east, west) = ([id(2), id(3), id(4)], [id(4, 9), id(5)])
         let silent = verdict(east: east, west: west, on: id(3))
         #expect(silent.heightsWithTwoIDs == [4])
@@ -92,19 +92,19 @@ struct AuditTests {
         #expect(told.reportedLost == 1)
     }
 
-    @Test func aLostBlockAboveTheChainsEndMustBeToldToo() {
+    @Test func aLostBlockAboveTheChainsEndMustBeReportedToo() {
         let east = [id(2), id(3), id(4), id(5)]
         #expect(verdict(east: east, west: [id(4, 9)], on: id(3), lost: [id(4)]).unchained == [5])
         #expect(verdict(east: east, west: [id(4, 9)], on: id(3), lost: [id(4), id(5)]).isGood)
     }
 
-    @Test func whatIsToldAsLostMustBeLost() {
+    @Test func aBlockReportedAsLostMustReallyBeLost() {
         let verdict = verdict(east: [id(2), id(3)], west: [id(4)], on: id(3), lost: [id(3)])
         #expect(verdict.falselyReported == [3])
         #expect(!verdict.isGood)
     }
 
-    @Test func aBlockThatStandsOnNoneOfThemBreaksTheChain() {
+    @Test func aBlockWithAnUnknownParentBreaksTheChain() {
         let verdict = verdict(east: [id(2), id(3)], west: [id(4)], on: id(3, 7))
         #expect(verdict.heightsWithTwoIDs == [])
         #expect(verdict.unchained == [2, 3])

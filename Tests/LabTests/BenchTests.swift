@@ -9,7 +9,7 @@ import Testing
 
 @Suite struct BenchFigureTests {
     /// The nearest rank: the smallest sample that so many of a thousand do not exceed.
-    @Test func shareOfSamplesIsTheNearestRank() {
+    @Test func percentilesUseTheNearestRank() {
         func latency(_ samples: [Int]) -> BenchDocument.Latency { .init(samples.map { .microseconds($0) }) }
         #expect(latency([]) == .init(p50: 0, p90: 0, p99: 0, p999: 0, max: 0))
         #expect(latency((1...1000).reversed()) == .init(p50: 500, p90: 900, p99: 990, p999: 999, max: 1000))
@@ -47,7 +47,7 @@ import Testing
             groups: [group])
     }
 
-    @Test func tableSaysHowFarFromTheFloorItIs() {
+    @Test func theTableShowsEachResultRelativeToTheFloor() {
         let text = document().table
         #expect(text.contains("durable commit                 250\n"), "\(text)")
         #expect(
@@ -64,7 +64,7 @@ import Testing
         #expect(text.contains("prodha after it all           30.0       8.0\n"), "\(text)")
     }
 
-    /// Every point lies on the paper, slower ones higher, and the file is XML.
+    /// Every point lies within the plot, slower ones higher, and the file is well-formed XML.
     @Test func pictureShowsAllThatWasMeasured() throws {
         let picture = document().picture
         let parser = XMLReader(picture)
@@ -109,7 +109,7 @@ private final class XMLReader: NSObject {
     }
 }
 
-/// The program itself, on small amounts: no figure is looked at, but that there is one.
+/// Runs the program with small workloads. The tests check that each figure exists, not its value.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct BenchRunTests {
     private let directory = FileManager.default.temporaryDirectory.appending(path: "bench-\(UUID().uuidString)")
 
@@ -147,7 +147,7 @@ private final class XMLReader: NSObject {
         #expect(leftovers == [], "\(leftovers)")
     }
 
-    @Test func whatIsAskedForAloneIsMeasured() async throws {
+    @Test func onlyTheSelectedMeasurementRuns() async throws {
         let finished = try await run(["--only", "floor", "--rounds", "1"])
         #expect(
             finished.ending == .exit(0) && finished.output.contains("durable commit"),
@@ -156,7 +156,7 @@ private final class XMLReader: NSObject {
         #expect(leftovers == [])
     }
 
-    @Test func itSaysWhatItDoesNotDo() async throws {
+    @Test func invalidOptionsAreReported() async throws {
         for (words, message) in [
             (["--peers", "2"], "--peers is a number from 3 to 9"), (["--sizes", "100"], "--sizes"),
             (["--only", "speed"], "there is no measurement named speed"), (["--only", ","], "names no measurement"),

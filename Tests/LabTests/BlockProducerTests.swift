@@ -32,7 +32,7 @@ private final class FakeGroup: Sendable {
         /// Every block that was handed in, with the peer that got it.
         var calls: [(peer: Int, block: SignedBlock)] = []
         var packed: [BlockID: [UInt8]] = [:]
-        /// Heads that were given out with their bytes.
+        /// The heads that were served with their bytes.
         var told: [BlockID] = []
     }
 

@@ -33,7 +33,7 @@ struct DemoRunTests {
 
     private func clean() { try? FileManager.default.removeItem(atPath: directory) }
 
-    @Test func leadersDieRegionsAreSwitchedAndNothingIsLostUntold() async throws {
+    @Test func theDemoKillsLeadersAndSwitchesRegionsWithoutUnreportedLoss() async throws {
         let work = directory + "/work"
         let demo = try await start(["--once", "--kill-every", "1", "--directory", work])
         let ending = try await demo.end(within: .seconds(110))
@@ -79,7 +79,7 @@ struct DemoRunTests {
         clean()
     }
 
-    @Test func aSignalEndsItInOrder() async throws {
+    @Test func aSignalEndsTheDemoCleanly() async throws {
         let demo = try await start(["--no-kill", "--directory", directory + "/work"])
         while !output.contains("is committed") {
             try #require(demo.runs, "\(output)")
@@ -124,7 +124,7 @@ struct DemoRunTests {
         clean()
     }
 
-    @Test func aMissingNodeosIsSaid() async throws {
+    @Test func aMissingNodeosIsReported() async throws {
         let demo = try await start(["--nodeos", directory + "/nodeos", "--duration", "5"])
         #expect(try await demo.end(within: .seconds(110)) == .exit(1))
         #expect(output.contains("make demo-nodeos"), "\(output)")

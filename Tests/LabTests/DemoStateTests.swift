@@ -7,7 +7,7 @@ import Vocabulary
 
 @testable import Lab
 
-/// A state told by hand: a block every half second from second 1 on, slots beginning at whole and half seconds.
+/// A scripted state: one block every half second from second 1 on, with slots that begin at whole and half seconds.
 struct Scenario {
     static let grid = SlotGrid(intervalMS: 500, unixMillisecondsAtStart: 1_700_000_000_000)
 
@@ -73,7 +73,7 @@ struct Scenario {
 }
 
 struct DemoStateTests {
-    @Test func aTakeoverIsToldWithTheTimeWithoutABlock() {
+    @Test func aTakeoverIsReportedWithTheTimeWithoutABlock() {
         let scenario = Scenario.afterTakeover()
         #expect(
             scenario.texts == [
@@ -141,13 +141,13 @@ struct DemoStateTests {
         #expect(scenario.state.catchingUp == [2])
     }
 
-    @Test func whatAPeerSaidBeforeItDiedIsForgotten() {
+    @Test func aDeadPeersStatusIsDiscarded() {
         var scenario = Scenario.afterTakeover()
         scenario.answer(2, role: .leader, lease: 700, at: .milliseconds(12_500))
         #expect(scenario.state.peers[2]?.status == nil)
     }
 
-    @Test func leadershipThatMovesWithoutADeathIsTold() {
+    @Test func aChangeOfLeaderWithoutADeathIsReported() {
         var scenario = Scenario()
         scenario.startAll()
         scenario.commit(slots: 2...10, by: 2, term: 2)
@@ -156,7 +156,7 @@ struct DemoStateTests {
         #expect(scenario.state.gaps.isEmpty)
     }
 
-    @Test func whatIsRememberedIsBounded() {
+    @Test func theRetainedStateIsBounded() {
         var scenario = Scenario()
         scenario.startAll()
         scenario.commit(slots: 2...2000, by: 2, term: 2)
@@ -203,7 +203,7 @@ struct SwitchStateTests {
         #expect(scenario.texts.last == "planned switch east to west: gap 0.5 s, slots missed 0, lost 0")
     }
 
-    @Test func whatAPlannedSwitchLosesIsCounted() {
+    @Test func blocksLostInAPlannedSwitchAreCounted() {
         var scenario = scenario()
         scenario.state.beginSwitch(to: Self.west, .planned, at: .milliseconds(5100))
         scenario.number -= 2
@@ -211,7 +211,7 @@ struct SwitchStateTests {
         #expect(scenario.state.switches.map(\.lost) == [2])
     }
 
-    @Test func aSwitchBySomebodyElseIsTold() {
+    @Test func aSwitchBySomebodyElseIsReported() {
         var scenario = scenario()
         scenario.commit(slot: 11, by: 5, term: 1)
         #expect(scenario.texts.last == "west makes block 11 after somebody else's switch: no block for 0.50 s")
@@ -222,7 +222,7 @@ struct SwitchStateTests {
         #expect(scenario.state.switches.isEmpty)
     }
 
-    @Test func aForcedSwitchIsOverWhenTheRegionHasToldWhatIsLost() {
+    @Test func aForcedSwitchEndsWhenTheRegionHasReportedItsLoss() {
         var scenario = scenario()
         scenario.state.killed(Self.east, at: .milliseconds(5200))
         #expect(scenario.state.leadersKilled == 0, "it is no leader's death")
@@ -240,7 +240,7 @@ struct SwitchStateTests {
         #expect(scenario.state.step == .none)
     }
 
-    @Test func aRegionHasGivenWayWhenAllItsPeersSaySo() {
+    @Test func aRegionIsSupersededOnceAllItsPeersSaySo() {
         var scenario = scenario()
         scenario.state.killed(Self.east, at: .milliseconds(5200))
         for peer in 1...3 { scenario.state.started(.prodha(peer), pid: 5000, at: .seconds(8)) }
@@ -339,7 +339,7 @@ struct ScriptTests {
         #expect(long.step(scenario.state, at: .seconds(25)) == .askForLoss(east))
     }
 
-    @Test func aSwitchThatIsRefusedAgainAndAgainEndsIt() {
+    @Test func aRepeatedlyRefusedSwitchEndsTheDemo() {
         var scenario = Scenario.afterTakeover()
         scenario.state.started(.prodha(2), pid: 5002, at: .milliseconds(16_400))
         scenario.answer(2, role: .follower, term: 3, at: .milliseconds(17_000))
@@ -351,7 +351,7 @@ struct ScriptTests {
         #expect(long.step(scenario.state, at: .seconds(19)) == .giveUp("the switch to west is refused"))
     }
 
-    @Test func onceIsOverWhenAllWasShown() {
+    @Test func aSingleRunEndsAfterAllScenes() {
         var scenario = Scenario()
         scenario.startAll()
         scenario.commit(slots: 2...17, by: 2, term: 2)
@@ -366,7 +366,7 @@ struct ScriptTests {
         #expect(once.step(scenario.state, at: .seconds(10)) != .finish, "a peer is down")
     }
 
-    @Test func withoutKillsItJustGoesOn() {
+    @Test func withoutKillsTheDemoRunsUntilInterrupted() {
         var scenario = Scenario()
         scenario.startAll()
         scenario.commit(slots: 2...200, by: 2, term: 2)

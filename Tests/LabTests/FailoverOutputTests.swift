@@ -6,12 +6,12 @@ import Testing
 @testable import Lab
 
 struct FailoverOutputTests {
-    private func told(_ lines: [String]) -> [String] {
+    private func shown(_ lines: [String]) -> [String] {
         var output = FailoverOutput()
         return lines.compactMap { output.take($0) } + output.rest
     }
 
-    @Test func ofASwitchTheStepsAndItsEndAreTold() {
+    @Test func theStepsAndTheResultOfASwitchAreShown() {
         let lines = [
             "1. look: asks the leaders of both regions how they stand (within 5.0 s)",
             "   or else: nothing has been begun",
@@ -21,20 +21,20 @@ struct FailoverOutputTests {
             "west is active now",
         ]
         #expect(
-            told(lines) == [
+            shown(lines) == [
                 "begin: writes into the logs of both regions", "  east: not_leader", "stop: makes east standby",
                 "west is active now",
             ])
     }
 
-    @Test func ofARefusalTheLastLinesAreTold() {
+    @Test func theLastLinesOfARefusalAreShown() {
         let lines = (1...20).map { "\($0). of the plan" } + ["prodha: refused, nothing was done"]
-        let told = told(lines)
-        #expect(told.count == FailoverOutput.keptLines)
-        #expect(told.last == "prodha: refused, nothing was done")
+        let shown = shown(lines)
+        #expect(shown.count == FailoverOutput.keptLines)
+        #expect(shown.last == "prodha: refused, nothing was done")
     }
 
-    @Test func onlyWholeLinesThatCameSinceAreRead() throws {
+    @Test func onlyNewCompleteLinesAreRead() throws {
         let path = "/tmp/prodha-output-\(UInt64.random(in: 0...UInt64.max))"
         func write(_ text: String) throws { try Data(text.utf8).write(to: URL(fileURLWithPath: path)) }
         defer { try? FileManager.default.removeItem(atPath: path) }

@@ -6,7 +6,7 @@ import Vocabulary
 
 @testable import Lab
 
-/// The state of a demonstration with nodeos, told by hand as `Scenario` does.
+/// The scripted state of a demonstration with nodeos, like `Scenario`.
 struct NodeosScenario {
     var state = DemoState(regions: [DemoRegion.single], grid: Scenario.grid, hasNodeos: true)
     var number: UInt32 = 1
@@ -89,7 +89,7 @@ struct NodeosStoryTests {
         #expect(
             scenario.state.screen(at: .milliseconds(13_210)).headline().description
                 == "Peer 1 lost its nodeos; peer 3 can take over. No block for 0.2 s.")
-        // What its nodeos had made before ends nothing.
+        // A block that its nodeos made earlier does not end the outage.
         scenario.commit(slots: 27...27, by: 1, term: 3)
         #expect(scenario.state.deadLeader != nil)
         scenario.commit(slots: 28...28, by: 3, term: 4)
@@ -103,7 +103,7 @@ struct NodeosStoryTests {
         #expect(scenario.state.missedSlots(at: .milliseconds(13_100)) == 1)
     }
 
-    @Test func aForkIsToldOnce() {
+    @Test func aForkIsReportedOnce() {
         var scenario = NodeosScenario.afterTakeover()
         scenario.state.received(forks: [7], at: .seconds(14))
         scenario.state.received(forks: [7, 9], at: .seconds(14))
@@ -131,7 +131,7 @@ struct NodeosScreenTests {
         }
     }
 
-    @Test func aFrameTellsTheWholeStory() {
+    @Test func aFrameShowsTheWholeState() {
         var scenario = NodeosScenario.afterTakeover()
         scenario.answer(1, leads: true, at: .milliseconds(13_280))
         scenario.answer(3, at: .milliseconds(13_290))
@@ -161,7 +161,7 @@ struct NodeosScreenTests {
             ])
     }
 
-    @Test func whatANodeosDoesIsSaid() {
+    @Test func theScreenShowsTheConditionOfEachNodeos() {
         var scenario = NodeosScenario.afterTakeover()
         let time = Duration.milliseconds(13_280)
         scenario.answer(3, condition: "wrong_chain", nodeosHead: 9, reason: .nodeosWrongChain, at: time)
@@ -199,7 +199,7 @@ struct NodeosScreenTests {
         }
     }
 
-    @Test func theSummaryTellsOfTheNodeos() {
+    @Test func theSummaryIncludesTheChecksOfNodeos() {
         var scenario = NodeosScenario.afterTakeover()
         scenario.state.end("the 14.0 s are over", at: .seconds(14))
         let verdict = ChainAudit.Verdict(
@@ -230,7 +230,7 @@ struct NodeosScreenTests {
 }
 
 struct DemoSetupTests {
-    @Test func aMissingNodeosIsSaidWithHowToGetOne() {
+    @Test func aMissingNodeosIsReportedWithHowToGetOne() {
         #expect {
             try Demo.findNodeos("nodeos", ["PATH": "/nonexistent"])
         } throws: { "\($0)".contains("no nodeos in PATH") && "\($0)".contains("make demo-nodeos") }
@@ -241,7 +241,7 @@ struct DemoSetupTests {
         #expect((try? Demo.findNodeos("sh", ["PATH": "/nonexistent:/bin"])) == "/bin/sh")
     }
 
-    @Test func eachDialsTheGatesBelow() throws {
+    @Test func eachGateDialsTheGatesWithLowerIDs() throws {
         let setup = try DemoSetup(directory: nil, nodeos: "/bin/nodeos", hasSites: false, environment: [:])
         defer { setup.removeIfTemporary() }
         func members(_ value: JSONValue?) -> [String: JSONValue] {

@@ -20,7 +20,7 @@ struct MakerSearchTests {
                 timestamp: UTCInstant(unixMilliseconds: Int64(number) * 500)))
     }
 
-    @Test func aBlockIsOfThePeerThatLedItsTerm() {
+    @Test func aBlockIsAttributedToThePeerThatLedItsTerm() {
         var search = MakerSearch()
         search.leaders[7] = 2
         search.received(id(5), at: .seconds(1))
@@ -33,7 +33,7 @@ struct MakerSearchTests {
         #expect(!search.isWaiting)
     }
 
-    @Test func blocksAreToldInOrderAsSoonAsTheLeaderIsKnown() {
+    @Test func blocksAreReportedInOrderAsSoonAsTheLeaderIsKnown() {
         var search = MakerSearch()
         search.leaders[8] = 1
         search.read([entry(5, term: 7), entry(6, term: 8)])
@@ -44,7 +44,7 @@ struct MakerSearchTests {
         #expect(search.take(at: .seconds(1)).map { $0.maker?.peer } == [3, 1])
     }
 
-    @Test func aBlockThatNoLogHasIsToldWithoutAMaker() {
+    @Test func aBlockThatNoLogHasIsReportedWithoutAMaker() {
         var search = MakerSearch()
         search.leaders[7] = 1
         search.read([entry(5, term: 7), entry(6, term: 7)])
@@ -63,7 +63,7 @@ struct ForkLogTests {
         "error 2026-11-24T15:56:56.790 nodeos    net_plugin.cpp:3397           process_signed_block ] "
         + "unlinkable_block_exception connection 3: #180 4764ad7e04a2b9ca...: Unlinkable block (3030001)\n"
 
-    @Test func blocksAreFoundInItsLines() throws {
+    @Test func blocksAreParsedFromLogLines() throws {
         let one = try #require(ForkLog.block(in: received))
         #expect(one.number == 180 && one.id == "df220a84253beab9")
         let other = try #require(ForkLog.block(in: unlinkable))

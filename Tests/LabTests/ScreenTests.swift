@@ -18,7 +18,7 @@ struct ScreenTests {
         }
     }
 
-    @Test func aFrameTellsTheWholeStory() {
+    @Test func aFrameShowsTheWholeState() {
         var scenario = Scenario.afterTakeover()
         scenario.answer(1, role: .leader, lease: 642, term: 3, at: .milliseconds(13_280))
         scenario.answer(3, role: .follower, term: 3, at: .milliseconds(13_290))
@@ -50,7 +50,7 @@ struct ScreenTests {
             ])
     }
 
-    @Test func theHeadlineTellsOfAnOutage() {
+    @Test func theHeadlineReportsAnOutage() {
         var scenario = Scenario()
         scenario.startAll()
         #expect(
@@ -74,7 +74,7 @@ struct ScreenTests {
                 == "Only peer 1 runs, which is no quorum: no block for 3.0 s.")
     }
 
-    @Test func noLeaderWithoutADeathIsNoProduction() {
+    @Test func theHeadlineReportsAStallWithoutADeath() {
         var scenario = Scenario()
         scenario.startAll()
         scenario.commit(slots: 2...24, by: 2, term: 2)
@@ -119,7 +119,7 @@ struct ScreenTests {
         }
     }
 
-    @Test func aSilentPeerIsNotShownByItsLastWords() {
+    @Test func aSilentPeerIsNotShownWithItsLastStatus() {
         var scenario = Scenario()
         scenario.startAll()
         scenario.answer(1, role: .leader, lease: 700, at: .milliseconds(600))

@@ -11,23 +11,23 @@ import Vocabulary
 @testable import Operations
 @testable import StatusFixtures
 
-/// What one canned peer has to tell.
-private struct SwitchRecord: Sendable {
-    var said: PeerFixture
+/// A fake peer with canned responses.
+private struct FakePeer: Sendable {
+    var fixture: PeerFixture
     var history: HistoryDocument
     var configuration: ConfigurationDocument
     var daemonLog: DaemonLogDocument
     var events: EventsDocument
     var metrics = "# TYPE prodha_term gauge\nprodha_term 7\n"
-    /// The log from entry 1 on, and how much of it is no longer kept.
+    /// The number of log entries, counted from 1, and the first one that has not been compacted.
     var entries = 5
     var firstKept: UInt64 = 1
 
-    /// - Parameter members: of the group.
-    init(_ said: PeerFixture, of members: [Int] = [1, 2, 3]) {
-        self.said = said
-        self.said.members = members
-        let (region, id) = (said.region, said.id)
+    /// - Parameter members: the peer IDs of the group.
+    init(_ fixture: PeerFixture, of members: [Int] = [1, 2, 3]) {
+        self.fixture = fixture
+        self.fixture.members = members
+        let (region, id) = (fixture.region, fixture.id)
         history = HistoryDocument(
             region: region, entries: [HistoryEntry(index: 2, term: 1, epoch: 1, at: nil, event: .leads, peer: 2)])
         configuration = ConfigurationDocument(
@@ -51,13 +51,13 @@ private struct SwitchRecord: Sendable {
                 timestamp: UTCInstant(unixMilliseconds: PeerFixture.now + Int64(index) * 500)))
     }
 
-    /// As a peer answers.
+    /// Answers a request as a real peer would.
     func response(to request: Request) -> Response {
         func number(_ name: String) -> UInt64? { request.query[name].flatMap(UInt64.init) }
         switch request.path {
         case "/v1/prodha/status":
-            var status = said.status
-            status.group = said.knows
+            var status = fixture.status
+            status.group = fixture.knows
             return .json(.ok, status.json())
         case "/v1/prodha/history": return .json(.ok, history.json())
         case "/v1/prodha/configuration": return .json(.ok, configuration.json())
@@ -77,8 +77,8 @@ private struct SwitchRecord: Sendable {
     }
 }
 
-/// Calls that are not answered before the test says so.
-private final class Held: Sendable {
+/// Holds responses back until the test releases them.
+private final class HeldResponses: Sendable {
     private let promises = NIOLockedValueBox<[(EventLoopPromise<Response>, Response)]>([])
 
     func hold(_ loop: any EventLoop, _ response: Response) -> EventLoopFuture<Response> {
@@ -98,13 +98,13 @@ private final class Held: Sendable {
     }
 }
 
-private struct Ran: Sendable {
+private struct ProcessResult: Sendable {
     var code: Int32
     var output: Data
     var text: String { String(decoding: output, as: UTF8.self) }
 }
 
-private func run(_ command: String..., in folder: URL) async throws -> Ran {
+private func run(_ command: String..., in folder: URL) async throws -> ProcessResult {
     try await offloaded {
         let process = Process()
         process.executableURL = URL(fileURLWithPath: "/usr/bin/env")
@@ -115,11 +115,11 @@ private func run(_ command: String..., in folder: URL) async throws -> Ran {
         try process.run()
         let output = try pipe.fileHandleForReading.readToEnd() ?? Data()
         process.waitUntilExit()
-        return Ran(code: process.terminationStatus, output: output)
+        return ProcessResult(code: process.terminationStatus, output: output)
     }
 }
 
-/// What blocks, on a thread of its own.
+/// Runs blocking work on its own thread.
 private func offloaded<Value: Sendable>(_ body: @escaping @Sendable () throws -> Value) async throws -> Value {
     try await withCheckedThrowingContinuation { continuation in
         Thread.detachNewThread { continuation.resume(with: Result { try body() }) }
@@ -132,7 +132,7 @@ private func temporaryFolder() throws -> URL {
     return folder
 }
 
-/// What is in the archive, by its names behind the folder; unpacked by tar.
+/// Unpacks the archive with tar, and returns its files by their paths within the bundle's folder.
 private func unpacked(_ bundle: SupportBundle) async throws -> [String: [UInt8]] {
     let folder = try temporaryFolder()
     defer { try? FileManager.default.removeItem(at: folder) }
@@ -167,7 +167,7 @@ private func text(_ files: [String: [UInt8]], _ name: String) throws -> String {
     String(decoding: try #require(files[name], "no \(name) in \(files.keys.sorted())"), as: UTF8.self)
 }
 
-/// A secret for each way in which there may be one.
+/// One sample of each kind of secret.
 private enum Secret {
     static let token = "operator-0123456789"
     static let all = [
@@ -190,9 +190,9 @@ private enum Secret {
         "status.json",
     ]
 
-    private func serve(_ papers: SwitchRecord) async throws -> Int {
+    private func serve(_ fake: FakePeer) async throws -> Int {
         let loop = net.loop
-        return try await net.serve { loop.makeSucceededFuture(papers.response(to: $0)) }
+        return try await net.serve { loop.makeSucceededFuture(fake.response(to: $0)) }
     }
 
     private func collect(
@@ -205,10 +205,10 @@ private enum Secret {
         return try await offloaded { try collector.collect() }
     }
 
-    @Test func whatEveryPeerTellsIsInIt() async throws {
+    @Test func theBundleContainsTheFilesOfEveryPeer() async throws {
         let ports = [
-            try await serve(SwitchRecord(.follower(1))), try await serve(SwitchRecord(.leader(2))),
-            try await serve(SwitchRecord(.follower(3))),
+            try await serve(FakePeer(.follower(1))), try await serve(FakePeer(.leader(2))),
+            try await serve(FakePeer(.follower(3))),
         ]
         let bundle = try await collect(.directory(try directory("east", ports)))
         #expect(bundle.gaps.isEmpty && bundle.exitCode == 0)
@@ -223,12 +223,12 @@ private enum Secret {
         let json = try text(files, "east/peer-3/status.json")
         #expect(try StatusDocument(json: json) == PeerFixture.follower(3).status)
         #expect(
-            try HistoryDocument(json: text(files, "east/peer-3/history.json")) == SwitchRecord(.follower(3)).history)
+            try HistoryDocument(json: text(files, "east/peer-3/history.json")) == FakePeer(.follower(3)).history)
         #expect(
             try ConfigurationDocument(json: text(files, "east/peer-2/configuration.json"))
-                == SwitchRecord(.leader(2)).configuration)
+                == FakePeer(.leader(2)).configuration)
         #expect(try text(files, "east/peer-1/daemon.log") == "first line\nlast line of 1\n")
-        #expect(try text(files, "east/peer-1/metrics.txt") == SwitchRecord(.leader(2)).metrics)
+        #expect(try text(files, "east/peer-1/metrics.txt") == FakePeer(.leader(2)).metrics)
         let log = try text(files, "east/peer-1/log.jsonl").split(separator: "\n")
         #expect(log.count == 5 && log.last?.contains("\"index\":5") == true, "\(log)")
         let manifest = try text(files, "MANIFEST")
@@ -238,16 +238,16 @@ private enum Secret {
         }
     }
 
-    /// No call is answered before all calls to all peers are there: who asks one after the other gets none.
-    @Test func allIsAskedForAtOnce() async throws {
-        let held = Held()
+    /// The peers answer only once all requests have arrived, so a sequential collector would time out.
+    @Test func allPartsAreRequestedConcurrently() async throws {
+        let held = HeldResponses()
         let loop = net.loop
         var ports: [Int] = []
         for id in 1...3 {
-            let papers = SwitchRecord(id == 2 ? .leader(2) : .follower(id))
+            let fake = FakePeer(id == 2 ? .leader(2) : .follower(id))
             ports.append(
                 try await net.serve { request in
-                    let response = papers.response(to: request)
+                    let response = fake.response(to: request)
                     if request.path == "/v1/prodha/status" { return loop.makeSucceededFuture(response) }
                     let answer = held.hold(loop, response)
                     if held.count == 3 * 6 { held.release() }
@@ -259,17 +259,17 @@ private enum Secret {
         #expect(bundle.gaps.isEmpty, "\(bundle.gaps)")
     }
 
-    @Test func whatIsMissingIsToldAndTheRestIsThere() async throws {
-        let held = Held()
+    @Test func missingPartsAreReportedAndTheRestIsCollected() async throws {
+        let held = HeldResponses()
         let loop = net.loop
         defer { held.release() }
-        let strange = SwitchRecord(.follower(4), of: Array(1...5))
+        let strange = FakePeer(.follower(4), of: Array(1...5))
         let ports = [
-            try await serve(SwitchRecord(.leader(1), of: Array(1...5))),
+            try await serve(FakePeer(.leader(1), of: Array(1...5))),
             try net.closedPort(),
             // Takes the connection and says nothing.
             try await net.listen(writing: "", thenClose: false),
-            // Its status is well, all else is not.
+            // This peer returns a valid status, and every other request fails.
             try await net.serve { request in
                 let response = strange.response(to: request)
                 switch request.path {
@@ -334,8 +334,8 @@ private enum Secret {
                 #expect(failure.exitCode == code && "\(failure)".hasPrefix("no bundle was made: "), "\(failure)")
             }
         }
-        // Who is denied beside one who answers is missing, and that is told.
-        let well = try await serve(SwitchRecord(.leader(1), of: [1, 2]))
+        // If another peer answers, the peer that denies access is reported as a gap.
+        let well = try await serve(FakePeer(.leader(1), of: [1, 2]))
         let bundle = try await collect(.directory(try directory("east", [well, refusing])))
         #expect(bundle.gaps.map { $0.missing?.hasPrefix("HTTP 401 unauthorized") } == [true])
     }
@@ -343,10 +343,10 @@ private enum Secret {
     // MARK: - The log
 
     @Test(arguments: [(100, 2500, 1), (2300, 2500, 1), (5000, 2500, 700), (1, 1, 1)])
-    func theNewestEntriesAreThereInOrder(_ wanted: Int, _ entries: Int, _ firstKept: Int) async throws {
-        var papers = SwitchRecord(.leader(1), of: [1])
-        (papers.entries, papers.firstKept) = (entries, UInt64(firstKept))
-        let bundle = try await collect(.directory(try directory("east", [try await serve(papers)])), logEntries: wanted)
+    func theNewestLogEntriesAreCollectedInOrder(_ wanted: Int, _ entries: Int, _ firstKept: Int) async throws {
+        var fake = FakePeer(.leader(1), of: [1])
+        (fake.entries, fake.firstKept) = (entries, UInt64(firstKept))
+        let bundle = try await collect(.directory(try directory("east", [try await serve(fake)])), logEntries: wanted)
         let files = try await unpacked(bundle)
         let indices = try text(files, "east/peer-1/log.jsonl").split(separator: "\n").map {
             try #require($0.firstMatch(of: /"index":(\d+)/).flatMap { Int($0.1) })
@@ -355,25 +355,25 @@ private enum Secret {
         #expect(bundle.gaps.isEmpty)
     }
 
-    @Test func aLogThatBreaksOffIsToldAndOneWithoutEndEnds() async throws {
-        let held = Held()
+    @Test func anInterruptedLogIsReportedAndAnEndlessOneIsCutOff() async throws {
+        let held = HeldResponses()
         let loop = net.loop
         defer { held.release() }
-        var papers = SwitchRecord(.leader(1), of: [1])
-        papers.entries = 2500
-        let cut = try await net.serve { [papers] request in
-            let response = papers.response(to: request)
+        var fake = FakePeer(.leader(1), of: [1])
+        fake.entries = 2500
+        let cut = try await net.serve { [fake] request in
+            let response = fake.response(to: request)
             let isFurther = request.query["to"] != nil
             return isFurther ? held.hold(loop, response) : loop.makeSucceededFuture(response)
         }
-        // The same page whatever is asked.
-        let mad = try await net.serve { [papers] request in
+        // This peer returns the same page for every request.
+        let endless = try await net.serve { [fake] request in
             var request = request
             if request.path == "/v1/prodha/log" { request.query = Query() }
-            return loop.makeSucceededFuture(papers.response(to: request))
+            return loop.makeSucceededFuture(fake.response(to: request))
         }
         let bundle = try await collect(
-            .directory(try directory("east", [cut, mad])), timeout: .seconds(3), logEntries: 2000)
+            .directory(try directory("east", [cut, endless])), timeout: .seconds(3), logEntries: 2000)
         let gaps = bundle.gaps.filter { $0.name.hasSuffix("log.jsonl") }
         #expect(gaps.map(\.missing) == ["1000 entries only: no answer within 3000 ms"])
         let files = try await unpacked(bundle)
@@ -383,11 +383,11 @@ private enum Secret {
 
     // MARK: - Bounds
 
-    @Test func whatIsTooMuchIsCutOrLeftOutAndThatIsTold() async throws {
-        var papers = SwitchRecord(.leader(1), of: [1])
-        papers.daemonLog.lines = (0..<1000).map { "line \($0)" }
-        papers.metrics = String(repeating: "m 1\n", count: 2000)
-        let source = PeerSource.directory(try directory("east", [try await serve(papers)]))
+    @Test func oversizedPartsAreTruncatedOrOmittedAndReported() async throws {
+        var fake = FakePeer(.leader(1), of: [1])
+        fake.daemonLog.lines = (0..<1000).map { "line \($0)" }
+        fake.metrics = String(repeating: "m 1\n", count: 2000)
+        let source = PeerSource.directory(try directory("east", [try await serve(fake)]))
         let bundle = try await collect(source, limits: .init(part: 6000, all: 100_000))
         let missing = Dictionary(uniqueKeysWithValues: bundle.gaps.map { ($0.name, $0.missing ?? "") })
         #expect(missing["east/peer-1/metrics.txt"] == "it has 8000 bytes, the limit is 6000")
@@ -409,8 +409,8 @@ private enum Secret {
 
     @Test func namesFromOutsideStayInTheFolder() async throws {
         let region = "../../" + String(repeating: "ü/", count: 100)
-        let papers = SwitchRecord(.leader(1) { $0.region = region }, of: [1])
-        let bundle = try await collect(.api(api(try await serve(papers))))
+        let fake = FakePeer(.leader(1) { $0.region = region }, of: [1])
+        let bundle = try await collect(.api(api(try await serve(fake))))
         let files = try await unpacked(bundle)
         #expect(
             files.keys.allSatisfy { !$0.hasPrefix(".") && !$0.contains("/.") && $0.utf8.allSatisfy { $0 < 0x80 } },
@@ -419,7 +419,7 @@ private enum Secret {
         {
             #expect(SupportBundle.fileName(name) == expected)
         }
-        // Names that become the same are told apart.
+        // Colliding names are made unique.
         var twice = SupportBundle(region: "x", made: UTCInstant(unixMilliseconds: 0), toolVersion: "1")
         for _ in 1...3 { twice.add("a", "one of three", text: "") }
         twice.add("MANIFEST", "no manifest", text: "x")
@@ -428,34 +428,34 @@ private enum Secret {
 
     // MARK: - Secrets
 
-    @Test func noSecretOfAPeerGetsIn() async throws {
-        var papers = SwitchRecord(
-            .leader(1) { said in
-                said.nodeos = .init(
+    @Test func theBundleContainsNoSecrets() async throws {
+        var fake = FakePeer(
+            .leader(1) { fixture in
+                fixture.nodeos = .init(
                     http: Secret.text, reachable: false, condition: "unreachable", production: "unknown")
-                said.nodeos?.problem = Secret.text
-                said.queueTrouble = Secret.text
-                said.version = "amqp://bp:hunter2@h"
-                said.knows = [
+                fixture.nodeos?.problem = Secret.text
+                fixture.queueTrouble = Secret.text
+                fixture.version = "amqp://bp:hunter2@h"
+                fixture.knows = [
                     KnownStatus(
                         id: 2, ageMS: 5, status: PeerFixture.follower(2) { $0.queueTrouble = Secret.text }.status)
                 ]
             })
         let act = OperatorAct(
             operation: "a", who: Secret.token, from: "x", reason: Secret.text, at: 0)
-        papers.said.pause = act
-        papers.history.entries[0].act = act
-        papers.history.entries[0].outcome = Secret.text
-        papers.configuration.configuration = [
+        fake.fixture.pause = act
+        fake.history.entries[0].act = act
+        fake.history.entries[0].outcome = Secret.text
+        fake.configuration.configuration = [
             "a": .array([.string(Secret.text)]), "password": .string("hunter2"), Secret.text: .null,
         ]
-        papers.configuration.file = Secret.text
-        papers.daemonLog.lines = ["before", Secret.text] + Secret.key + ["after"]
-        papers.events.events[0].message = Secret.text
-        papers.events.events[0].details = ["reason": .string(Secret.text), "token": .string("hunter2")]
-        papers.metrics += "# \(Secret.text)\nx{a=\"\(Secret.token)\"} 1\n"
+        fake.configuration.file = Secret.text
+        fake.daemonLog.lines = ["before", Secret.text] + Secret.key + ["after"]
+        fake.events.events[0].message = Secret.text
+        fake.events.events[0].details = ["reason": .string(Secret.text), "token": .string("hunter2")]
+        fake.metrics += "# \(Secret.text)\nx{a=\"\(Secret.token)\"} 1\n"
         let bad = ErrorDocument(ErrorKind(name: Secret.text, status: 500, what: Secret.text)).json()
-        let ports = [try await serve(papers), try await net.serve(status: .internalServerError) { _, _ in bad }]
+        let ports = [try await serve(fake), try await net.serve(status: .internalServerError) { _, _ in bad }]
         let bundle = try await collect(.directory(try directory("east", ports)))
         let files = try await unpacked(bundle)
         for (name, bytes) in files {
@@ -466,7 +466,7 @@ private enum Secret {
             let shown = Report<SupportBundle>(format: format, width: 100).text(bundle, path: "x")
             for secret in Secret.all { #expect(!shown.contains(secret), "\(secret) is in \(shown)") }
         }
-        // What is no secret is there.
+        // The text around the secrets is kept.
         for part in Self.parts where !["log.jsonl", "group.json"].contains(part) {
             let text = try text(files, "east/peer-1/\(part)")
             #expect(text.contains("***") && (part == "metrics.txt" || text.contains("end of it")), "\(part): \(text)")
@@ -488,7 +488,7 @@ private enum Secret {
         try FileManager.default.contentsOfDirectory(atPath: folder.path).sorted()
     }
 
-    @Test func itIsThereWholeOrNotAtAll() throws {
+    @Test func aNewFileAppearsCompleteOrNotAtAll() throws {
         let folder = try temporaryFolder()
         defer { try? FileManager.default.removeItem(at: folder) }
         let path = folder.appending(path: "x.tar.gz").path
@@ -509,8 +509,8 @@ private enum Secret {
         #expect(mode == 0o600)
     }
 
-    /// Also one that came while this one was written, and one that is a link to nowhere.
-    @Test func itTakesNoOtherFilesPlace() throws {
+    /// This includes a file that appears during the write, and a dangling symbolic link.
+    @Test func aNewFileNeverReplacesAnExistingOne() throws {
         let folder = try temporaryFolder()
         defer { try? FileManager.default.removeItem(at: folder) }
         let path = folder.appending(path: "x").path
@@ -538,7 +538,8 @@ private enum Secret {
 }
 
 @Suite struct ArchiveTests {
-    /// Sizes at the edges of tar's blocks and of zlib's rooms, bytes that do not compress, names of every length.
+    /// Covers sizes at the boundaries of tar's blocks and zlib's buffers, incompressible bytes, and names of many
+    /// lengths.
     @Test func tarAndGzipReadWhatIsWritten() async throws {
         var random = SystemRandomNumberGenerator()
         var bytes: [[UInt8]] = [0, 1, 511, 512, 513, 1024, 65_535, 65_536, 65_537, 300_000].map { size in

@@ -9,12 +9,12 @@ import Testing
 
 @Suite struct ClusterViewTests {
     @Test(arguments: situations)
-    func theSentenceSaysTheWholeTruth(_ situation: Situation) throws {
+    func headlineVerdictAndStateMatchTheSituation(_ situation: Situation) throws {
         let view = view(situation.reports, quorumInFile: situation.quorumInFile)
         #expect(view.headline == situation.headline)
         #expect(view.verdict == situation.verdict)
         #expect(view.regions.first?.state.name == situation.state)
-        // Whatever the verdict is, it is never better than the sentence, and no peer is left out.
+        // The verdict is never better than the details, and no peer is left out.
         let region = try #require(view.regions.first)
         #expect(region.peers.count >= situation.reports.count)
         if view.verdict == .well {
@@ -22,7 +22,7 @@ import Testing
         }
     }
 
-    @Test func everyShortcomingAloneMakesAWellGroupDegraded() {
+    @Test func anySingleProblemDegradesAHealthyGroup() {
         let changes: [(String, (inout PeerFixture) -> Void)] = [
             ("term", { $0.term = 6 }), ("leader", { $0.leader = -1 }), ("lag", { $0.commit = 90 }),
             ("applied", { $0.applied = 1 }), ("quorum", { $0.quorum = 3 }), ("members", { $0.members = [1, 2, 3, 5] }),
@@ -86,7 +86,7 @@ import Testing
         #expect(disagreement.camps.allSatisfy { !$0.isMinority })
     }
 
-    @Test func theFileIsAWitnessToQuorumAndMembers() {
+    @Test func theFileIsComparedOnQuorumAndMembers() {
         let reports = [PeerFixture.follower(1), .leader(), .follower(3)].map(\.report)
         let wrongQuorum = view(reports, quorumInFile: ["east": 3])
         #expect(
@@ -150,7 +150,7 @@ import Testing
 
     // MARK: - Regions
 
-    @Test func twoWellRegionsAreWell() {
+    @Test func twoHealthyRegionsAreHealthy() {
         let east = [PeerFixture.follower(1), .leader(), .follower(3)].map(\.report)
         let view = view(east + standby("west"))
         #expect(view.verdict == .well)
@@ -188,7 +188,7 @@ import Testing
         #expect(view.headline.hasPrefix("ALARM: peers of 2 regions say that they may produce"))
     }
 
-    @Test func aSwitchThatHasNotEndedIsSaidOnceAndIsNotWell() {
+    @Test func anOpenSwitchIsReportedOnceAndDegradesBothRegions() {
         var regions = TwoRegions()
         regions.eachOfEast { $0.openSwitch = running }
         regions.eachOfWest { $0.openSwitch = running }
@@ -203,7 +203,7 @@ import Testing
         #expect(view.regions[1].readiness?.isReady == false)
     }
 
-    @Test func ofTwoActiveRegionsTheLaterActivationIsRight() throws {
+    @Test func theLaterOfTwoActiveRegionsIsNamedAsRight() throws {
         var regions = TwoRegions()
         regions.eachOfWest {
             $0.active = true
@@ -218,18 +218,18 @@ import Testing
                 + "west is right, east must stop and does so on hearing of it")
         regions.eachOfWest { $0.activatedEpoch = 3 }
         #expect(try #require(regions.view.alarms.last).contains("none of east and west is newer, so they stop"))
-        // Who does not say since when it is active is not judged.
+        // If a region reports no activation epoch, neither is named as right.
         regions.eachOfWest { $0.activatedEpoch = nil }
         #expect(try #require(regions.view.alarms.last).hasSuffix("west (epoch 1000000)"))
     }
 
-    @Test func noActiveRegionAtAllIsNotWell() {
+    @Test func havingNoActiveRegionIsDegraded() {
         let view = view(standby("east") + standby("west"))
         #expect(view.verdict == .degraded)
         #expect(view.headline.hasSuffix("; no region is active, so nothing produces"))
     }
 
-    @Test func ofASilentPeerTheLatestThatAnybodyKnowsIsTold() throws {
+    @Test func aSilentPeerIsShownWithItsLatestKnownStatus() throws {
         let old = KnownStatus(id: 1, ageMS: 9000, status: PeerFixture.follower(1) { $0.commit = 50 }.status)
         let newer = KnownStatus(id: 1, ageMS: 4000, status: PeerFixture.leader(1) { $0.commit = 60 }.status)
         let seen = view(
@@ -242,13 +242,13 @@ import Testing
         let peers = seen.regions[0].peers
         let known = try #require(peers[0].lastKnown)
         #expect(known.from == 3 && known.age == 4000 && known.status == newer.status)
-        // What it was is not what it is: neither the leader nor the producer is found by it.
+        // A last known status is never used to find the leader or the producer.
         #expect(seen.regions[0].leader?.id == 2 && seen.regions[0].producers == [2] && seen.alarms.isEmpty)
         #expect(peers[1].lastKnown == nil && peers[2].lastKnown == nil, "who answers speaks for itself")
         #expect(view([missing(1)] + said(.leader(), .follower(3))).regions[0].peers[0].lastKnown == nil)
     }
 
-    @Test func noNumberAPeerSendsStopsTheTool() {
+    @Test func extremeNumbersFromAPeerDoNotTrap() {
         let extreme = PeerFixture(
             id: .max, role: .leader, term: .max, leader: .min, commit: .max, applied: 0, quorum: .max,
             members: [.min, .max, 0] + Array(1...500), epoch: .max, can: true, leaseRest: 1e300, head: .max,

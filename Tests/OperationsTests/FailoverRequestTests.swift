@@ -5,7 +5,7 @@ import Testing
 
 @testable import Operations
 
-/// What an operator asks for, before anything is sent.
+/// Validation and confirmation of an operator's request, before anything is sent.
 @Suite struct FailoverRequestTests {
     @Test func nothingIsSentWithoutConfirmation() async throws {
         let fakes = try await FakeRegions()
@@ -25,7 +25,7 @@ import Testing
         #expect(alice.told.withLockedValue { $0 }.contains { $0.hasPrefix("Could be lost: nothing") })
     }
 
-    @Test func lossIsAcceptedInWords() async throws {
+    @Test func aForcedSwitchNeedsTheLossConfirmedInWords() async throws {
         let fakes = try await FakeRegions()
         fakes.change { $0.regions["east"]?.isSilent = true }
         let request = FailoverRequest(.forced, region: "west", acceptsLoss: true)
@@ -63,7 +63,7 @@ import Testing
         #expect(fakes.world.requests == 0)
     }
 
-    @Test func withoutAnOpenSwitchThereIsNothingToGoOnWith() async throws {
+    @Test func withoutAnOpenSwitchThereIsNothingToResume() async throws {
         let fakes = try await FakeRegions()
         let nothing = try await Operator(fakes)(FailoverRequest(.resume, region: nil))
         #expect(
@@ -87,7 +87,7 @@ import Testing
         #expect(
             outcome.kind == .unchanged
                 && outcome.message == "east is active already (epoch 3); nothing was done")
-        // In whatever case.
+        // Region names are case-insensitive.
         let shouted = try await Operator(fakes)(FailoverRequest(.planned, region: "EAST", confirmation: "East"))
         #expect(shouted.kind == .unchanged && shouted.region == "east")
         let unknown = try await Operator(fakes)(
@@ -96,7 +96,7 @@ import Testing
         #expect(fakes.world.requests == 0)
     }
 
-    @Test func mistakesAreUsage() {
+    @Test func invalidRequestsAreUsageErrors() {
         #expect(FailoverRequest(.planned, region: nil).mistake?.contains("--region") == true)
         #expect(FailoverRequest(.forced, region: "west").mistake?.contains("--accept-loss") == true)
         #expect(FailoverRequest(.planned, region: "west", acceptsLoss: true).mistake == nil)

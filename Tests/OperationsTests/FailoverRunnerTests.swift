@@ -7,13 +7,14 @@ import Testing
 
 @testable import Operations
 
-/// Runs one `prodha failover` against the fake regions, by a clock that waiting alone moves, five times as fast as it says.
+/// Runs one `prodha failover` against the fake regions. Its clock advances only during waits, by five times the
+/// requested pause.
 struct Operator: Sendable {
     var fakes: FakeRegions
     var who = "alice@ops-1"
     /// How often ^C was pressed.
     var interruptions: @Sendable () -> Int = { 0 }
-    /// What a person types, question by question; nil: nobody is there.
+    /// The answers typed at the prompts, in order; nil if there is no terminal.
     var typed: [String]?
     let told = NIOLockedValueBox<[String]>([])
 
@@ -45,7 +46,7 @@ private let drill = FailoverRequest(.drill, region: "west", confirmation: "west"
 private let resume = FailoverRequest(.resume, region: nil)
 private let rollBack = FailoverRequest(.rollBack, region: nil)
 
-/// Whatever happened on the way: one region at most is active, nothing is half done, and no block is lost.
+/// Checks that at most one region is active, no switch is open, and no block is lost.
 private func check(
     _ fakes: FakeRegions, _ outcome: FailoverOutcome, _ comment: String,
     _ location: SourceLocation = #_sourceLocation
@@ -82,7 +83,7 @@ extension CommittedBlock {
 }
 
 @Suite struct FailoverRunnerTests {
-    @Test func aPlannedSwitchGoesThroughAndIsProved() async throws {
+    @Test func aPlannedSwitchCompletesAndIsVerified() async throws {
         let fakes = try await FakeRegions()
         let alice = Operator(fakes)
         let outcome = try await alice(planned)
@@ -109,7 +110,7 @@ extension CommittedBlock {
         }
         let steps = outcome.steps.map(\.step)
         #expect(steps.starts(with: ["begin", "stop", "hand over", "activate"]), "\(steps)")
-        // Each step is told with its deadline.
+        // Each step is printed with its deadline.
         let told = alice.told.withLockedValue { $0 }
         for step in ["begin", "stop", "hand over", "activate", "close"] {
             #expect(
@@ -117,7 +118,7 @@ extension CommittedBlock {
         }
     }
 
-    @Test func thereAndBackIsADrill() async throws {
+    @Test func aDrillSwitchesThereAndBack() async throws {
         let fakes = try await FakeRegions()
         let outcome = try await Operator(fakes)(
             FailoverRequest(.drill, region: "west", confirmation: "west"))
@@ -129,8 +130,8 @@ extension CommittedBlock {
         #expect(fakes["east"].base == fakes["west"].head)
     }
 
-    /// The way there was done, whatever becomes of the way back: neither "rolled back" nor "nothing was done" is true.
-    @Test func aDrillThatDoesNotComeBackSaysWhereItStands() async throws {
+    /// The first switch completed, so the outcome is neither "rolled back" nor "nothing was done".
+    @Test func aDrillThatCannotSwitchBackReportsTheActiveRegion() async throws {
         let fakes = try await FakeRegions()
         fakes.change { $0.refuseActivation = { $0 == "east" } }
         let outcome = try await Operator(fakes)(drill)
@@ -169,7 +170,7 @@ extension CommittedBlock {
         .doneByANewLeader,
     ]
 
-    /// No answer is trusted, so none is missed. Eight requests are made without faults.
+    /// The runner trusts no answer, so losing one does no harm. A switch without faults makes eight requests.
     @Test(arguments: faults)
     func noLostLateOrDoubledRequestDoesHarm(_ fault: FakeRegions.Fault) async throws {
         for number in 0..<8 {
@@ -183,7 +184,7 @@ extension CommittedBlock {
     }
 
     @Test(arguments: [1, 3, 7])
-    func manyFaultsAtOnceDoNoHarmEither(_ seed: UInt64) async throws {
+    func manyFaultsAtOnceDoNoHarm(_ seed: UInt64) async throws {
         for round in 0..<3 {
             let fakes = try await FakeRegions()
             let start = seed &* 0x9e37_79b9 &+ UInt64(round) &* 77
@@ -204,9 +205,10 @@ extension CommittedBlock {
 
     // MARK: - Interrupted
 
-    /// The command is gone after its nth request, which was carried out or not; anybody goes on from the logs.
+    /// The command dies after its nth request, which may or may not take effect. Another operator continues from the
+    /// logs.
     @Test(arguments: [FakeRegions.Fault.none, .requestLost, .late(3)], [true, false])
-    func whatWasLeftHalfwayIsGoneOnWithOrUndone(_ fault: FakeRegions.Fault, _ isForward: Bool)
+    func anInterruptedSwitchIsResumedOrRolledBack(_ fault: FakeRegions.Fault, _ isForward: Bool)
         async throws
     {
         for number in 0..<8 {
@@ -220,13 +222,13 @@ extension CommittedBlock {
             alice.interruptions = { killed.withLockedValue { $0 } }
             let left = try await alice(planned)
             let comment = "\(fault) at \(number): \(left.message)"
-            // All but the last request leave something to be gone on with.
+            // Only an interruption at the last request leaves nothing to resume.
             #expect([.halfway, .unknown, .done].contains(left.kind), Comment(rawValue: comment))
             var bob = Operator(fakes)
             bob.who = "bob@ops-2"
             var outcome = try await bob(isForward ? resume : rollBack)
             fakes.deliverTheRest()
-            // A beginning that was still on its way when nobody could know of it.
+            // The begin request may have been in flight, and so invisible to the second operator.
             if number == 0, fakes["east"].openSwitch != nil { outcome = try await bob(rollBack) }
             check(fakes, outcome, comment)
             if isForward, left.kind == .halfway {
@@ -271,7 +273,7 @@ extension CommittedBlock {
         #expect(waits.count == 1 && waits[0].contains("waits 3.0 s") && waits[0].contains("--now"), "\(waits)")
     }
 
-    @Test func whoIsInAHurryDoesNotWait() async throws {
+    @Test func theNowOptionSkipsTheWaitForTheEndOfTheTurn() async throws {
         let fakes = try await FakeRegions()
         fakes.change { $0.regions["east"]?.turns = [3_000] }
         let alice = Operator(fakes)
@@ -281,7 +283,7 @@ extension CommittedBlock {
         #expect(alice.told.withLockedValue { !$0.contains { $0.contains("until after its turn") } })
     }
 
-    @Test func aSecondOperatorIsToldAboutTheFirst() async throws {
+    @Test func aSecondSwitchIsRefusedAndNamesTheFirstOperator() async throws {
         let fakes = try await FakeRegions()
         let killed = NIOLockedValueBox(0)
         fakes.change { $0.onRequest = { at in if at == 2 { killed.withLockedValue { $0 = 2 } } } }
@@ -304,7 +306,7 @@ extension CommittedBlock {
     }
 
     /// One goes forward, the other one back, at the same time.
-    @Test func twoOperatorsWhoWantOppositesDoNoHarm() async throws {
+    @Test func aConcurrentSwitchAndRollbackDoNoHarm() async throws {
         for number in 1..<7 {
             let fakes = try await FakeRegions()
             let (stream, signal) = AsyncStream<Void>.makeStream()
@@ -317,7 +319,7 @@ extension CommittedBlock {
             let outcome = try await first
             let comment = "\(number): \(outcome.message) | \(second.message)"
             #expect(fakes.world.violations.isEmpty, Comment(rawValue: comment))
-            // Whatever they left, a third one brings it to its end.
+            // A third operator finishes whatever they left open.
             let last = try await Operator(fakes)(resume)
             let active = fakes.world.regions.values.count { $0.standing == .active }
             #expect(active == 1, "\(comment) | \(last.message)")
@@ -329,9 +331,9 @@ extension CommittedBlock {
         }
     }
 
-    // MARK: - What cannot be finished
+    // MARK: - Switches that cannot finish
 
-    @Test func aRegionThatFallsSilentLeavesItHalfwayUntilItIsBack() async throws {
+    @Test func aSilentRegionLeavesTheSwitchHalfwayUntilItReturns() async throws {
         for (number, region) in [(3, "east"), (4, "west"), (5, "west")] {
             let fakes = try await FakeRegions()
             fakes.change { $0.fault = { at, _ in at == number ? .silence : .none } }
@@ -354,7 +356,7 @@ extension CommittedBlock {
         }
     }
 
-    @Test func whatTheNewRegionRefusesIsRolledBackAndSaid() async throws {
+    @Test func aRefusedActivationIsRolledBackAndReported() async throws {
         let fakes = try await FakeRegions()
         fakes.change { $0.refuseActivation = { $0 == "west" } }
         let outcome = try await Operator(fakes)(planned)
@@ -366,7 +368,7 @@ extension CommittedBlock {
             fakes["west"].ended.allSatisfy { $0.result == .rolledBack } && !fakes["west"].ended.isEmpty)
     }
 
-    @Test func afterARollbackItIsSaidHowTheOldRegionWasSeen() async throws {
+    @Test func aRollbackReportsTheOldRegionsCurrentState() async throws {
         let fakes = try await FakeRegions()
         fakes.change { $0.refuseActivation = { $0 == "west" } }
         var alice = Operator(fakes)
@@ -388,8 +390,8 @@ extension CommittedBlock {
             "\(outcome.message)")
     }
 
-    /// Each command that the words name is given, and the switch is closed in both logs.
-    @Test func aSwitchThatWasOvertakenIsEndedAsItSays() async throws {
+    /// The test runs each command that the message suggests, after which the switch is closed in both logs.
+    @Test func anOvertakenSwitchIsClosedByTheSuggestedCommands() async throws {
         let fakes = try await FakeRegions()
         let killed = NIOLockedValueBox(0)
         fakes.change { $0.onRequest = { at in if at == 3 { killed.withLockedValue { $0 = 2 } } } }
@@ -416,7 +418,7 @@ extension CommittedBlock {
 
     // MARK: - Forced
 
-    @Test func ofAForcedSwitchThatIsRolledBackNothingIsSaidOfTheOldRegion() async throws {
+    @Test func aRolledBackForcedSwitchReportsTheOldRegionAsUnknown() async throws {
         let fakes = try await FakeRegions()
         fakes.change { world in
             world.regions["east"]?.isSilent = true
@@ -435,7 +437,7 @@ extension CommittedBlock {
         #expect(!told.contains("the logs"), "\(told)")
     }
 
-    /// Its own head may be older than the activation.
+    /// The new region's head may be older than its activation.
     @Test func withoutABaseNoBlockProvesAForcedSwitch() async throws {
         let fakes = try await FakeRegions()
         fakes.change { world in
@@ -447,7 +449,7 @@ extension CommittedBlock {
         #expect(outcome.message.contains("west is active; that it produces was not seen"), "\(outcome.message)")
     }
 
-    @Test func aLostRegionIsTakenOverFromItsLastBlockThatIsKnown() async throws {
+    @Test func aForcedSwitchContinuesFromTheLostRegionsLastKnownBlock() async throws {
         let fakes = try await FakeRegions()
         fakes.change { $0.regions["east"]?.isSilent = true }
         let outcome = try await Operator(fakes)(forced)
@@ -505,8 +507,8 @@ extension CommittedBlock {
         #expect(fakes["east"].standing == .active && fakes["east"].openSwitch == nil)
     }
 
-    /// Somebody had sealed the new region, and the old one is lost before it could go on.
-    @Test func aSealedRegionIsForcedAnew() async throws {
+    /// The new region was fenced, and the old one is lost before it can resume.
+    @Test func aFencedRegionIsForcedActiveByANewSwitch() async throws {
         let fakes = try await FakeRegions()
         let killed = NIOLockedValueBox(0)
         fakes.change { $0.onRequest = { at in if at == 3 { killed.withLockedValue { $0 = 2 } } } }
@@ -524,7 +526,7 @@ extension CommittedBlock {
     }
 
     @Test(arguments: [FakeRegions.Fault.none, .answerLost, .requestLost, .newLeader])
-    func ofTwoRegionsThatAreActiveSinceTheSameEpochOneIsSaidToBeRight(_ fault: FakeRegions.Fault)
+    func aForcedSwitchResolvesTwoRegionsActiveAtTheSameEpoch(_ fault: FakeRegions.Fault)
         async throws
     {
         let fakes = try await FakeRegions()

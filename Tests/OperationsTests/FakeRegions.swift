@@ -26,7 +26,7 @@ final class FakeRegions: Sendable {
         case late(Int)
         /// It is carried out twice.
         case doubled
-        /// It is carried out, and the answer is none.
+        /// It is carried out, and the answer is malformed.
         case garbage
         /// It is carried out, and the leader says that it does not know.
         case unknown
@@ -45,7 +45,7 @@ final class FakeRegions: Sendable {
         var blocks: [Block]
         var openSwitch: OpenSwitch?
         var ended: [SwitchEndRequest] = []
-        /// Who ended them.
+        /// The operators who ended the switches.
         var enders: [String?] = []
         var operations: Set<String> = []
         var leader = 1
@@ -55,7 +55,7 @@ final class FakeRegions: Sendable {
         var turns: [Milliseconds] = []
         /// The block that it went on from.
         var base: Block?
-        /// Of its last activation.
+        /// The region that was given up at its last activation.
         var givenUp: GivenUpRegion?
 
         var head: Block { blocks[blocks.count - 1] }
@@ -90,12 +90,12 @@ final class FakeRegions: Sendable {
         /// Each change: "west activate 5".
         var changes: [String] = []
         var violations: [String] = []
-        /// Of which region and epoch the word was given.
+        /// The region and epoch of each confirmation.
         var confirmed: [String] = []
         var isForced = false
         /// The region refuses the base that it is given.
         var refuseActivation: @Sendable (String) -> Bool = { _ in false }
-        /// What a region went on from is told.
+        /// Whether a region reports its base block.
         var tellsBase = true
         /// Called after each request, with its number.
         var onRequest: @Sendable (Int) -> Void = { _ in }
@@ -134,7 +134,7 @@ final class FakeRegions: Sendable {
         ports.ports = all
     }
 
-    /// As a file of east lists them.
+    /// The peers as a configuration file of east lists them.
     func source() throws -> PeerSource {
         let all = ports.ports
         let west = Region(name: "west", peers: (1...3).map { .init(id: $0, api: api(all[2 + $0])) })
@@ -197,7 +197,7 @@ final class FakeRegions: Sendable {
         }
     }
 
-    /// Late ones that have not come yet come now.
+    /// Delivers all late requests that are still pending.
     func deliverTheRest() {
         change { world in
             while let late = world.late.popLast() { _ = Self.carryOut(late.path, late.body, late.region, &world) }
@@ -315,7 +315,7 @@ final class FakeRegions: Sendable {
     private static func read(_ request: Request, _ region: String, _ id: Int, _ world: inout World) -> Response {
         guard let state = world.regions[region] else { return error(.notFound) }
         if request.path.hasSuffix("/block") {
-            // What it has heard of the other region's head it can give too.
+            // A region can also serve the head block that it fetched from the other region.
             let found =
                 state.blocks.first { "\($0.number)" == request.query["num"] }
                 ?? world.regions.values.flatMap(\.blocks).first { $0.id == request.query["id"] }

@@ -35,8 +35,8 @@ import Testing
         .init(peer: peer, offset: offset, uncertainty: 1)
     }
 
-    /// Peer 1's clock is an hour ahead: what it saw of the old term is before what peer 2 saw of the new one.
-    @Test func termsOrderWhatClocksCannot() {
+    /// Peer 1's clock is an hour ahead, but its events of the old term still precede peer 2's events of the new one.
+    @Test func eventsAreOrderedByTermWhenClocksDisagree() {
         for knowsOffset in [true, false] {
             let ahead: Int64 = 3_600_000
             let incident = Incident(
@@ -81,8 +81,8 @@ import Testing
             ])
     }
 
-    /// Each change stands there once, though every peer tells of it.
-    @Test func whatTheLogSaysIsSaidOnce() {
+    /// Every peer reports the same change.
+    @Test func aChangeInTheLogIsListedOnce() {
         var pause = LogEntryDocument(index: 9, term: 3, kind: .region, size: 90)
         pause.region = .init(
             epoch: 4, expects: 3, state: "active", paused: true,
@@ -105,7 +105,7 @@ import Testing
                 "region") == false)
     }
 
-    @Test func whateverPeersSayFitsTheScreen() {
+    @Test func hostileEventTextFitsTheScreen() {
         let hostile = event(1, 0, "\u{1b}[2J", String(repeating: "wide \u{1b}[31m ", count: 100), term: .max)
         let incident = Incident(
             region: "east",

@@ -95,7 +95,7 @@ func api(_ port: Int) -> ServiceURL {
     ServiceURL(scheme: .http, endpoint: HostPort(host: "127.0.0.1", port: port))
 }
 
-/// What a file with these APIs gives. The loader wants three peers; those that were not asked for are taken out again.
+/// The directory of a file with these APIs. The loader needs three peers, so the padding is removed afterwards.
 func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -> PeerDirectory {
     let all = ports + [1, 2, 3].prefix(max(0, 3 - ports.count))
     let peers = all.enumerated().map { index, port in
@@ -116,7 +116,7 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
     private let net = Loopback()
 
     /// The API of peer 1, which passes calls on to peers 2 and 3 of the region.
-    private func door(_ asked: NIOLockedValueBox<[String]>, passes: Bool = true) async throws -> Int {
+    private func forwardingPeer(_ asked: NIOLockedValueBox<[String]>, passes: Bool = true) async throws -> Int {
         let (own, other) = (PeerFixture.leader(1).status.json(), PeerFixture.follower(2).status.json())
         let loop = net.loop
         return try await net.serve { request in
@@ -135,14 +135,14 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
         }
     }
 
-    @Test func whoseAPIIsOutOfReachIsAskedByWayOfAnother() async throws {
+    @Test func aPeerWithAnUnreachableAPIIsAskedThroughAnother() async throws {
         let asked = NIOLockedValueBox<[String]>([])
-        let ports = [try await door(asked), try net.closedPort(), try net.closedPort()]
+        let ports = [try await forwardingPeer(asked), try net.closedPort(), try net.closedPort()]
         let inspector = net.inspector(.directory(try directory("east", ports)))
         let reports = try await inspector.inspect().get().reports
         #expect(reports.map { $0.answer?.status.peer.id } == [1, 2, nil])
         #expect(reports[2].failure == .refused)
-        // So it is with what changes something; once.
+        // A change is forwarded in the same way, exactly once.
         let answer = try await inspector.send(.POST, "/v1/prodha/transfer", to: reports[1].target, body: [0]).get()
         #expect(answer.status == .ok)
         let transfers = asked.withLockedValue { $0.count { $0.hasPrefix("POST") } }
@@ -150,9 +150,9 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
     }
 
     /// A peer of 0.1.0 knows no calls for others.
-    @Test func aPeerThatPassesNothingOnIsNoWay() async throws {
+    @Test func aPeerWithoutForwardingIsNotUsedAsAProxy() async throws {
         let asked = NIOLockedValueBox<[String]>([])
-        let ports = [try await door(asked, passes: false), try net.closedPort()]
+        let ports = [try await forwardingPeer(asked, passes: false), try net.closedPort()]
         let reports = try await net.inspector(.directory(try directory("east", ports))).inspect().get().reports
         #expect(reports.map { $0.answer?.status.peer.id } == [1, nil])
         #expect(reports[1].failure == .refused)
@@ -161,7 +161,7 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
     /// It takes connections and says nothing: the answer by way of the other does not wait for it.
     @Test func aSilentAPIHoldsNobodyUp() async throws {
         let asked = NIOLockedValueBox<[String]>([])
-        let ports = [try await door(asked), try await net.listen(writing: "", thenClose: false)]
+        let ports = [try await forwardingPeer(asked), try await net.listen(writing: "", thenClose: false)]
         let inspector = net.inspector(.directory(try directory("east", ports)), timeout: .seconds(60))
         let began = ContinuousClock.now
         let reports = try await inspector.inspect().get().reports
@@ -235,7 +235,7 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
         #expect(failure == .cannotConnect("host name not known") || failure == .noAnswer(withinMS: 5000))
     }
 
-    @Test func httpsWithoutTLSIsSaidNotSkipped() async throws {
+    @Test func httpsWithoutTLSSettingsIsReported() async throws {
         var file = try directory("east", [4])
         file.peers[0].api.scheme = .https
         let inspection = try await net.inspector(.directory(file)).inspect().get()
@@ -347,7 +347,7 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
                 == .api(try .init(parsing: "http://other:1")))
     }
 
-    @Test func withoutAWordItIsTheMachinesFileOrItsPeer() async throws {
+    @Test func theDefaultTargetIsTheMachinesFileOrItsLocalPeer() async throws {
         let folder = FileManager.default.temporaryDirectory.appending(path: "prodha-\(UUID().uuidString)")
         try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(at: folder) }
@@ -390,7 +390,7 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
         #expect(!region.notices.contains { $0.contains("have changed") })
     }
 
-    @Test func anAPIThatIsNoneIsNotAsked() throws {
+    @Test func aMissingOrInvalidAPIAddressIsNotCalled() throws {
         var status = PeerFixture.leader(1).status
         status.peers[0].api = nil
         status.peers[1].api = "nonsense"

@@ -38,7 +38,7 @@ struct KnownLimitsTests {
         }
     }
 
-    @Test func aDivergenceThatEndsByItselfOrHasAnotherCauseIsNotCalledThat() {
+    @Test func otherDivergencesAreNotReportedAsAnAbandonedBlock() {
         for text in [
             headline(leader: nodeos(.diverged), second: nodeos(.well)),
             headline(leader: nodeos(.diverged, distance: 1)),

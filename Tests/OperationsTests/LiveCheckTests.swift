@@ -6,7 +6,7 @@ import Testing
 @testable import Operations
 @testable import StatusFixtures
 
-/// What runs is not what the file says.
+/// Differences between the running group and its file.
 @Suite struct LiveCheckTests {
     private static let text = """
         {"self": 1, "region": "east", "is_active_raft_cluster": true, "leader_election_quorum_size": 2,
@@ -30,20 +30,20 @@ import Testing
         _ check: LiveCheck, _ severity: Diagnostic.Severity, _ peer: Int?, _ words: String,
         sourceLocation: SourceLocation = #_sourceLocation
     ) {
-        let isTold = check.findings.contains {
+        let isReported = check.findings.contains {
             $0.severity == severity && $0.peer == peer && $0.message.contains(words)
         }
-        #expect(isTold && check.exitCode == 2, "\(check.findings)", sourceLocation: sourceLocation)
+        #expect(isReported && check.exitCode == 2, "\(check.findings)", sourceLocation: sourceLocation)
     }
 
-    @Test func whatRunsIsWhatTheFileSays() throws {
+    @Test func aMatchingFileHasNoFindings() throws {
         let check = try check(well())
         #expect(check.findings == [] && check.exitCode == 0)
         // Another region's peers are compared with another file.
         #expect(try self.check(well() + standby("west")).findings == [])
     }
 
-    @Test func everyDifferenceIsTold() throws {
+    @Test func everyDifferenceIsReported() throws {
         expect(try check(well { $0.quorum = 3 }), .error, 3, "quorum 3, the file says 2")
         expect(try check(well { $0.members = [1, 2, 3, 4] }), .error, 3, "peers 1, 2, 3 and 4")
         expect(
@@ -108,12 +108,12 @@ import Testing
         #expect(check.outdated[1].lines.hasPrefix("leader_election_quorum_size: 2\npeers:\n  - {id: 2, address: "))
     }
 
-    @Test func nobodyAnswers() throws {
+    @Test func anUnreachableGroupExitsWith69() throws {
         let check = try check([missing(1), missing(2), missing(3)])
         #expect(check.exitCode == 69 && !check.isReachable && check.findings.count == 3)
     }
 
-    @Test func whoPausedAndWhoIsInMaintenanceIsOnTheScreen() {
+    @Test func theScreenShowsWhoPausedAndWhoIsInMaintenance() {
         let act = OperatorAct(
             operation: "p", who: "alice@bp1", from: "10.0.0.1", reason: "disk\u{1b}[2J swap",
             at: PeerFixture.now)

@@ -17,12 +17,12 @@ private final class FakeGroup: Sendable {
         var members = [1, 2, 3]
         var index: UInt64 = 0
         var leader = 1
-        /// So often the leader says that the new member has no vote yet.
+        /// How many times the leader reports that the new member has no vote yet.
         var looksUntilVote = 2
         var joining: Int?
         var requests: [String] = []
         var history: [HistoryEntry] = []
-        /// That request is carried out, and the leader says that it does not know.
+        /// This request is carried out, but the leader answers that its outcome is unknown.
         var losesAnswer: String?
     }
 
@@ -164,7 +164,7 @@ private final class FakeGroup: Sendable {
         #expect(removed.kind == .done && group.requests == ["add 4", "remove 3"], "\(removed)")
     }
 
-    @Test func theLeaderOfThreeKeepsItsPlace() async throws {
+    @Test func theLeaderOfThreePeersIsNotRemoved() async throws {
         let group = try await FakeGroup()
         let refused = try await group.run { $0.carryOut(.removeMember("1"), region: nil, $1) }
         #expect(refused.kind == .refused && refused.message.contains("add another one first"), "\(refused)")
@@ -207,7 +207,7 @@ private final class FakeGroup: Sendable {
         #expect(!lines.contains { $0.contains("10.0.0.1") }, "\(lines)")
     }
 
-    @Test func aRemovedPeerThatStillRunsIsTold() {
+    @Test func aRemovedPeerThatStillRunsIsReported() {
         let old = PeerFixture.follower(1) { $0.membersIndex = 40 }
         let view = view([old.report] + reports())
         #expect(view.headline.contains("peer 1 was removed from the group and still runs"), "\(view.headline)")

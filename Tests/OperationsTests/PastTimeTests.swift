@@ -17,12 +17,12 @@ import Testing
             ("2026-12-22 09:00:00 UTC", 3600), ("9:00 +0000", 3600), ("23:00Z", 39_600), ("today UTC", 36_000),
             ("yesterday 11:00 +01:00", 86_400),
         ] as [(String, Int64)])
-    func whatIsTheSameEverywhere(_ text: String, _ seconds: Int64) {
+    func timesThatNeedNoLocalZoneAreParsed(_ text: String, _ seconds: Int64) {
         #expect(PastTime.seconds(text, now: now) == seconds)
     }
 
     /// In this machine's zone, whatever that is.
-    @Test func timesOfDay() {
+    @Test func timesOfDayAreParsedInTheLocalZone() {
         var second = time_t(now - 3600)
         var time = tm()
         localtime_r(&second, &time)
@@ -42,7 +42,7 @@ import Testing
     }
 
     @Test(arguments: ["", "m", "0m", "-5m", "soon", "25:00", "2027-01-01", "10:00 today", "9999999999m", "2026-13-01"])
-    func whatIsNoTimeThatHasPassed(_ text: String) {
+    func invalidAndFutureTimesAreRejected(_ text: String) {
         #expect(PastTime.seconds(text, now: now) == nil)
     }
 }

@@ -62,7 +62,7 @@ let alice = OperatorAct(
     operation: "pause-1", who: "alice@ops-1", from: "127.0.0.1", reason: "disk swap",
     at: PeerFixture.now)
 
-/// What is wrong, what the pre-flight calls it, how bad it is, and the words that must be in it and its remedy.
+/// A problem, with its pre-flight name, its severity, and the words expected in its description and remedy.
 struct Flaw: Sendable, CustomTestStringConvertible {
     var name: String
     var severity: Preflight.Severity
@@ -265,7 +265,7 @@ let flaws: [Flaw] = [
 ]
 
 @Suite struct PreflightTests {
-    @Test func twoWellRegionsPass() throws {
+    @Test func twoHealthyRegionsPass() throws {
         let preflight = Preflight(TwoRegions().view.regions, to: "west", kind: .planned)
         #expect(preflight.findings.map(\.name) == ["no_nodeos"], "\(preflight.findings)")
         #expect(preflight.passes)
@@ -308,7 +308,7 @@ let flaws: [Flaw] = [
         }
     }
 
-    @Test func readinessIsSaidInWords() throws {
+    @Test func readinessIsDescribedInWords() throws {
         var regions = TwoRegions()
         regions.eachOfWest {
             $0.lastDrill = .init(at: PeerFixture.now - 12 * 86_400_000 - 5000, gapMS: 812)
@@ -334,7 +334,7 @@ let flaws: [Flaw] = [
         #expect(Preflight(TwoRegions().view.regions, to: "east", kind: .forced).isActiveAlready)
     }
 
-    @Test func anUnknownRegionIsNamedWithThoseThatThereAre() {
+    @Test func anUnknownRegionIsRefusedWithTheListOfRegions() {
         let preflight = Preflight(TwoRegions().view.regions, to: "south", kind: .planned)
         #expect(preflight.to == nil && preflight.refusals[0].what == "there is no region south; there is east and west")
         let one = view(said(.follower(1), .leader(), .follower(3)))
@@ -350,7 +350,7 @@ let flaws: [Flaw] = [
         #expect(preflight.refusals[0].remedy.contains("prodha failover --region west"))
     }
 
-    @Test func forceTakesWhatOthersHeardOfTheLostRegion() throws {
+    @Test func aForcedSwitchUsesTheLastReportsOfTheLostRegion() throws {
         var regions = TwoRegions()
         regions.silent["east"] = [1: silence, 2: silence, 3: silence]
         regions.eachOfWest {
@@ -372,7 +372,7 @@ let flaws: [Flaw] = [
         regions.eachOfWest { $0.hears = [.init(name: "east")] }
         #expect(
             Preflight(regions.view.regions, to: "west", kind: .forced).givenUp == GivenUpRegion(region: "east"))
-        // Nobody says how old the first is, and the log takes no such age as the second's.
+        // The first age is missing, and the log cannot store the others.
         for age in [nil, 1e18, -5] as [Double?] {
             regions.eachOfWest {
                 $0.hears = [.init(name: "east", ageMS: age.map { Milliseconds($0) }, report: report("east", epoch: 7))]
@@ -393,7 +393,7 @@ let flaws: [Flaw] = [
     }
 
     /// A standby region's log stands still; what its peers fetched of the other's blocks counts too.
-    @Test func whatTheRegionLacksIsCountedFromTheBestThatItHas() throws {
+    @Test func missingBlocksAreCountedFromTheRegionsHighestBlock() throws {
         let heard = report("east", epoch: 3)
         func held(_ number: UInt32) -> BlockReference { BlockReference(blockNum: number, blockID: "00") }
         let none = try forcedPlan { $0.eachOfWest { $0.hears = [.init(name: "east", ageMS: 7000, report: heard)] } }
@@ -413,7 +413,7 @@ let flaws: [Flaw] = [
             $0.eachOfWest { $0.hears = [.init(name: "east", ageMS: 7000, report: heard, held: heard.head)] }
         }
         #expect(all.loss.contains("west has all of those that are known: block 1034, which peer 1"), "\(all.loss)")
-        // What was fetched before its own log went further says nothing.
+        // A fetched block below the region's own head is ignored.
         let old = try forcedPlan {
             $0.eachOfWest { $0.hears = [.init(name: "east", ageMS: 7000, report: heard, held: held(900))] }
         }
@@ -429,7 +429,7 @@ let flaws: [Flaw] = [
         #expect(nothing.loss.contains("how many west lacks is not known"), "\(nothing.loss)")
     }
 
-    @Test func ofEachOldPeerItIsSaidWhatBecameOfItAndWhenItWasHeardLast() throws {
+    @Test func thePlanListsEachLostPeerAndWhenItWasLastHeard() throws {
         let plan = try forcedPlan { regions in
             regions.eachOfWest {
                 $0.hears = [
@@ -448,7 +448,7 @@ let flaws: [Flaw] = [
             tried[1] == "peer 2 of east: connection refused; no peer that answers has heard it since it started "
                 + "(connection refused)", "\(tried)")
         #expect(tried[2].hasSuffix("; when it was heard last is not known"), "\(tried)")
-        // Its own group's word counts where one of them answers.
+        // If a peer of the lost region answers, its report is used.
         let other = try forcedPlan { regions in
             regions.silent["east"] = [1: silence, 2: .refused]
             regions.eachOfEast {
@@ -462,14 +462,14 @@ let flaws: [Flaw] = [
         #expect(other.tried[2].hasPrefix("peer 3 of east: answers; "), "\(other.tried)")
     }
 
-    @Test func aLeaderWithoutAQuorumDoesNotStandAgainstForce() {
+    @Test func aLeaderWithoutAQuorumDoesNotPreventAForcedSwitch() {
         var regions = TwoRegions()
         regions.east[1].can = false
         regions.east[1].lease = false
         regions.east[1].reason = .noQuorum
         regions.silent["east"] = [1: silence, 3: silence]
         #expect(Preflight(regions.view.regions, to: "west", kind: .forced).passes)
-        // A refused token is no silence.
+        // A region that refuses the token is not considered lost.
         let denial = PeerFailure.httpError(status: 403, name: "forbidden", message: "")
         regions.silent["east"] = [1: denial, 2: denial, 3: denial]
         #expect(Preflight(regions.view.regions, to: "west", kind: .forced).refusals.map(\.name) == ["denied"])

@@ -12,7 +12,7 @@ import Vocabulary
 private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Look(reports: reports) }
 
 @Suite struct RegionGroupTests {
-    // MARK: - Who leads
+    // MARK: - Finding the leader
 
     @Test func onlyALeaderWithALeaseSpeaksForItsRegion() {
         let deposed = PeerFixture.leader(1) {
@@ -32,7 +32,7 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
         #expect(look([PeerFixture.follower(1).report]).trouble == "no peer that answers leads")
     }
 
-    /// The silent peer would be waited for half a minute.
+    /// Waiting for the silent peer would take 30 seconds.
     @Test func aSilentPeerIsNotWaitedForWhenAQuorumAnswers() async throws {
         let net = Loopback()
         let ports = [
@@ -57,7 +57,7 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
     }
 
     /// A leader and a quorum are enough, unless a block is waited for that too few of them hold.
-    @Test func moreArePolledUntilEnoughHoldTheBlock() async throws {
+    @Test func morePeersArePolledUntilEnoughHoldTheBlock() async throws {
         let loop = Loopback().loop
         let (held, behind) = (nodeos(1034, "aa"), nodeos(1030, "bb"))
         let leader = PeerFixture.leader(1) { $0.nodeos = behind }.report
@@ -134,7 +134,7 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
         #expect(found?.bytes.count == bytes.count)
     }
 
-    @Test func aHeaderSaysItsTimeAndItsParent() throws {
+    @Test func aBlockHeaderYieldsItsTimeAndParent() throws {
         let parent = String(repeating: "ab", count: 32)
         let block = FakeRegions.Block(number: 7, slot: 1_000_001, by: "west", previous: parent)
         let read = try #require(CommittedBlock(block))
@@ -198,7 +198,7 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
         #expect(regions.count == 1)
     }
 
-    @Test func aPeerWithAShorterLogIsNotTheLastWord() async throws {
+    @Test func thePeerWithTheMostCompleteLossListIsPreferred() async throws {
         let found = try await losses(loss(1, truncated: true), loss(3, truncated: false))
         #expect(found[0].peerID == 2 && found[0].document?.blocks.count == 3)
         let cut = try await losses(loss(2, truncated: true), loss(1, truncated: true))
@@ -207,8 +207,8 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
             Report<RegionLoss>(format: .table, width: 300).text(cut).contains("at least 2 blocks with 2 transactions"))
     }
 
-    /// It must not be told that nothing is lost where that is not known.
-    @Test func whereTheForkIsNotKnownAllThatMayBeLostIsTold() async throws {
+    /// The report must not claim that nothing is lost when that is unknown.
+    @Test func anUnknownForkReportsAllBlocksThatMayBeLost() async throws {
         var unknown = try LossDocument(json: loss(3, truncated: false))
         unknown.forkKnown = false
         let found = try await losses(unknown.json(), loss(2, truncated: false))
@@ -223,7 +223,7 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
         }
     }
 
-    @Test func silenceIsNoLoss() async throws {
+    @Test func noAnswerIsNotReportedAsNoLoss() async throws {
         let found = try await losses(Array("no".utf8), Array("no".utf8))
         #expect(found[0].document == nil)
         #expect(Report<RegionLoss>(format: .table, width: 100).text(found).contains("peer 1 leads"))
@@ -245,7 +245,7 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
             base: base, givenUp: GivenUpRegion(region: region, epoch: 3, known: known))
     }
 
-    /// What is said of east, which is silent, when west's history is that.
+    /// The loss report for the silent region east, given west's history.
     private func find(_ entries: [HistoryEntry], _ change: (inout TwoRegions) -> Void = { _ in }) -> RegionLoss {
         var regions = TwoRegions()
         regions.silent["east"] = [1: silence, 2: silence, 3: silence]
@@ -259,7 +259,7 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
 
     private func text(_ loss: RegionLoss) -> String { Report<RegionLoss>(format: .table, width: 500).text([loss]) }
 
-    @Test func whileARegionHasNotReturnedItIsSaidWhatWasKnownWhenItWasGivenUp() throws {
+    @Test func aSilentRegionIsReportedWithWhatWasKnownWhenItWasGivenUp() throws {
         let loss = find([entry("north", nil), entry("east", nil, epoch: 7), entry("east", known)])
         #expect(
             text(loss)
@@ -278,13 +278,14 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
         #expect(json.contains("\"at_least\": 3") && json.contains("\"told_by\": 2"), "\(json)")
     }
 
-    @Test func aRegionThatGaveWayOrWasActiveAgainIsNotSaidToBeLost() {
+    @Test func aRegionThatWasFencedOrReactivatedIsNotReportedAsLost() {
         let entries = [entry("east", known)]
         #expect(find([]).givenUp == nil && text(find([])) == "east: no peer answers\n")
         #expect(find([entry("north", known)]).givenUp == nil)
         var gone = report("east", epoch: 4, activated: 3)
         gone.state = .standby
-        // It was heard to have given way since. How old that is does not matter: the clocks are two.
+        // East has since reported that it is standby. The report's age is irrelevant, because it comes from another
+        // clock.
         for age in [59_000, 61_000] as [Milliseconds] {
             #expect(
                 find(entries) { $0.eachOfWest { $0.hears = [.init(name: "east", ageMS: age, report: gone)] } }.givenUp
@@ -315,7 +316,7 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
         }
     }
 
-    @Test func noWordIsTakenAgainstARegionThatSaysItIsActive() async throws {
+    @Test func confirmIsRefusedWhileAnotherRegionIsActive() async throws {
         let fakes = try await FakeRegions()
         let refused = try await confirm(fakes, region: "west")
         #expect(refused.kind == .refused && refused.reason == "other_region_active", "\(refused.message)")
@@ -323,7 +324,7 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
         #expect(fakes.world.requests == 0)
     }
 
-    @Test func theWordIsGivenForTheEpochThatWasSeen() async throws {
+    @Test func confirmNamesTheEpochThatWasSeen() async throws {
         let fakes = try await FakeRegions()
         fakes.change { $0.regions["west"]?.isSilent = true }
         let done = try await confirm(fakes, region: "east")

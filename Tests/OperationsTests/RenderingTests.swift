@@ -23,7 +23,7 @@ private func compare(_ text: String, _ name: String, _ location: SourceLocation 
 private enum Scene: String, CaseIterable {
     case well, degraded, twoLeaders, fiveByTwo, halfway, overtaken, nodeos
 
-    /// As on a big chain: nine digits of blocks.
+    /// Numbers the size of a large chain's, with nine-digit block numbers.
     private func big(_ said: inout PeerFixture) {
         said.commit = 4_318_204
         said.head = 412_345_678
@@ -172,14 +172,14 @@ private enum Scene: String, CaseIterable {
 
 @Suite struct RenderingTests {
     @Test(arguments: Scene.allCases, [60, 80, 100, 160])
-    fileprivate func theTableStaysAsItIs(_ scene: Scene, width: Int) throws {
+    fileprivate func theStatusTableMatchesItsSnapshot(_ scene: Scene, width: Int) throws {
         let lines = StatusScreen(width: width).lines(scene.view)
         #expect(lines.allSatisfy { $0.count <= width })
         try compare(lines.map { $0 + "\n" }.joined(), "\(scene.rawValue)-\(width).txt")
     }
 
     @Test(arguments: Scene.allCases)
-    fileprivate func theDocumentsStayAsTheyAre(_ scene: Scene) throws {
+    fileprivate func theStatusDocumentsMatchTheirSnapshots(_ scene: Scene) throws {
         for (format, suffix) in [(OutputFormat.json, "json"), (.yaml, "yaml"), (.tsv, "tsv")] {
             try compare(Report<ClusterView>(format: format, width: 100).text(scene.view), "\(scene.rawValue).\(suffix)")
         }
@@ -209,7 +209,7 @@ private enum Scene: String, CaseIterable {
         }
     }
 
-    @Test func jsonAndYAMLTellTheSame() throws {
+    @Test func indentedAndOneLineJSONHaveTheSameContent() throws {
         for scene in Scene.allCases {
             let tree = scene.view.document
             let lines = try JSONDecoder().decode(JSONValue.self, from: Data(tree.json().utf8))
@@ -266,7 +266,7 @@ private enum Scene: String, CaseIterable {
 }
 
 @Suite struct ScreenTests {
-    @Test func aRepaintLeavesNothingOver() {
+    @Test func aRepaintErasesThePreviousScreen() {
         var screen = Screen()
         let first = screen.repaint(["one", "two", "three"], rows: 24, columns: 80)
         #expect(first == "\u{1b}[Kone\n\u{1b}[Ktwo\n\u{1b}[Kthree\n\u{1b}[J")
@@ -287,7 +287,7 @@ private enum Scene: String, CaseIterable {
         #expect(text.contains("(7 more lines: the window is too low)"))
     }
 
-    @Test func coloursOnlyWhereTheyAreWanted() {
+    @Test func coloursAreUsedOnlyOnAFullTerminal() {
         let full = Terminal(kind: .full)
         #expect(full.style(noColor: false, environment: [:]) == .coloured)
         #expect(full.style(noColor: false, environment: ["NO_COLOR": ""]) == .coloured)
@@ -295,12 +295,12 @@ private enum Scene: String, CaseIterable {
         #expect(full.style(noColor: true, environment: [:]) == .plain)
         #expect(Terminal(kind: .dumb).style(noColor: false, environment: [:]) == .plain)
         #expect(Terminal(kind: .none).style(noColor: false, environment: [:]) == .plain)
-        // Who reads a pipe looks for whole lines.
+        // Output to a pipe is not wrapped.
         #expect(Terminal(kind: .none).width > 10_000)
     }
 }
 
-/// The same for what happened: the history, the log and the incident.
+/// Snapshots of the history, the log and the incident report.
 @Suite struct StoryTests {
     private func time(_ seconds: Int64) -> UTCInstant { UTCInstant(unixMilliseconds: PeerFixture.now + 1000 * seconds) }
 
@@ -388,7 +388,7 @@ private enum Scene: String, CaseIterable {
     }
 
     @Test(arguments: [60, 100])
-    func theTablesStayAsTheyAre(_ width: Int) throws {
+    func theTablesMatchTheirSnapshots(_ width: Int) throws {
         var log = LogReport(Report(format: .table, width: width))
         for (name, text) in [
             ("history", Report<RegionHistory>(format: .table, width: width).text(histories)),
@@ -401,7 +401,7 @@ private enum Scene: String, CaseIterable {
     }
 
     @Test(arguments: [(OutputFormat.json, "json"), (.yaml, "yaml"), (.tsv, "tsv")])
-    func theDocumentsStayAsTheyAre(_ format: OutputFormat, _ suffix: String) throws {
+    func theDocumentsMatchTheirSnapshots(_ format: OutputFormat, _ suffix: String) throws {
         var log = LogReport(Report(format: format, width: 80))
         try compare(Report<RegionHistory>(format: format, width: 80).text(histories), "history.\(suffix)")
         try compare(log.text(entries), "log.\(suffix)")

@@ -8,7 +8,7 @@ import Testing
 private let wif = "5KQwrPbwdL6PhXujxW37FSSQZ1JiwsST4cqQzDeyXtP79zkvFD3"
 
 @Suite struct ScrubbingTests {
-    @Test func documentsAreReadBeforeTheyAreCleaned() throws {
+    @Test func documentsAreDecodedBeforeTheyAreScrubbed() throws {
         let scrubber = Scrubber(known: ["with \"quotes\" and \u{7}"])
         var details: [String: JSONValue] = [
             "list": .array([
@@ -30,7 +30,7 @@ private let wif = "5KQwrPbwdL6PhXujxW37FSSQZ1JiwsST4cqQzDeyXtP79zkvFD3"
                 ]),
                 "known": .string("a ***"), "http://u:***@h": .null, "password": .integer(5),
             ])
-        // What is escaped in JSON is seen all the same.
+        // A secret is also found when JSON escapes hide it.
         let escaped = String(decoding: event("").json(), as: UTF8.self)
             .replacing("\"message\":\"\"", with: "\"message\":\"amqp:\\/\\/u:p\\u0040h\"")
         #expect(try EventDocument(json: escaped).scrubbed(scrubber).message == "amqp://u:***@h")

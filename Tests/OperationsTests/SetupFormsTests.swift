@@ -13,7 +13,7 @@ private let friend = "EOS7s7hn59GKtNjiQ2t9CHwB9RWsdNDNecnqm9ZthD1TYrpQTFPp4"
 private let producer = "producer-name = yourbp\nsignature-provider = \(publicKey)=KEY:\(privateKey)\n"
 private let chainAPI = "plugin = eosio::chain_api_plugin\n"
 
-/// What setup makes of one file for the machines 192.0.2.1 to 192.0.2.3.
+/// The result of setup for one file and the machines 192.0.2.1 to 192.0.2.3.
 private struct Outcome {
     struct Files {
         var host: String
@@ -215,7 +215,7 @@ private func refusal(_ body: () throws -> Outcome) -> String {
 
     // MARK: - Values and command lines
 
-    @Test func whatNodeosRefusesIsReportedAtItsOldLineAndNeedsConsent() throws {
+    @Test func aValueThatNodeosRefusesIsReportedAtItsOriginalLineAndNeedsConsent() throws {
         let outcome = try Outcome("p2p-peer-address = a:1\nwasm-runtime = wabt\n")
         #expect(outcome.setup.findings.map(\.line) == [5] && outcome.consents == [.nodeosErrors])
     }

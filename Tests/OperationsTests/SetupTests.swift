@@ -6,7 +6,7 @@ import Testing
 
 @testable import Operations
 
-/// What `prodha setup` writes. `Tests/Hosts/run` runs groups with it.
+/// The files that `prodha setup` writes. `Tests/Hosts/run` runs groups with them.
 @Suite struct SetupTests {
     private static let publicKey = "EOS6MRyAjQq8ud7hVNYcfnVPJqcVpscN5So8BhtHuGYqET5GDW5CV"
     private static let privateKey = "5KQwrPbwdL6PhXujxW37FSSQZ1JiwsST4cqQzDeyXtP79zkvFD3"
@@ -36,7 +36,7 @@ import Testing
         ["east=bp1.example.net,10.0.0.2:9000,2001:db8::3"],
         ["east=a,b,c,d,e", "west=[::1]:8988,[2001:db8::2],f"],
     ])
-    func itsFilesAreValidAndAgree(_ regions: [String]) throws {
+    func theGeneratedFilesAreValidAndAgree(_ regions: [String]) throws {
         let plan = try GroupPlan(regions)
         var activeRegions: Set<String> = []
         for machine in plan.machines {
@@ -61,7 +61,7 @@ import Testing
         ("bp1,bp2,bp3", "NAME=HOST"), ("=a,b,c", "NAME=HOST"), ("east=", "NAME=HOST"), ("east=a,,c", "host is missing"),
         ("east=a,b,A", "there twice"), ("east=a:0,b,c", "port"), ("east=http://a,b,c", "URL"),
     ])
-    func whatIsNoRegionIsRefused(_ text: String, _ why: String) throws {
+    func aMalformedRegionIsRefused(_ text: String, _ why: String) throws {
         let error = #expect(throws: CommandError.self) { try GroupPlan([text]) }
         #expect(error?.description.contains(why) == true, "\(String(describing: error))")
     }

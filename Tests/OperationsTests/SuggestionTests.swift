@@ -4,7 +4,7 @@ import Testing
 
 @testable import Operations
 
-/// What a shell may offer, by command lines as shells split them.
+/// Completion suggestions for command lines as shells split them.
 @Suite struct SuggestionTests {
     private static let content = """
         region: east
@@ -83,7 +83,7 @@ import Testing
         #expect(try suggestions("transfer", "FILE", "--to", "").peers.isEmpty)
     }
 
-    /// A file name that is just being typed is none yet.
+    /// A file name that is still being typed is not used.
     @Test func theWordThatIsCompletedDoesNotCount() throws {
         #expect(try suggestions("status", "--config", "FILE").apis.isEmpty)
         #expect(try suggestions("pause", "--config", "FILE", "--region", "west").regions == ["east", "west"])
@@ -114,7 +114,7 @@ import Testing
         }
     }
 
-    @Test func eachShellGetsWhatItUnderstands() {
+    @Test func eachShellGetsItsOwnSuggestionFormat() {
         let suggestion = Suggestion(word: "bp1:9988", note: "peer 1 of east")
         #expect(suggestion.line(for: "zsh") == "bp1\\:9988:peer 1 of east")
         #expect(suggestion.line(for: "fish") == "bp1:9988\tpeer 1 of east")
