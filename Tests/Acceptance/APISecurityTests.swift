@@ -6,11 +6,12 @@ import Testing
 @testable import Harness
 
 extension Acceptance {
-    /// Who gets into the API, by which door, and what is written down about it.
+    /// Authentication on the API, and how the history records it.
     @Suite struct APISecurityTests {
         private static let token = "operator-0123456789"
 
-        /// A group whose APIs speak TLS, take certificates of `other`, tokens, and calls by a unix socket.
+        /// A group whose APIs use TLS and accept client certificates issued by `other`, tokens, and calls on a unix
+        /// socket.
         private func withSecureCluster(
             _ body: (Cluster, TestCertificates) async throws -> Void
         ) async throws {
@@ -33,7 +34,7 @@ extension Acceptance {
                 }
                 for peer in cluster.peers { try await peer.says("runs") }
                 try await body(cluster, certificates)
-                // What the group has is looked at by plain HTTP, as other tests do.
+                // The harness's final checks use plain HTTP, so the TLS peers are stopped first.
                 for peer in cluster.running { _ = try await peer.terminate() }
             }
         }
@@ -46,7 +47,7 @@ extension Acceptance {
             try await Program.run(arguments, in: cluster.directory, environment: environment, within: .seconds(60))
         }
 
-        /// What curl says: the status and the body.
+        /// Runs curl and returns the HTTP status and the body.
         private func curl(_ arguments: String..., cluster: Cluster) async throws -> (status: Int, body: String) {
             let finished = try await Finished.running(
                 ["/usr/bin/curl", "--silent", "--max-time", "30", "--write-out", "\n%{http_code}"] + arguments,
@@ -55,7 +56,7 @@ extension Acceptance {
             return (lines.last.flatMap { Int($0) } ?? 0, lines.dropLast().joined(separator: "\n"))
         }
 
-        @Test func everyDoorHasItsKeyAndEveryChangeItsAuthor() async throws {
+        @Test func everyChangeNeedsCredentialsAndRecordsItsAuthor() async throws {
             try await withSecureCluster { cluster, certificates in
                 let config = ["--config", cluster.peers[0].configurationFile.path]
                 let alice = ["--cert", certificates.file("alice.pem"), "--key", certificates.file("alice.key")]
@@ -63,13 +64,13 @@ extension Acceptance {
                 try await eventually("the group works") {
                     try await run(["status"] + config, cluster).ending == .exit(0)
                 }
-                // Nothing, a certificate of another authority, and one's own word are not enough.
+                // Requests without credentials, or with a certificate of another authority, are refused.
                 let denied = try await run(["pause"] + config, cluster)
                 try #require(denied.ending == .exit(77), "\(denied)")
                 let stranger = try await run(["pause"] + config + mallory, cluster)
                 try #require(stranger.ending == .exit(69), "\(stranger)")
                 try #require(stranger.everything.contains("does not take this certificate"), "\(stranger)")
-                // Each of the three ways is.
+                // A certificate, a token and the unix socket are each accepted.
                 let byCertificate = try await run(["pause", "--reason", "one"] + config + alice, cluster)
                 try #require(byCertificate.ending == .exit(0), "\(byCertificate)")
                 let byToken = try await run(
@@ -96,7 +97,7 @@ extension Acceptance {
             }
         }
 
-        @Test func nobodyElsesServerIsTrusted() async throws {
+        @Test func commandsRejectAnUntrustedServerCertificate() async throws {
             try await withSecureCluster { cluster, certificates in
                 let place = "127.0.0.1:\(cluster.peers[0].apiPort)"
                 let cacert = ["--cacert", certificates.file("root.pem")]
@@ -119,7 +120,7 @@ extension Acceptance {
             }
         }
 
-        @Test func noPageInABrowserAndNoOtherNameGetsIn() async throws {
+        @Test func browserPagesAndUnknownHostNamesAreRefused() async throws {
             try await withCluster(.calm) { cluster in
                 for peer in cluster.peers {
                     try peer.edit { try Cluster.changeAPI(&$0) { $0["host_names"] = ["bp.example"] } }
@@ -143,7 +144,7 @@ extension Acceptance {
                     }
                     for host in ["evil.example", "evil.example:\(leader.apiPort)", "localhost.evil.example", ""] {
                         let answer = try await rebound(leader, method, path, host)
-                        // Load balancers name what they like.
+                        // Load balancers send arbitrary host names.
                         if path.hasPrefix("/health/") {
                             try #require(answer.status == 200, "\(answer)")
                         } else {
@@ -169,7 +170,7 @@ extension Acceptance {
             }
         }
 
-        /// A signature that a page asks for would spend the permit.
+        /// A signature requested by a web page would spend the permit.
         @Test func theSignatureGateIsForNodeosOnly() async throws {
             try await withCluster(.calm) { cluster in
                 let peer = cluster.peers[0]
@@ -220,7 +221,7 @@ extension Acceptance {
             }
         }
 
-        @Test func theSocketsFileSaysWhoMay() async throws {
+        @Test func theUnixSocketHasItsConfiguredModeAndReplacesOnlyAStaleSocket() async throws {
             try await withSecureCluster { cluster, _ in
                 let peer = cluster.peers[0]
                 let path = socket(of: peer)
@@ -228,7 +229,7 @@ extension Acceptance {
                     try FileManager.default.attributesOfItem(atPath: path)[.posixPermissions] as? Int
                 }
                 try #require(try mode() == 0o600)
-                // What a killed process left does not keep the next one out.
+                // A socket file left by a killed process does not block the next start.
                 try await peer.kill()
                 try #require(FileManager.default.fileExists(atPath: path))
                 try peer.edit { try Cluster.changeAPI(&$0) { $0["unix_socket_mode"] = "0660" } }
@@ -254,7 +255,7 @@ extension Acceptance {
                 try #require(try await other.end() == .exit(75))
                 try await other.says("no socket; choose another path")
                 try #require(try String(contentsOfFile: precious, encoding: .utf8) == "precious")
-                // The tools know sockets.
+                // The commands can use the unix socket.
                 let status = try await run(["status", "--output", "json", "--peer", "unix:\(path)"], cluster)
                 try #require(status.ending == .exit(2) && status.output.contains("unix:\(path)"), "\(status)")
             }

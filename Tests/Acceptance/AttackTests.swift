@@ -6,8 +6,8 @@ import Testing
 @testable import Harness
 
 extension Acceptance {
-    /// Strangers at the doors of all peers, while the group commits. Nothing that they do may cost a block, the leader, or
-    /// memory that does not come back.
+    /// Hostile clients connect to the peers while the group commits. They must not cause a lost block, a change of
+    /// leader or a memory leak.
     @Suite struct AttackTests {
         /// Connections that are held open at once.
         private static let crowd = 1500
@@ -36,10 +36,10 @@ extension Acceptance {
             }
         }
 
-        /// Whoever has seen a greeting can say it again. Without TLS that may cost one peer its link for a moment; it never
-        /// costs the group anything.
+        /// A recorded greeting can be replayed. Without TLS that may briefly break one link, but never affects the
+        /// group.
         @Test(arguments: [false, true])
-        func greetingsThatAreSaidAgainChangeNothing(isSecure: Bool) async throws {
+        func replayedGreetingsChangeNothing(isSecure: Bool) async throws {
             try await withCluster(.calm) { cluster in
                 let certificates = try await TestCertificates()
                 if isSecure { try await cluster.secure(with: certificates) }
@@ -87,7 +87,7 @@ extension Acceptance {
                         }
                         return true
                     }
-                    // Nothing was written since the group began, and whose data it has it knows all the same.
+                    // The peer knows its group's ID, although no block has been written yet.
                     let stranger = try #require(other.peers.last)
                     _ = try await stranger.terminate()
                     try stranger.edit { document in
@@ -119,7 +119,7 @@ extension Acceptance {
                 try FileManager.default.setAttributes([.posixPermissions: 0o600], ofItemAtPath: file)
                 try await certificates.make("api", names: "IP:127.0.0.1")
                 let victim = try #require(cluster.peers.first)
-                // The group's blocks come by the others, whose doors are another test's.
+                // Blocks are committed through the other peers, whose APIs stay plain.
                 if isSecure {
                     try victim.edit { document in
                         try Cluster.changeAPI(&document) { api in
@@ -134,7 +134,7 @@ extension Acceptance {
                 for peer in cluster.peers { try await peer.start() }
                 for peer in cluster.others(than: victim) { try await peer.serves() }
                 try await victim.says("runs")
-                // Blocks are handed in where the strangers are not.
+                // Blocks are submitted to a peer that is not under attack.
                 let producer = try #require(cluster.others(than: victim).first)
                 try await eventually("peer \(producer.id) leads") {
                     try await producer.get("/v1/producer_ha/take_leadership").json?["success"]?.bool == true
@@ -158,12 +158,12 @@ extension Acceptance {
                             saying: [[], Array("GET /".utf8), Array(head.utf8), [0x16, 3, 1]])
                     }
                 }
-                // It still serves; what the group has is looked at by plain HTTP, as other tests do.
+                // The harness's final checks use plain HTTP, so a TLS peer is stopped first.
                 if isSecure { try await victim.kill() } else { try await victim.serves() }
             }
         }
 
-        // MARK: - What is tried
+        // MARK: - Hostile input
 
         private func garbage() -> [[UInt8]] {
             var random = SystemRandomNumberGenerator()
@@ -177,7 +177,7 @@ extension Acceptance {
             }
         }
 
-        /// Lengths that nothing may be laid out for.
+        /// Frame lengths for which no buffer may be allocated.
         private var oversized: [[UInt8]] {
             let lengths: [UInt32] = [.max, 1 << 31, 1 << 30, 24 << 20 + 1, 4097]
             return lengths.flatMap { length in
@@ -187,7 +187,7 @@ extension Acceptance {
             }
         }
 
-        // MARK: - What must not suffer
+        // MARK: - Invariants
 
         private typealias Attack = (_ what: String, _ body: @Sendable () async throws -> Void) async throws -> Void
 
@@ -235,9 +235,9 @@ extension Acceptance {
     }
 }
 
-/// People at a port who mean no good.
+/// Hostile clients of a port.
 private enum Strangers {
-    /// Says each of these on a connection of its own, and hears out what is answered, or that it is hung up on.
+    /// Sends each text on its own connection, and briefly waits for an answer or a disconnect.
     static func talk(_ texts: [[UInt8]], to port: Int) async throws {
         try await offload {
             for text in texts {
@@ -245,7 +245,7 @@ private enum Strangers {
                 do {
                     let socket = try Socket(port: port, deadline: deadline)
                     try socket.send(text, unlessAnswered: true, deadline: deadline)
-                    // Waiting for the end of one is half of the attack on the next.
+                    // The short wait is deliberate: the next text follows before this one is dealt with.
                     _ = try? socket.receive(deadline: ContinuousClock.now + .milliseconds(100))
                 } catch SocketError.closed {
                 }
@@ -253,7 +253,7 @@ private enum Strangers {
         }
     }
 
-    /// Keeps so many connections open for a while, each having said one of the texts.
+    /// Holds `count` connections open for a while, after sending one of the texts on each.
     static func crowd(_ count: Int, at port: Int, saying texts: [[UInt8]]) async throws {
         try await offload {
             var open: [Socket] = []
@@ -273,7 +273,7 @@ private enum Strangers {
     }
 }
 
-/// Takes connections, and keeps what the first of them says.
+/// Accepts connections and records the first bytes that it receives.
 private final class Recorder: Sendable {
     private let server: LoopbackServer
     private let heard = Guarded<[UInt8]>([])

@@ -56,7 +56,7 @@ extension Acceptance {
             }
         }
 
-        @Test func twoMegabytesPassAndTwentyDoNot() async throws {
+        @Test func aBlockOfTwoMegabytesIsAcceptedAndOneOfTwentyIsRefused() async throws {
             try await withCluster { cluster in
                 try await cluster.start()
                 var chain = try Chain()
@@ -79,7 +79,7 @@ extension Acceptance {
                         within: .seconds(30)
                     ).error(413, nil)
                 }
-                // As a client sends it that does not know the length beforehand.
+                // The same body, chunked and without a declared length.
                 try await chunked(huge, to: cluster.peers[0]).error(413, nil)
                 try await cluster.commit(try chain.next(3))
             }
@@ -153,7 +153,7 @@ extension Acceptance {
             for opening in openings {
                 for keeps in [false, true] {
                     let socket = try Socket(port: port, deadline: deadline)
-                    // Being cut off for it is fine.
+                    // The peer may close the connection during the write.
                     try? socket.send(opening, unlessAnswered: true, deadline: deadline)
                     if keeps { held.append(socket) }
                 }

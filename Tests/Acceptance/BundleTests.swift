@@ -6,11 +6,11 @@ import Testing
 @testable import Harness
 
 extension Acceptance {
-    /// `prodha bundle` of real peers: whole, true, without secrets, or not there at all.
+    /// `prodha bundle` against real peers writes a complete archive without secrets, or no file at all.
     @Suite struct BundleTests {
         private static let operating = "operator-0123456789"
         private static let reading = "reader-0123456789-abc"
-        /// Of the broker, in its spelling for URLs, and of the pager that is told of changes.
+        /// The broker's password as written in a URL, and the secret URL of the `on_change` pager.
         private static let password = "brokerpass"
         private static let pager = "https://pager.example.com/T0/pagersecret"
 
@@ -26,31 +26,31 @@ extension Acceptance {
             return path
         }
 
-        /// A folder in which the command runs, so that what it leaves there is seen.
-        private func desk(_ cluster: Cluster, _ name: String = "desk") throws -> URL {
-            let desk = cluster.directory.appending(path: name)
-            try FileManager.default.createDirectory(at: desk, withIntermediateDirectories: true)
-            return desk
+        /// A working directory for the command, so that the test sees every file that it leaves.
+        private func cwd(_ cluster: Cluster, _ name: String = "desk") throws -> URL {
+            let cwd = cluster.directory.appending(path: name)
+            try FileManager.default.createDirectory(at: cwd, withIntermediateDirectories: true)
+            return cwd
         }
 
-        private func files(_ desk: URL) throws -> [String] {
-            try FileManager.default.contentsOfDirectory(atPath: desk.path).sorted()
+        private func files(_ cwd: URL) throws -> [String] {
+            try FileManager.default.contentsOfDirectory(atPath: cwd.path).sorted()
         }
 
         private func bundle(
-            _ cluster: Cluster, in desk: URL, _ arguments: [String] = [], timeout: String = "5s",
+            _ cluster: Cluster, in cwd: URL, _ arguments: [String] = [], timeout: String = "5s",
             environment: [String: String] = [:]
         ) async throws -> Finished {
-            // Its own output would be among the files of the desk.
+            // The captured output must not land in the working directory.
             let outside = cluster.directory
             let file = cluster.peers[0].configurationFile.path
             return try await Finished.running(
-                ["/bin/sh", "-c", "cd \"$1\" && shift && exec \"$@\"", "sh", desk.path, try Program.path(), "bundle"]
+                ["/bin/sh", "-c", "cd \"$1\" && shift && exec \"$@\"", "sh", cwd.path, try Program.path(), "bundle"]
                     + ["--config", file, "--timeout", timeout] + arguments,
                 in: outside, environment: environment, within: .seconds(120))
         }
 
-        /// Has tar, gzip and sha256sum look at the archive; gives what is in it.
+        /// Verifies the archive with tar, gzip and sha256sum, and returns its files.
         private func unpack(_ archive: URL) async throws -> [String: Data] {
             func run(_ command: String...) async throws -> String {
                 let finished = try await Finished.running(command, in: archive.deletingLastPathComponent())
@@ -74,7 +74,7 @@ extension Acceptance {
                 _ = FileManager.default.fileExists(atPath: file.path, isDirectory: &isFolder)
                 if !isFolder.boolValue { contents[path] = try Data(contentsOf: file) }
             }
-            // All that is in it is in the list, and was checked.
+            // Every file of the archive is listed in the manifest and was verified.
             let names = checked.split(separator: "\n").map { String($0.replacing(": OK", with: "")) }
             try #require(names.sorted() == contents.keys.filter { $0 != "MANIFEST" }.sorted())
             let manifest = try #require(contents["MANIFEST"].map { String(decoding: $0, as: UTF8.self) })
@@ -84,14 +84,14 @@ extension Acceptance {
             return contents
         }
 
-        private func archive(_ desk: URL) throws -> URL {
-            let names = try files(desk)
+        private func archive(_ cwd: URL) throws -> URL {
+            let names = try files(cwd)
             try #require(names.count == 1 && names[0].hasSuffix(".tar.gz"), "\(names)")
-            return desk.appending(path: names[0])
+            return cwd.appending(path: names[0])
         }
 
         /// Secrets in every file that a peer reads, in the tool's environment, and where people paste them by mistake.
-        @Test func allPeersAreInItAndNoSecretIs() async throws {
+        @Test func theBundleCoversAllPeersAndContainsNoSecret() async throws {
             try await withCluster(.calm) { cluster in
                 let key = "5KQwrPbwdL6PhXujxW37FSSQZ1JiwsST4cqQzDeyXtP79zkvFD3"
                 let (one, other) = (
@@ -112,7 +112,7 @@ extension Acceptance {
                             ],
                         ]
                         document["amqp"] = ["address": .string("amqp://bp:\(Self.password)@127.0.0.1:1")]
-                        // What it says goes into the peer's log.
+                        // The hook's output goes into the peer's log.
                         document["on_change"] = [
                             "/bin/sh", "-c", .string("echo calls $1 amqp://x:\(Self.password)@h; exit 1"), "hook",
                             .string(Self.pager),
@@ -127,11 +127,11 @@ extension Acceptance {
                     ["pause", "--reason", "with \(Self.operating) at http://bp:\(Self.password)@h", "--config"]
                         + [cluster.peers[0].configurationFile.path], in: cluster.directory,
                     environment: ["PRODHA_TOKEN": Self.operating])
-                let desk = try desk(cluster)
+                let cwd = try cwd(cluster)
                 let done = try await bundle(
-                    cluster, in: desk, ["-o", "json"], environment: ["PRODHA_TOKEN": Self.operating])
+                    cluster, in: cwd, ["-o", "json"], environment: ["PRODHA_TOKEN": Self.operating])
                 try #require(done.ending == .exit(0), "\(done)")
-                let archive = try archive(desk)
+                let archive = try archive(cwd)
                 try #require(
                     archive.lastPathComponent.wholeMatch(of: /prodha-bundle-default-\d{8}T\d{6}Z\.tar\.gz/) != nil)
                 let contents = try await unpack(archive)
@@ -154,7 +154,7 @@ extension Acceptance {
                 for item in items {
                     try #require(item["size"]?.int == contents[item["name"]?.string ?? ""]?.count, "\(item)")
                 }
-                // What is no secret is there.
+                // The text around the secrets is kept.
                 for peer in cluster.peers {
                     func part(_ name: String) throws -> String {
                         String(decoding: try #require(contents["default/peer-\(peer.id)/\(name)"]), as: UTF8.self)
@@ -167,7 +167,7 @@ extension Acceptance {
                     let log = try part("daemon.log").split(separator: "\n")
                     try #require(log.contains { $0.contains(" runs ") && $0.contains("peer=default/\(peer.id)") })
                     try #require(log.contains { $0.contains("calls ***") }, "\(log)")
-                    // They are the lines that it wrote, but for the secrets.
+                    // Apart from the secrets, the lines are those that the peer logged.
                     let written = Set(peer.log.split(separator: "\n"))
                     try #require(log.allSatisfy { $0.contains("***") || written.contains($0) }, "\(log)")
                     try #require(try part("metrics.txt").contains("prodha_can_produce{"))
@@ -180,7 +180,7 @@ extension Acceptance {
             }
         }
 
-        @Test func theDeadTheSilentAndTheMadAreToldAndCostLittle() async throws {
+        @Test func deadAndSilentPeersAreReportedAsGaps() async throws {
             try await withCluster(.calm) { cluster in
                 try await cluster.start()
                 try await cluster.commit(try Chain().growing { try $0.next(30) })
@@ -192,11 +192,11 @@ extension Acceptance {
                 silent.send(SIGSTOP)
                 try await eventually("it is stopped") { silent.isStopped }
                 try await dead.kill()
-                let desk = try desk(cluster)
-                let done = try await bundle(cluster, in: desk, ["--log-entries", "20"], timeout: "2s")
+                let cwd = try cwd(cluster)
+                let done = try await bundle(cluster, in: cwd, ["--log-entries", "20"], timeout: "2s")
                 silent.send(SIGCONT)
                 try #require(done.ending == .exit(2), "\(done)")
-                let contents = try await unpack(try archive(desk))
+                let contents = try await unpack(try archive(cwd))
                 let manifest = String(decoding: try #require(contents["MANIFEST"]), as: UTF8.self)
                 for (peer, why) in [(silent, "no answer within 2000 ms"), (dead, "connection refused")] {
                     try #require(!contents.keys.contains { $0.contains("peer-\(peer.id)/") })
@@ -208,7 +208,7 @@ extension Acceptance {
                 let log = String(decoding: try #require(contents["default/peer-\(leader.id)/log.jsonl"]), as: UTF8.self)
                 let entries = try log.split(separator: "\n").map { try JSON(parsing: Array($0.utf8)) }
                 try #require(entries.count == 20 && entries.last?["num"]?.int == 1029, "\(log)")
-                // What the dead one said last is known by the others.
+                // The other peers know the dead peer's last status.
                 let group = try JSON(parsing: Array(try #require(contents["default/peer-\(leader.id)/group.json"])))
                 let known = group["peers"]?.array?.first { $0["id"]?.int == dead.id }
                 try #require(known?["status.peer.id"]?.int == dead.id, "\(group)")
@@ -216,9 +216,9 @@ extension Acceptance {
             }
         }
 
-        /// Another program, and another version, on the port of a peer: the others bring what it has to say.
+        /// Another program, or another version, answers on a peer's port.
         @Test(arguments: ["garbage", "other version"])
-        func oneThatCannotBeRead(_ kind: String) async throws {
+        func anUnreadablePeerIsCollectedThroughTheOthers(_ kind: String) async throws {
             try await withCluster(.calm) { cluster in
                 try await cluster.start()
                 _ = try await cluster.leader()
@@ -231,8 +231,8 @@ extension Acceptance {
                 peers[2]["api"] = .string("127.0.0.1:\(odd.port)")
                 document["peers"] = .array(peers)
                 let file = try write(document.text, "odd.json", cluster)
-                let desk = try desk(cluster)
-                let path = desk.appending(path: "x.tar.gz").path
+                let cwd = try cwd(cluster)
+                let path = cwd.appending(path: "x.tar.gz").path
                 let done = try await Program.run(
                     ["bundle", "--config", file, "--file", path, "--timeout", "5s"], in: cluster.directory,
                     within: .seconds(60))
@@ -243,14 +243,14 @@ extension Acceptance {
             }
         }
 
-        @Test func nothingIsWrittenWhereNothingCanBe() async throws {
+        @Test func aFailedBundleLeavesNoFile() async throws {
             try await withCluster(.calm) { cluster in
-                let desk = try desk(cluster)
-                let nobody = try await bundle(cluster, in: desk, ["-o", "json"], timeout: "1s")
+                let cwd = try cwd(cluster)
+                let nobody = try await bundle(cluster, in: cwd, ["-o", "json"], timeout: "1s")
                 try #require(nobody.ending == .exit(69) && nobody.output.isEmpty, "\(nobody)")
                 try #require(
                     try JSON(parsing: Array(nobody.errors.utf8))["error.name"]?.string == "unreachable", "\(nobody)")
-                try #require(try files(desk).isEmpty)
+                try #require(try files(cwd).isEmpty)
 
                 let token = try write(Self.operating, "operator", cluster)
                 for peer in cluster.peers {
@@ -262,16 +262,16 @@ extension Acceptance {
                 }
                 try await cluster.start()
                 _ = try await cluster.leader()
-                let denied = try await bundle(cluster, in: desk, environment: ["PRODHA_TOKEN": Self.reading])
+                let denied = try await bundle(cluster, in: cwd, environment: ["PRODHA_TOKEN": Self.reading])
                 try #require(denied.ending == .exit(77) && denied.errors.contains("unauthorized"), "\(denied)")
-                try #require(try files(desk).isEmpty)
+                try #require(try files(cwd).isEmpty)
 
-                // Who has the name keeps it.
-                try Data("mine".utf8).write(to: desk.appending(path: "mine"))
-                let taken = try await bundle(cluster, in: desk, ["--file", "mine"])
+                // An existing file is not overwritten.
+                try Data("mine".utf8).write(to: cwd.appending(path: "mine"))
+                let taken = try await bundle(cluster, in: cwd, ["--file", "mine"])
                 try #require(taken.ending == .exit(74) && taken.errors.contains("already exists"), "\(taken)")
-                try #require(try Data(contentsOf: desk.appending(path: "mine")) == Data("mine".utf8))
-                let nowhere = try await bundle(cluster, in: desk, ["--file", "no/such/x", "-o", "json"])
+                try #require(try Data(contentsOf: cwd.appending(path: "mine")) == Data("mine".utf8))
+                let nowhere = try await bundle(cluster, in: cwd, ["--file", "no/such/x", "-o", "json"])
                 try #require(nowhere.ending == .exit(74) && nowhere.output.isEmpty, "\(nowhere)")
                 try #require(
                     try JSON(parsing: Array(nowhere.errors.utf8))["error.name"]?.string == "cannot_write", "\(nowhere)")
@@ -279,18 +279,18 @@ extension Acceptance {
                     ["--log-entries", "0"], ["--log-entries", "20001"], ["--file", ""], ["--file", "-"],
                     ["--file", "x/"],
                 ] {
-                    let usage = try await bundle(cluster, in: desk, wrong)
+                    let usage = try await bundle(cluster, in: cwd, wrong)
                     try #require(usage.ending == .exit(64), "\(wrong): \(usage)")
                 }
-                // A file that may have 512 bytes.
+                // The file size is limited to 512 bytes.
                 let limited = try await Finished.running(
                     [
-                        "/bin/sh", "-c", "cd \"$1\" && shift && ulimit -f 1 && exec \"$@\"", "sh", desk.path,
+                        "/bin/sh", "-c", "cd \"$1\" && shift && ulimit -f 1 && exec \"$@\"", "sh", cwd.path,
                         try Program.path(), "bundle", "--config", cluster.peers[0].configurationFile.path, "--timeout",
                         "5s",
                     ], in: cluster.directory, within: .seconds(60))
                 try #require(limited.ending == .exit(74) && limited.errors.contains("File too large"), "\(limited)")
-                try #require(try files(desk) == ["mine"])
+                try #require(try files(cwd) == ["mine"])
             }
         }
 
@@ -317,23 +317,23 @@ extension Acceptance {
             }
         }
 
-        /// While it asks, and at the last moment: when all is written and has no name yet.
+        /// The interrupt comes while the peers are queried, or after the file is written but before it is renamed.
         @Test(arguments: ["asking", "writing"])
         func anInterruptLeavesNothing(_ moment: String) async throws {
             try await withCluster(.calm) { cluster in
                 try await cluster.start()
                 _ = try await cluster.leader()
-                let desk = try desk(cluster)
+                let cwd = try cwd(cluster)
                 let file = cluster.peers[0].configurationFile.path
                 var command = [
-                    try Program.path(), "bundle", "--config", file, "--file", desk.path + "/x", "--timeout", "20s",
+                    try Program.path(), "bundle", "--config", file, "--file", cwd.path + "/x", "--timeout", "20s",
                 ]
                 let (output, errors) = (
                     cluster.directory.appending(path: "out"), cluster.directory.appending(path: "err")
                 )
                 switch moment {
                 case "asking":
-                    // Takes what it is asked, and says nothing.
+                    // This server reads requests and never answers.
                     let silent = try LoopbackServer { connection in
                         var buffer = [UInt8](repeating: 0, count: 4096)
                         while recv(connection, &buffer, buffer.count, 0) > 0 {}
@@ -343,7 +343,7 @@ extension Acceptance {
                     peers[2]["api"] = .string("127.0.0.1:\(silent.port)")
                     document["peers"] = .array(peers)
                     command[3] = try write(document.text, "silent.json", cluster)
-                    let process = try await ChildProcess.start(command, in: desk, output: output, errors: errors)
+                    let process = try await ChildProcess.start(command, in: cwd, output: output, errors: errors)
                     defer { process.killGroup() }
                     try await eventually("it asks") { silent.connections > 0 }
                     process.send(SIGINT)
@@ -351,10 +351,10 @@ extension Acceptance {
                 default:
                     let traced = try await Finished.running(
                         ["/usr/bin/env", "strace", "-f", "-o", "/dev/null", "-e", "inject=fsync:signal=INT"] + command,
-                        in: desk, within: .seconds(60))
+                        in: cwd, within: .seconds(60))
                     try #require(traced.ending == .signal(SIGINT), "\(traced)")
                 }
-                let left = try files(desk)
+                let left = try files(cwd)
                 try #require(left.isEmpty, "\(left)")
             }
         }

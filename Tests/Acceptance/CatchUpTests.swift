@@ -23,8 +23,8 @@ extension Acceptance {
                 try await late.reaches(head.number)
                 try #require(try await late.block(head.number)?.id == head.id)
                 try #require(try #require(try await late.status()["raft.snapshot_index"]?.int) > index)
-                try await countsAgain(late, in: cluster, &chain)
-                // What it was given is on its disk.
+                try await expectVoter(late, in: cluster, &chain)
+                // The snapshot survives a restart.
                 try await late.kill()
                 try await late.startAndServe()
                 try await late.reaches(try #require(chain.head).number)
@@ -50,8 +50,8 @@ extension Acceptance {
                         }
                     }
                     var chain = try await chain(of: cluster)
-                    try await countsAgain(follower(cluster), in: cluster, &chain)
-                    // The one that was wiped starts from what it was given.
+                    try await expectVoter(follower(cluster), in: cluster, &chain)
+                    // The wiped peer restarts from the data that it received.
                     for peer in cluster.peers {
                         try await peer.kill()
                         try await peer.startAndServe()
@@ -79,16 +79,16 @@ extension Acceptance {
 
                 try await cluster.start([stale, witness])
                 let next = try chain.next()
-                try await goNowhere([stale, witness], with: next)
+                try await expectNoQuorum([stale, witness], with: next)
                 try await leader.startAndServe()
                 try await cluster.commit([next])
                 try await cluster.allReach(next.number)
             }
         }
 
-        /// A write-ahead log that was cut at the end of a transaction opens without an error, and shorter. The leader
-        /// remembers what it was told, and says so.
-        @Test func aPeerWhoseDataIsCutShortIsToldAndLosesItsVote() async throws {
+        /// A write-ahead log that is truncated at the end of a transaction opens without an error. The leader remembers
+        /// what the peer acknowledged, and so detects the loss.
+        @Test func aPeerWithATruncatedLogReportsItAndLosesItsVote() async throws {
             try await withCluster { cluster in
                 try await cluster.start()
                 var chain = try Chain()
@@ -106,7 +106,7 @@ extension Acceptance {
                 try #require(try Data(contentsOf: log).count > length)
                 try #require(truncate(log.path, length) == 0)
 
-                // Where only the leader knows, it is the first one to be met.
+                // Only the leader can detect the loss, so the peer must meet it first.
                 try await cut.startAndServe()
                 try await eventually("the peer says what it lost") {
                     cut.log.contains("data directory of peer \(cut.id) has lost writes")
@@ -115,16 +115,16 @@ extension Acceptance {
                 try await eventually("the peer knows of no leader") { try await cut.leaderID() == -1 }
                 try await stale.startAndServe()
                 let next = try chain.next()
-                try await goNowhere([cut, stale], with: next)
+                try await expectNoQuorum([cut, stale], with: next)
                 try await leader.startAndServe()
                 try await cluster.commit([next])
                 try await cluster.allReach(next.number)
-                try await countsAgain(cut, in: cluster, &chain)
+                try await expectVoter(cut, in: cluster, &chain)
             }
         }
 
-        /// Any peer counts for a quorum again: the other follower may go.
-        private func countsAgain(_ peer: Peer, in cluster: Cluster, _ chain: inout Chain) async throws {
+        /// Checks that `peer` counts toward the quorum, by committing while another peer is down.
+        private func expectVoter(_ peer: Peer, in cluster: Cluster, _ chain: inout Chain) async throws {
             let other = try #require(cluster.others(than: peer).last)
             try await other.kill()
             try await cluster.commit(try chain.next(5))
@@ -143,7 +143,7 @@ extension Acceptance {
 }
 
 /// No quorum is left that knows the last blocks: none of `peers` leads, and none commits.
-private func goNowhere(_ peers: [Peer], with next: Block) async throws {
+private func expectNoQuorum(_ peers: [Peer], with next: Block) async throws {
     try await always("no quorum is left that knows the last blocks") {
         for peer in peers {
             let answer = try await peer.commit(next)

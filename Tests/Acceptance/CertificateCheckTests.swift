@@ -69,7 +69,7 @@ extension Acceptance {
             }
         }
 
-        @Test func certificatesThatWorkAreValidAndDoLink() async throws {
+        @Test func certificatesThatValidateAlsoLink() async throws {
             try await withCluster(.calm) { cluster in
                 let certificates = try await TestCertificates()
                 try await cluster.secure(with: certificates)

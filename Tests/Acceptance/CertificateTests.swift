@@ -18,7 +18,7 @@ extension Acceptance {
                 .flatMap { $0.split(separator: " ").last }.flatMap { Int($0) }
         }
 
-        /// Peers get new certificates one after another, of a new authority even, while blocks are committed.
+        /// The peers get new certificates from a new authority, one after another, while blocks are committed.
         @Test func certificatesAreRenewedWithoutLosingTheLease() async throws {
             try await withCluster(.calm) { cluster in
                 let certificates = try await TestCertificates()
@@ -27,7 +27,7 @@ extension Acceptance {
                 try await cluster.underLoad { load in
                     let leader = try await cluster.leader()
                     let term = try await leader.status()["raft.term"]
-                    // Both authorities are trusted before the first certificate of the new one is shown.
+                    // All peers trust both authorities before any of them presents a new certificate.
                     let both = try ["root.pem", "other.pem"].map {
                         try String(contentsOfFile: certificates.file($0), encoding: .utf8)
                     }.joined()
@@ -50,7 +50,7 @@ extension Acceptance {
                     let status = try await leader.status()
                     try #require(status["raft.term"] == term && status["raft.lease.held"]?.bool == true)
                     try #require(load.doubts == 0)
-                    // What is shown now is what new links are made with.
+                    // New links use the new certificates.
                     let follower = try #require(try await cluster.followers().first)
                     try await follower.kill()
                     try await follower.startAndServe()
@@ -63,46 +63,48 @@ extension Acceptance {
             }
         }
 
-        /// A name that is taken off the list is hung up on; files that do not serve change nothing.
-        @Test func aNameThatIsTakenOffTheListIsHungUpOn() async throws {
+        /// Also checks that reloading an invalid key file changes nothing.
+        @Test func aPeerRemovedFromTheAllowedSubjectsIsDisconnected() async throws {
             try await withCluster(.calm) { cluster in
                 let certificates = try await TestCertificates()
                 try await cluster.secure(with: certificates)
                 try await cluster.start()
                 try await cluster.underLoad { load in
                     let leader = try await cluster.leader()
-                    let gone = try #require(try await cluster.followers().last)
+                    let removed = try #require(try await cluster.followers().last)
                     try "nothing".write(
-                        toFile: certificates.file("bp\(gone.id).key"), atomically: true, encoding: .utf8)
-                    gone.send(SIGHUP)
-                    try await gone.says("the previous (settings|tokens and certificates) remain in force")
+                        toFile: certificates.file("bp\(removed.id).key"), atomically: true, encoding: .utf8)
+                    removed.send(SIGHUP)
+                    try await removed.says("the previous (settings|tokens and certificates) remain in force")
                     try await load.advances()
                     try #require(
-                        try await gone.status()["peers"]?.array?.allSatisfy { $0["connected"]?.bool == true } == true)
-                    for peer in cluster.others(than: gone) {
+                        try await removed.status()["peers"]?.array?.allSatisfy { $0["connected"]?.bool == true } == true
+                    )
+                    for peer in cluster.others(than: removed) {
                         try peer.edit { document in
                             document["allowed_ssl_subject_names"] = .array(
-                                cluster.others(than: gone).map { .string("bp\($0.id)") })
+                                cluster.others(than: removed).map { .string("bp\($0.id)") })
                         }
                         peer.send(SIGHUP)
                     }
-                    let reason = "the certificate of /CN=bp\(gone.id) is not among the allowed subjects"
+                    let reason = "the certificate of /CN=bp\(removed.id) is not among the allowed subjects"
                     for peer in cluster.peers { try await peer.says(reason) }
                     try await eventually("it has no links") {
-                        try await gone.status()["peers"]?.array?.allSatisfy { $0["connected"]?.bool == false } == true
+                        try await removed.status()["peers"]?.array?.allSatisfy { $0["connected"]?.bool == false }
+                            == true
                     }
                     try await load.advances()
-                    for peer in cluster.others(than: gone) {
+                    for peer in cluster.others(than: removed) {
                         try #require(try await peer.leaderID() == leader.id)
                     }
                     try #require(load.doubts == 0)
-                    // It could not catch up, and need not.
-                    try await gone.kill()
+                    // The removed peer cannot catch up, so it is stopped before the final checks.
+                    try await removed.kill()
                 }
             }
         }
 
-        @Test func certificatesThatExpireAreTold() async throws {
+        @Test func expiringAndExpiredCertificatesAreReported() async throws {
             try await withCluster(.calm) { cluster in
                 let certificates = try await TestCertificates()
                 try await cluster.secure(with: certificates)

@@ -5,7 +5,7 @@ import Testing
 @testable import Harness
 
 extension Acceptance {
-    /// The checkers see what they are there to see.
+    /// The harness's checkers detect the violations that they exist for.
     @Suite struct CheckerTests {
         private func yes(_ peer: Int, term: Int, at instant: Int, remaining: Int = 100) -> LeaseWatch.Yes {
             let sent = Self.start + .milliseconds(instant)

@@ -7,14 +7,14 @@ import Testing
 @testable import Harness
 
 extension Acceptance {
-    /// What the group says about blocks, on every peer, and that it says the same again.
+    /// Every peer gives the same answers about blocks, also when asked again.
     @Suite struct CommitTests {
         @Test func recordedBlocksAreCommittedAndServedByEveryPeer() async throws {
             let blocks = try Recording.blocks()
             let last = try #require(blocks.last)
             try await withCluster(.calm) { cluster in
                 try await cluster.start()
-                // Asked for before it is there, told once it is.
+                // A request that waits for a future block is answered once the block is committed.
                 let followers = try await cluster.followers()
                 let early = Task {
                     try await followers[0].get(
@@ -35,7 +35,7 @@ extension Acceptance {
                     try await checkBlocks(blocks, of: peer)
                     try await checkLog(blocks, of: peer)
                 }
-                // Long after: still yes to the block that stands there, without another entry.
+                // Resubmitting a committed block much later succeeds and adds no entry.
                 let before = try await cluster.leader().status()["raft.last_index"]?.int
                 try await cluster.commit([blocks[0], blocks[100], last])
                 let after = try await cluster.leader().status()["raft.last_index"]?.int
@@ -63,7 +63,7 @@ extension Acceptance {
             let whole = try await peer.committedEntries()
             try #require(whole.compactMap { $0.block?.first?.value } == blocks.map(\.id))
             try #require(try await peer.committedEntries(pageSize: 7) == whole)
-            // A part: both ends are in it.
+            // A range includes both of its ends.
             let (from, to) = (whole[20].index, whole[29].index)
             let part = try await peer.get("/v1/prodha/log?from=\(from)&to=\(to)").document()
             try #require(part["entries"]?.array?.map(LogEntry.init) == Array(whole[20...29]))
@@ -114,7 +114,7 @@ extension Acceptance {
             ).document()
         }
 
-        @Test func whatDoesNotFitIsRefusedByName() async throws {
+        @Test func aBlockThatDoesNotFitIsRefusedWithItsReason() async throws {
             try await withCluster(.calm) { cluster in
                 try await cluster.start()
                 var chain = try Chain()
@@ -138,7 +138,7 @@ extension Acceptance {
                 var old = try Chain()
                 try await cluster.submit(try old.next()).error(409, "conflicts_with_head")
 
-                // None of it left a trace, and the right one still fits.
+                // The refused blocks added no entry, and the right block is still accepted.
                 #expect(try await cluster.leader().status()["raft.last_index"]?.int == last)
                 try await cluster.commit(try chain.next(2))
 
@@ -175,9 +175,9 @@ extension Acceptance {
                 try await cluster.submit(blocks[0]).error(409, "stale")
                 var other = try Chain()
                 try await cluster.submit(try other.next()).error(409, "stale")
-                // One that is still there is still a yes.
+                // Resubmitting a block that is still in the log succeeds.
                 try await cluster.commit([blocks[119], blocks[118]])
-                // And so it is after a restart of all.
+                // The same holds after all peers restart.
                 for peer in cluster.peers {
                     try await peer.kill()
                 }

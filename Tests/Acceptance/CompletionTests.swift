@@ -43,7 +43,7 @@ extension Acceptance {
             ("prodha validate group.yaml --self ", ["1", "2", "3"]), ("prodha status --config g", ["group.yaml"]),
             ("prodha validate g", ["group.yaml"]), ("prodha status --output ", ["table", "json", "yaml", "tsv"]),
             ("prodha validate --output ", ["table", "json"]),
-            // Without a file that can be used: nothing, at once, and not a word.
+            // An unusable file yields no completions, no delay and no message.
             ("prodha transfer --config missing.yaml --to ", []), ("prodha transfer --config broken.yaml --to ", []),
             ("prodha transfer --config pipe.yaml --region ", []), ("prodha transfer --config . --peer ", []),
         ]
@@ -51,9 +51,9 @@ extension Acceptance {
         private let root = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
             .deletingLastPathComponent()
 
-        /// Whatever a program says on standard error while a shell completes stands in the middle of the user's prompt.
+        /// Any output on standard error during completion would land in the middle of the user's prompt.
         @Test(arguments: ["missing.yaml", "broken.yaml", "pipe.yaml", "."], ["--to", "--region", "--peer"])
-        func aFileThatCannotBeUsedIsPassedOverInSilence(_ file: String, _ option: String) async throws {
+        func completionSilentlyIgnoresAnUnusableFile(_ file: String, _ option: String) async throws {
             try await inFolder { folder in
                 let line = ["prodha", "transfer", "--config", file, option, ""]
                 let finished = try await Program.run(

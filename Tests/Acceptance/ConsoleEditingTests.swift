@@ -6,7 +6,7 @@ import Testing
 @testable import Harness
 
 extension Acceptance {
-    /// What is typed, completed and explained. No peer runs here: nothing of it may wait for one.
+    /// Line editing, completion and help. No peer runs, because none of these may wait for one.
     @Suite struct ConsoleEditingTests {
         static let commands = [
             "status", "log", "history", "transfer", "pause", "resume", "confirm", "maintenance", "failover", "validate",
@@ -43,7 +43,7 @@ extension Acceptance {
                 return isAll ? lines : nil
             }
             for word in absent { #expect(!told.contains { Self.explains(word, $0) }, "\(word): \(told)") }
-            // The line is as it was, below.
+            // The unchanged line is shown again below the help.
             try await session.edits(line, at: place)
             #expect(terminal.screen.current.line.row > row + words.count)
             try await session.drop()
@@ -174,7 +174,7 @@ extension Acceptance {
             }
         }
 
-        @Test func whatIsNoCommandIsRefused() async throws {
+        @Test func unknownAndAmbiguousCommandsAreRefused() async throws {
             try await withSession { session in
                 let unknown = try await session.run("statsu")
                 #expect(unknown.contains { $0.contains("statsu") }, "\(unknown)")
@@ -209,7 +209,7 @@ extension Acceptance {
                 try await terminal.press(.enter)
                 try await terminal.shows("the mistake") { screen in
                     let lines = screen.lines(from: row).map(\.text)
-                    // Once in the line that was pasted, and once in what is said of it.
+                    // The word appears once in the pasted line and once in the error.
                     return lines.count { $0.contains("nonsense") } >= 2
                 }
                 try await session.prompt()
@@ -229,7 +229,7 @@ extension Acceptance {
         @Test(arguments: 1...4) func garbageDoesNoHarm(seed: UInt64) async throws {
             try await withSession(rows: 24, columns: 60) { session in
                 var state = seed &* 0x9e37_79b9_7f4a_7c15
-                // Not what ends, suspends or stops a terminal by rights, and no q: quit would be one.
+                // Leave out the bytes that end, suspend or stop a terminal, and `q`, which would quit.
                 let except: Set<UInt8> = [0x04, 0x11, 0x13, 0x1a, 0x1c, UInt8(ascii: "q")]
                 let bytes = (0..<3000).map { _ -> UInt8 in
                     state = state &* 6_364_136_223_846_793_005 &+ 1_442_695_040_888_963_407
@@ -238,10 +238,10 @@ extension Acceptance {
                 for start in stride(from: 0, to: bytes.count, by: 200) {
                     try await session.terminal.write(Array(bytes[start..<min(start + 200, bytes.count)]))
                 }
-                // Whatever it has made of it, these end it.
+                // These keys end any paste or command that the garbage began.
                 try await session.terminal.write(Array("\u{1b}[201~".utf8))
                 try await session.terminal.press(.interrupt, .interrupt)
-                // A line that ^O laid ready may only come now.
+                // A line that ^O queued may appear only now.
                 try await session.press(.eraseLine, "an empty prompt") { screen in
                     ConsoleSession.edited(screen).map { $0.prompt.typed.isEmpty && $0.place == 0 } ?? false
                 }
@@ -250,8 +250,8 @@ extension Acceptance {
             }
         }
 
-        /// What is typed while a peer hangs is seen at once all the same.
-        @Test func keysAreEchoedWhateverThePeersDo() async throws {
+        /// Typed text appears at once, even while a peer hangs.
+        @Test func keysAreEchoedWhileAPeerHangs() async throws {
             let silent = try LoopbackServer.silent()
             defer { silent.stop() }
             try await TemporaryDirectory.with { directory in

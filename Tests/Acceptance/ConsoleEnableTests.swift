@@ -6,7 +6,7 @@ import Testing
 @testable import Harness
 
 extension Acceptance {
-    /// Nobody changes anything by haste: read-only until told otherwise, and asked even then.
+    /// A session is read-only until `enable`, and asks for confirmation even then.
     @Suite struct ConsoleEnableTests {
         private static let changes = [
             "pause", "resume", "transfer", "maintenance on 1", "confirm", "failover --region east", "failover --resume",
@@ -16,7 +16,7 @@ extension Acceptance {
             try await leader.status()["production.paused"] == .bool(true)
         }
 
-        /// Types `command`, answers its question by `answer`, and gives what was said then.
+        /// Types `command`, answers its question with `answer`, and returns the output that follows.
         private func answer(_ session: ConsoleSession, _ command: String, _ question: String, _ answer: String)
             async throws -> [String]
         {
@@ -25,13 +25,13 @@ extension Acceptance {
             return try await session.ended(command, from: row)
         }
 
-        /// A minute has to pass for the one, during which the others are tried.
+        /// The expiry takes a minute, so the other checks run meanwhile.
         @Test func questionsAreAskedAndEnableEndsByItself() async throws {
             async let end: Void = enableEndsByItself()
             try await nothingIsChangedBeforeEnable()
-            try await whatCanBeUndoneIsAskedByYesOrNo()
-            try await onlyWhatIsTypedAtTheQuestionIsAnAnswer()
-            try await whatCannotBeUndoneTakesTheName()
+            try await reversibleChangesAskYesOrNo()
+            try await onlyInputTypedAtTheQuestionAnswersIt()
+            try await irreversibleChangesAskForTheRegionsName()
             try await end
         }
 
@@ -66,7 +66,7 @@ extension Acceptance {
             }
         }
 
-        private func whatCanBeUndoneIsAskedByYesOrNo() async throws {
+        private func reversibleChangesAskYesOrNo() async throws {
             try await withEast { cluster, leader, chain in
                 let follower = try #require(cluster.others(than: leader).first)
                 let session = try await ConsoleSession.start(cluster)
@@ -95,7 +95,7 @@ extension Acceptance {
                 #expect(moved.contains { $0.hasPrefix("peer \(follower.id) leads") }, "\(moved)")
                 #expect(try await cluster.leader() === follower)
 
-                // Answers are no lines.
+                // Answers are not saved in the command history.
                 let lines = try await session.run("lines")
                 #expect(
                     !lines.contains { ["y", "n", "x", "no", "east"].contains($0.split(separator: " ").last ?? "") },
@@ -108,8 +108,8 @@ extension Acceptance {
             }
         }
 
-        /// Nor is what was typed before the question, nor what was pasted.
-        private func onlyWhatIsTypedAtTheQuestionIsAnAnswer() async throws {
+        /// Neither text typed before the question nor pasted text counts as an answer.
+        private func onlyInputTypedAtTheQuestionAnswersIt() async throws {
             try await withEast { cluster, leader, chain in
                 let session = try await ConsoleSession.start(cluster)
                 let terminal = session.terminal
@@ -147,7 +147,8 @@ extension Acceptance {
                 try await terminal.press(.interrupt)
                 try await session.prompt()
                 #expect(try await isPaused(leader) == false)
-                // ^O enters an earlier line, and lays the one that followed it ready: at the next prompt, not as the answer.
+                // ^O runs an earlier line and queues the one after it. That line must go to the next prompt, not to the
+                // question.
                 try await session.run("pause", asking: "[y/N]")
                 try await terminal.press(.interrupt)
                 try await session.run("help enable")
@@ -161,8 +162,8 @@ extension Acceptance {
             }
         }
 
-        /// What cannot be undone takes the region's name.
-        private func whatCannotBeUndoneTakesTheName() async throws {
+        /// An irreversible change must be confirmed with the region's name.
+        private func irreversibleChangesAskForTheRegionsName() async throws {
             try await withEast { cluster, leader, chain in
                 let session = try await ConsoleSession.start(cluster)
                 try await session.run("enable")

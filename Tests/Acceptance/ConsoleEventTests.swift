@@ -6,9 +6,9 @@ import Testing
 @testable import Harness
 
 extension Acceptance {
-    /// What happens in the cluster appears above the line that is edited.
+    /// Cluster events appear above the line being edited.
     @Suite struct ConsoleEventTests {
-        /// Waits for an event, `-- 12:01:07 text`, in which `pattern` is found; it.
+        /// Waits for an event line (`-- 12:01:07 text`) that matches `pattern`, and returns it.
         @discardableResult
         private func event(_ session: ConsoleSession, _ pattern: String, from row: Int = 0) async throws -> String {
             try await session.terminal.shows("an event /\(pattern)/") { screen in
@@ -18,7 +18,7 @@ extension Acceptance {
             }
         }
 
-        @Test func aChangeOfTheLeaderIsToldAboveTheLine() async throws {
+        @Test func aChangeOfLeaderIsShownAboveTheLine() async throws {
             try await withEast { cluster, leader, chain in
                 let next = try #require(cluster.others(than: leader).first)
                 let session = try await ConsoleSession.start(cluster, "\(leader.id)")
@@ -34,13 +34,13 @@ extension Acceptance {
                     session, #"east: peer \#(next.id) leads now \(was peer \#(leader.id)\), term \d+"#)
                 let term = try #require(try await next.status()["raft.term"]?.int)
                 #expect(told.hasSuffix("term \(term)"))
-                // The line is below it, as it was, and the prompt is another one.
+                // The edited line reappears unchanged below the event, with an updated prompt.
                 try await session.edits("histor", at: 4, "the peer follows") { $0.role == "follower" }
                 let rows = session.terminal.screen.lines()
                 let place = try #require(rows.first { $0.text == told }?.row)
                 #expect(place < session.terminal.screen.cursorRow)
                 #expect(rows.count { $0.text.hasSuffix("> histor") } == 1, "\(session.terminal)")
-                // And it can be gone on with.
+                // Editing continues.
                 try await session.terminal.press(.end)
                 try await session.terminal.type("y")
                 try await session.edits("history")
@@ -48,12 +48,12 @@ extension Acceptance {
             }
         }
 
-        @Test func aLeaderThatDiesWhileThePromptIsIdle() async throws {
+        @Test func theDeathOfTheLeaderIsShownAtAnIdlePrompt() async throws {
             try await withEast { cluster, leader, chain in
                 let follower = try #require(cluster.others(than: leader).first)
                 let session = try await ConsoleSession.start(cluster, "\(follower.id)")
                 try await session.prompt { $0.role == "follower" }
-                // It has to know of the leader to tell that it is lost.
+                // The session must know the leader before it can report its loss.
                 _ = try await session.run("status")
                 try await session.prompt()
                 try await leader.kill()
@@ -66,7 +66,7 @@ extension Acceptance {
             }
         }
 
-        @Test func aConnectedPeerThatDiesIsToldAndTheOthersAreOffered() async throws {
+        @Test func theDeathOfTheConnectedPeerIsShownAndOtherPeersAreOffered() async throws {
             try await withEast { cluster, leader, chain in
                 let session = try await ConsoleSession.start(cluster, "\(leader.id)")
                 try await session.prompt { $0.role == "LEADER" }
@@ -81,7 +81,7 @@ extension Acceptance {
                     #"does not answer \([^)]+\); others: \#(offers): connect \#(first)\b"#)
                 try await event(session, "east/\(leader.id)\\b.*connected|connected.*east/\(leader.id)\\b")
                 try await session.edits("peer", at: 4, "the prompt says so") { $0.age != nil }
-                // The session goes on: what is asked of all is answered.
+                // The session continues, and commands that query all peers still work.
                 try await session.terminal.press(.interrupt)
                 let status = try await session.run("status")
                 #expect(status.contains { $0.contains("peer \(leader.id)") }, "\(status)")
@@ -118,7 +118,7 @@ extension Acceptance {
             }
         }
 
-        @Test func pausesAndResumptionsAreTold() async throws {
+        @Test func pausesAndResumptionsAreShown() async throws {
             try await withEast { cluster, leader, chain in
                 let session = try await ConsoleSession.start(cluster)
                 try await session.prompt { $0.state == "ok" }

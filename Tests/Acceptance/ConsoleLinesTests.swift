@@ -21,7 +21,7 @@ extension Acceptance {
             return try #require((attributes[.posixPermissions] as? NSNumber)?.intValue)
         }
 
-        @Test func whatIsKeptAndWhatIsNot() async throws {
+        @Test func theHistoryFileKeepsCommandsWithoutSecretsOrDuplicates() async throws {
             try await withDeadEast { cluster in
                 let session = try await ConsoleSession.start(cluster, environment: ["PRODHA_TOKEN": Self.token])
                 for line in [
@@ -31,12 +31,12 @@ extension Acceptance {
                 ] {
                     try await session.run(line)
                 }
-                // What was typed, as the session shows it.
+                // The history as the session shows it.
                 let shown = try await session.run("lines").joined(separator: "\n")
                 #expect(shown.contains("help status") && !shown.contains(Self.token), "\(shown)")
                 try await session.quit()
                 let kept = try lines(cluster).filter { !["lines", "quit"].contains($0) }
-                // A short form is a command, and a mistake in its options is worth being corrected.
+                // An abbreviated command is kept even with a wrong option, so that it can be corrected.
                 #expect(kept == ["peers", "help status", "timing on", "st --nonsense"], "\(kept)")
                 #expect(try mode(file(cluster)) == 0o600)
                 #expect(try mode(file(cluster).deletingLastPathComponent()) == 0o700)
@@ -56,7 +56,7 @@ extension Acceptance {
             }
         }
 
-        @Test func atMostAThousandAreKept() async throws {
+        @Test func theHistoryFileKeepsAtMostAThousandLines() async throws {
             try await withDeadEast { cluster in
                 let folder = file(cluster).deletingLastPathComponent()
                 try FileManager.default.createDirectory(
@@ -70,7 +70,7 @@ extension Acceptance {
                 #expect(kept.count <= 1000 && kept.count > 990, "\(kept.count)")
                 #expect(kept.contains("help status") && kept.contains("connect 127.0.0.1:1500"))
                 #expect(!kept.contains("connect 127.0.0.1:1"))
-                // It was open to others when it was found.
+                // The file was readable by others before the session.
                 #expect(try mode(file(cluster)) == 0o600)
             }
         }
@@ -92,8 +92,8 @@ extension Acceptance {
             }
         }
 
-        /// A folder that cannot be written to, and a file that is none: the session goes on without.
-        @Test func aSessionWithoutItsFile() async throws {
+        /// A directory stands in place of the history file.
+        @Test func aSessionWorksWithoutItsHistoryFile() async throws {
             try await withDeadEast { cluster in
                 try FileManager.default.createDirectory(at: file(cluster), withIntermediateDirectories: true)
                 let session = try await ConsoleSession.start(cluster)
@@ -139,7 +139,7 @@ extension Acceptance {
                 let question = try #require(text.range(of: "[y/N]"))
                 #expect(text[question.upperBound...].range(of: #"\by\b"#, options: .regularExpression) != nil)
 
-                // The next session goes on in it.
+                // The next session appends to the transcript.
                 let next = try await ConsoleSession.start(cluster, "--transcript", file.path)
                 try await next.run("help resume")
                 try await next.quit()
@@ -148,7 +148,7 @@ extension Acceptance {
             }
         }
 
-        @Test func aTranscriptThatCannotBeWrittenIsToldAtOnce() async throws {
+        @Test func anUnwritableTranscriptIsReportedAtOnce() async throws {
             try await withDeadEast { cluster in
                 let session = try await ConsoleSession.start(
                     cluster, "--transcript", cluster.directory.appending(path: "none/report.txt").path)

@@ -8,7 +8,7 @@ import Testing
 extension Acceptance {
     /// Ten thousand commands through one session.
     @Suite struct ConsoleMemoryTests {
-        /// What the process holds that is not of a file, in KiB.
+        /// The anonymous resident memory of the process, in KiB.
         private func held(_ process: ChildProcess) throws -> Int {
             let text = try String(contentsOfFile: "/proc/\(process.pid)/status", encoding: .utf8)
             let line = try #require(text.split(separator: "\n").first { $0.hasPrefix("RssAnon:") })
@@ -26,7 +26,7 @@ extension Acceptance {
                     cluster.directory.appending(path: "err")
                 )
                 try #require(mkfifo(pipe.path, 0o600) == 0)
-                // Both ways, so that neither end waits for the other to be opened.
+                // Open for reading and writing, so that neither end waits for the other.
                 let descriptor = open(pipe.path, O_RDWR | O_CLOEXEC)
                 try #require(descriptor >= 0)
                 let writer = FileHandle(fileDescriptor: descriptor, closeOnDealloc: true)

@@ -6,9 +6,9 @@ import Testing
 @testable import Harness
 
 extension Acceptance {
-    /// The prompt of a session says how things stand, and leaves alone what is being typed.
+    /// The prompt shows the peer's state without disturbing the typed text.
     @Suite struct ConsolePromptTests {
-        @Test func theFirstLineAndThePrompt() async throws {
+        @Test func thePromptShowsThePeerItsRoleAndItsHead() async throws {
             try await withEast { cluster, leader, chain in
                 let session = try await ConsoleSession.start(cluster)
                 try await session.prompt("who leads, and may produce") {
@@ -29,7 +29,7 @@ extension Acceptance {
                     $0.peer == "east/\(follower.id)" && $0.role == "follower" && $0.head == 1002 && $0.state == nil
                         && $0.age == nil
                 }
-                // Exactly so, blanks included.
+                // The exact text, including spaces.
                 let line = session.terminal.screen.current
                 #expect(
                     line.line.text + " " == "east/\(follower.id) follower #1002> "
@@ -72,7 +72,7 @@ extension Acceptance {
             }
         }
 
-        @Test func itRenewsItselfAndLeavesTheTypedAlone() async throws {
+        @Test func thePromptRefreshesWithoutChangingTheTypedText() async throws {
             try await withEast { cluster, leader, chain in
                 let session = try await ConsoleSession.start(cluster)
                 let terminal = session.terminal
@@ -88,7 +88,7 @@ extension Acceptance {
                     }
                 }
                 #expect(terminal.screen.cursorRow == row, "it wanders: \(terminal)")
-                // What is typed next comes where the cursor is.
+                // New input is inserted at the cursor.
                 try await terminal.type("X")
                 try await session.edits("status --pXeer", at: 11)
                 try await terminal.press(.interrupt)
@@ -107,7 +107,7 @@ extension Acceptance {
             }
         }
 
-        @Test func whatIsOldIsShownWithItsAge() async throws {
+        @Test func aStalePromptShowsItsAge() async throws {
             try await withEast { cluster, leader, chain in
                 let follower = try #require(cluster.others(than: leader).first)
                 let session = try await ConsoleSession.start(cluster, "\(follower.id)")
@@ -128,7 +128,7 @@ extension Acceptance {
         }
 
         /// Pauses, and a leader that has lost its quorum.
-        @Test func whyNothingIsProduced() async throws {
+        @Test func thePromptShowsWhyNothingIsProduced() async throws {
             try await withEast { cluster, leader, chain in
                 let session = try await ConsoleSession.start(cluster, "\(leader.id)")
                 try await session.prompt { $0.state == "ok" }
@@ -147,8 +147,8 @@ extension Acceptance {
             }
         }
 
-        /// The bounds are for a release build; here it is only told.
-        @Test func theFirstPromptComesSoonDeadOrAlive() async throws {
+        /// The time limits apply to a release build, so this test only prints the times.
+        @Test func theFirstPromptAppearsWhetherOrNotThePeersRun() async throws {
             func start(_ cluster: Cluster, _ arguments: String...) async throws -> Duration {
                 let began = ContinuousClock.now
                 let session = try await ConsoleSession.start(

@@ -6,7 +6,7 @@ import Testing
 @testable import Harness
 
 extension Acceptance {
-    /// What comes of a terminal that misbehaves, and of not knowing which group is meant.
+    /// Safety of a session on a misbehaving terminal, or when it is unclear which group is meant.
     @Suite struct ConsoleSafetyTests {
         private func withSession(_ body: (ConsoleSession) async throws -> Void) async throws {
             try await TemporaryDirectory.with { directory in
@@ -15,7 +15,7 @@ extension Acceptance {
             }
         }
 
-        @Test func aPasteWithoutAnEndHoldsNothing() async throws {
+        @Test func anUnterminatedPasteDoesNotBlockTheSession() async throws {
             try await withSession { session in
                 try await session.prompt()
                 try await session.terminal.write(Array("\u{1b}[200~status".utf8))
@@ -43,18 +43,18 @@ extension Acceptance {
             }
         }
 
-        @Test func quittingByTheKeyGivesTheTerminalBack() async throws {
+        @Test func theQuitKeyRestoresTheTerminal() async throws {
             try await withSession { session in
                 try await session.prompt()
                 try await session.terminal.write([0x1c])
                 #expect(try await session.terminal.ends() == .exit(128 + SIGQUIT))
-                // readline takes back what it asked of the terminal.
+                // readline turns bracketed paste off again.
                 #expect(!session.terminal.screen.bracketsPastes)
             }
         }
 
-        /// A question about a region that nobody has named yet could be answered by nothing at all.
-        @Test func nothingIsAskedAboutARegionThatIsNotKnown() async throws {
+        /// If the region's name were unknown, an empty answer would confirm the question.
+        @Test func changesAreRefusedWhileTheRegionIsUnknown() async throws {
             try await withSession { session in
                 try await session.prompt()
                 _ = try await session.run("enable")

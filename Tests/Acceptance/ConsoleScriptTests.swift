@@ -43,7 +43,7 @@ extension Acceptance {
             }
         }
 
-        @Test func theFirstFailureEndsItWithItsCode() async throws {
+        @Test func aScriptStopsAtTheFirstFailureWithItsExitCode() async throws {
             try await withEast { cluster, leader, chain in
                 try await eventually("all is well") { try await run(cluster, commands("status")).ending == .exit(0) }
                 let well = try await run(cluster, commands("status", "peers", "help status"))
@@ -86,7 +86,7 @@ extension Acceptance {
             }
         }
 
-        @Test func whatChangesNeedsEnableAndIsNotAsked() async throws {
+        @Test func changesInAScriptNeedEnableButNoConfirmation() async throws {
             try await withEast { cluster, leader, chain in
                 let reason = #"say "hi" it's  now"#
                 let paused = try await run(
@@ -105,12 +105,12 @@ extension Acceptance {
                 // disable ends it.
                 let ended = try await run(cluster, commands("enable", "disable", "pause"))
                 #expect(ended.ending == .exit(3), "\(ended)")
-                // A switch needs its word, as on the command line; a look at it needs nothing.
+                // A switch needs `--confirm`, as on the command line. A dry run does not even need `enable`.
                 let switched = try await run(cluster, commands("enable", "failover --region east --confirm west"))
                 #expect(switched.ending == .exit(64), "\(switched)")
                 let looked = try await run(cluster, commands("failover --region east --dry-run"))
                 #expect(!looked.errors.contains("read-only"), "\(looked)")
-                // The variables.
+                // The configuration can come from the environment.
                 let file = cluster.peers[0].configurationFile.path
                 let variables = try await Program.run(
                     ["console", "-c", "help timing"], in: cluster.directory, environment: ["PRODHA_CONFIG": file])
@@ -118,7 +118,7 @@ extension Acceptance {
             }
         }
 
-        @Test func everyAnswerAndErrorIsADocumentInALine() async throws {
+        @Test func everyAnswerAndErrorIsOneLineOfJSON() async throws {
             try await withEast { cluster, leader, chain in
                 let all = commands(
                     "status", "peers", "history", "log --limit 2", "lines", "timing on", "enable", "pause", "resume",
@@ -127,7 +127,7 @@ extension Acceptance {
                 let answers = try await run(cluster, ["--output", "json", "--keep-going"] + all)
                 let shown = try documents(answers.output)
                 #expect(shown.count >= 10, "\(answers)")
-                // As on the command line: entries of the log, and findings about files, are documents of their own.
+                // Log entries and findings about files are separate documents, as on the command line.
                 for document in shown {
                     #expect(document["schema_version"]?.int != nil || document["index"] != nil || document.array != nil)
                 }
@@ -157,7 +157,7 @@ extension Acceptance {
                 let codes = errors.compactMap { $0["error.exit_code"]?.int }
                 #expect(codes.prefix(7) == [64, 3, 64, 64, 64, 64, 64], "\(codes)")
 
-                // Switched on on the way.
+                // JSON output is turned on in the middle of the script.
                 let later = try await run(cluster, ["--keep-going"], input: "output json\npeers\nnonsense\n")
                 let (answered, failed) = (try documents(later.output), try documents(later.errors))
                 #expect(answered.count >= 1 && failed.count == 1, "\(later)")
@@ -171,7 +171,7 @@ extension Acceptance {
             }
         }
 
-        @Test func whatIsNoTextIsRefused() async throws {
+        @Test func inputThatIsNotTextIsRefused() async throws {
             try await withDeadEast { cluster in
                 let garbage: [[UInt8]] = [
                     [0xff, 0xfe], Array("peers ".utf8) + [0xc3], [0xed, 0xa0, 0x80], [0xc0, 0xaf],
@@ -197,14 +197,14 @@ extension Acceptance {
         }
 
         /// A line of more than 64 KiB is not carried out, in whole or in part, and the next one is a line again.
-        @Test func aLineHasABound() async throws {
+        @Test func aLineOver64KiBIsRefused() async throws {
             try await withDeadEast { cluster in
                 let most = "help transfer" + String(repeating: " ", count: (64 << 10) - 13)
                 #expect(try await run(cluster, input: most + "\n").ending == .exit(0))
                 #expect(try await run(cluster, input: most).ending == .exit(0))
                 for excess in [1, 4096, 65_536, 1_000_000] {
                     let long = "help transfer" + String(repeating: " ", count: (64 << 10) - 13 + excess)
-                    // What is cut off at any bound would be a command of its own.
+                    // Wherever the line were cut, the remainder would be a valid command.
                     let tail = String(repeating: "help transfer;", count: 3) + "help transfer"
                     for line in [long, long + tail, String(repeating: "help transfer ", count: 6000)] {
                         let refused = try await run(cluster, ["--keep-going"], input: "\(line)\nhelp maintenance\n")
@@ -222,7 +222,7 @@ extension Acceptance {
         }
 
         /// Ends of lines of other systems, no end of line at the end, and nothing at all.
-        @Test func linesEndInEachWay() async throws {
+        @Test func blankLinesCommentsAndAMissingFinalNewlineAreAccepted() async throws {
             try await withDeadEast { cluster in
                 #expect(try await run(cluster, input: "").ending == .exit(0))
                 for input in [
@@ -236,8 +236,8 @@ extension Acceptance {
             }
         }
 
-        /// Tokens are never shown, and nothing is kept of what was not typed.
-        @Test func aScriptLeavesNoTrace() async throws {
+        /// Only interactive input is saved in the history file.
+        @Test func aScriptSavesNoHistory() async throws {
             try await withDeadEast { cluster in
                 _ = try await run(
                     cluster, commands("help timing"), environment: ["PRODHA_TOKEN": "operator-0123456789-secret"])

@@ -35,8 +35,8 @@ extension Acceptance {
             try await cluster.leader().status()["production.switch.id"]?.string
         }
 
-        /// That region produces and no switch is open.
-        private func stands(_ regions: Regions, _ name: String) async throws {
+        /// Waits until the named region is active and no switch is open.
+        private func waitUntilActive(_ regions: Regions, _ name: String) async throws {
             let other = name == "west" ? "east" : "west"
             try await eventually("\(name) is active, and the switch has ended", within: .seconds(60)) {
                 let states = (
@@ -68,7 +68,7 @@ extension Acceptance {
                     #expect(refused.contains { $0.contains("read-only: enable first") }, "\(refused)")
                     try await session.run("enable")
                     try await session.prompt { $0.isEnabled }
-                    // A word on the line is none that was typed at the question.
+                    // The name must be typed at the question: `--confirm` is refused.
                     let given = try await session.run("failover --region west --confirm west")
                     #expect(given.contains { $0.contains("--confirm") }, "\(given)")
                     for wrong in ["east\r", "y\r", "\r", PseudoTerminal.Key.interrupt.rawValue] {
@@ -87,7 +87,7 @@ extension Acceptance {
                     let started = try await begin(session, "west")
                     let told = try await session.ended("failover --region west --reason drill", from: started)
                     #expect(told.count > 5, "its steps: \(told)")
-                    try await stands(regions, "west")
+                    try await waitUntilActive(regions, "west")
                     try await load.advances(by: 2)
                     try await session.prompt("the old region stands by") {
                         $0.peer.hasPrefix("east/") && $0.state == "standby"
@@ -115,7 +115,7 @@ extension Acceptance {
         }
 
         /// The session is killed at one moment after the other; the switch goes on, and the next session shows its end.
-        @Test func aKilledSessionLeavesItsSwitchToGoOn() async throws {
+        @Test func aSwitchContinuesAfterItsSessionIsKilled() async throws {
             try await withRegions { regions in
                 try await regions.start()
                 try await regions.underLoad { load in
@@ -130,7 +130,7 @@ extension Acceptance {
                         try await Task.sleep(for: .milliseconds(50 * round))
                         if round % 2 == 0 { session.terminal.send(SIGKILL) } else { session.terminal.hangUp() }
                         try await session.terminal.ends()
-                        try await stands(regions, target)
+                        try await waitUntilActive(regions, target)
                         #expect(row >= 0)
                         let next = try await self.session(regions)
                         let shown = try await next.run("attach", within: .seconds(60))
@@ -143,7 +143,7 @@ extension Acceptance {
         }
 
         /// ^C stops looking; the switch goes on, and `attach` finds it in the same session.
-        @Test func whoStopsLookingCanLookAgain() async throws {
+        @Test func attachFollowsASwitchAgainAfterControlC() async throws {
             try await withRegions { regions in
                 try await regions.start()
                 try await regions.underLoad { load in
@@ -158,7 +158,7 @@ extension Acceptance {
                         try await session.ended("failover --region \(target) --reason drill", from: row)
                         let shown = try await session.run("attach", within: .seconds(60))
                         #expect(shown.contains { $0.contains(target) }, "\(shown)")
-                        try await stands(regions, target)
+                        try await waitUntilActive(regions, target)
                         try await session.quit()
                     }
                     let history = try await Program.run(
@@ -169,8 +169,8 @@ extension Acceptance {
             }
         }
 
-        /// East stands still: a forced switch takes the region's name, and the words that say what it costs.
-        @Test func aForcedSwitchTakesTheWordsToo() async throws {
+        /// East is suspended. A forced switch needs the region's name and the phrase that accepts the loss.
+        @Test func aForcedSwitchAlsoAsksToAcceptTheLoss() async throws {
             try await withRegions { regions in
                 try await regions.start()
                 try await regions.underLoad { load in
@@ -206,7 +206,7 @@ extension Acceptance {
             }
         }
 
-        /// One that was begun on another machine is followed as the logs have it.
+        /// A switch that was begun on another machine is followed through the logs.
         @Test func aSwitchOfAnotherMachineIsFollowed() async throws {
             try await withRegions { regions in
                 try await regions.start()
@@ -218,13 +218,13 @@ extension Acceptance {
                         try #require(try await regions.east.leader().status()["production.epoch"]?.int),
                         try #require(try await regions.west.leader().status()["production.epoch"]?.int)
                     )
-                    let papers: JSON = [
+                    let switchRecord: JSON = [
                         "id": "failover-elsewhere", "kind": "planned", "from": "east", "to": "west",
                         "from_expects": .int(epochs.0), "to_expects": .int(epochs.1),
                         "operation": "failover-elsewhere/begin", "who": "bob@elsewhere",
                     ]
                     for cluster in [regions.east, regions.west] {
-                        let answer = try await cluster.leader().post("/v1/prodha/region/switch/begin", papers)
+                        let answer = try await cluster.leader().post("/v1/prodha/region/switch/begin", switchRecord)
                         try #require(answer.status == 200, "\(answer)")
                     }
                     try await session.terminal.shows("it is told") { screen in

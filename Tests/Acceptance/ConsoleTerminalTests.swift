@@ -6,7 +6,7 @@ import Testing
 @testable import Harness
 
 extension Acceptance {
-    /// All of readline's habits, and those of a terminal. No peer runs here.
+    /// Standard readline and terminal behaviour.
     @Suite struct ConsoleTerminalTests {
         private func settings(_ text: String, _ cluster: Cluster) throws -> [String: String] {
             let file = cluster.directory.appending(path: "inputrc")
@@ -42,7 +42,7 @@ extension Acceptance {
                     try await shell()
                     try await terminal.type("fg\r")
                     try await edits("help \(round)")
-                    // The keys are the session's again.
+                    // The session receives the keys again.
                     try await terminal.press(.backspace)
                     try await edits(String("help \(round)".dropLast()))
                     try await terminal.press(.eraseLine)
@@ -61,7 +61,7 @@ extension Acceptance {
             }
         }
 
-        @Test func viMode() async throws {
+        @Test func viModeEditsTheLine() async throws {
             try await withDeadEast { cluster in
                 let session = try await ConsoleSession.start(
                     cluster,
@@ -88,7 +88,7 @@ extension Acceptance {
             }
         }
 
-        @Test func settingsForThisProgramAlone() async throws {
+        @Test func inputrcSettingsForProdhaApply() async throws {
             try await withDeadEast { cluster in
                 let session = try await ConsoleSession.start(
                     cluster,
@@ -126,7 +126,7 @@ extension Acceptance {
                     let line = screen.current.line.text
                     return line.contains("(reverse-i-search)`tim'") && line.hasSuffix("help timing")
                 }
-                // A search lasts longer than the prompt's rest.
+                // The search outlasts a refresh of the prompt.
                 try await always("the search stays") {
                     terminal.screen.current.line.text.contains("(reverse-i-search)`tim'")
                 }
@@ -151,7 +151,7 @@ extension Acceptance {
         }
 
         /// A line is longer than the window is wide, which then becomes wide, and narrow again.
-        @Test func theWindowChangesItsSize() async throws {
+        @Test func theLineSurvivesAResizeOfTheWindow() async throws {
             try await withDeadEast { cluster in
                 let session = try await ConsoleSession.start(cluster, rows: 40, columns: 40)
                 let terminal = session.terminal
@@ -175,7 +175,7 @@ extension Acceptance {
             }
         }
 
-        @Test(arguments: [40, 200]) func narrowAndWide(columns: Int) async throws {
+        @Test(arguments: [40, 200]) func outputAndEditingWorkInNarrowAndWideWindows(columns: Int) async throws {
             try await withEast { cluster, leader, chain in
                 let session = try await ConsoleSession.start(cluster, rows: 60, columns: columns)
                 try await session.prompt { $0.state == "ok" }

@@ -6,7 +6,7 @@ import Testing
 @testable import Harness
 
 extension Acceptance {
-    /// ^C stops waiting, peers that hang or die are not waited for longer than was said, and some commands wait for people.
+    /// How commands wait: ^C stops the wait, and a hanging or dead peer is waited for only until the timeout.
     @Suite struct ConsoleWaitingTests {
         /// No prompt stands in the line of the cursor: a command runs.
         private func waits(_ session: ConsoleSession, _ command: String, from row: Int) async throws {
@@ -37,7 +37,7 @@ extension Acceptance {
             }
         }
 
-        @Test func aSilentPeerIsNotWaitedForLongerThanWasSaid() async throws {
+        @Test func aSilentPeerIsWaitedForOnlyUntilTheTimeout() async throws {
             let silent = try LoopbackServer.silent()
             defer { silent.stop() }
             try await TemporaryDirectory.with { directory in
@@ -51,10 +51,10 @@ extension Acceptance {
             }
         }
 
-        /// A change that was asked for may go on, and where that is to be seen is said.
-        @Test func aChangeThatIsNotWaitedForMayGoOn() async throws {
+        /// A change that was sent may still take effect, so the message points to the history.
+        @Test func anInterruptedChangeReportsThatItMayStillTakeEffect() async throws {
             try await withEast { cluster, leader, chain in
-                // Each peer answers what reads, and to what changes something nothing comes back.
+                // Each peer answers read requests, but never answers a change.
                 let taken = Guarded(0)
                 let servers = try cluster.peers.map { peer in
                     try LoopbackServer.deaf(before: peer.apiPort) { taken.withLock { $0 += 1 } }
@@ -86,7 +86,7 @@ extension Acceptance {
                 #expect(!words.contains("nothing was done"), "\(said)")
                 try await session.prompt("the session goes on") { $0.isEnabled && $0.state == "ok" }
                 try await session.run("history")
-                // With nobody to ask who leads nothing has been sent, and that is told.
+                // If no peer could name the leader, nothing was sent, and the message says so.
                 let late = try await session.run("pause", asking: "[y/N]")
                 for peer in cluster.peers { peer.send(SIGSTOP) }
                 defer { for peer in cluster.peers { peer.send(SIGCONT) } }
@@ -100,7 +100,7 @@ extension Acceptance {
             }
         }
 
-        @Test func aPeerIsKilledWhileACommandWaitsForIt() async throws {
+        @Test func aCommandEndsWhenThePeerItWaitsForIsKilled() async throws {
             try await withEast { cluster, leader, chain in
                 let victim = try #require(cluster.others(than: leader).first)
                 let session = try await ConsoleSession.start(cluster, "\(victim.id)", "--timeout", "120s")
@@ -110,7 +110,7 @@ extension Acceptance {
                     let row = try await session.begin(command)
                     try await waits(session, command, from: row)
                     try await victim.kill()
-                    // Long before its time is over.
+                    // The command ends long before its timeout.
                     let said = try await session.ended(command, from: row)
                     #expect(!said.isEmpty)
                     try await victim.startAndServe()
@@ -130,7 +130,7 @@ extension Acceptance {
                     let said = try await session.run(command, within: .seconds(15))
                     #expect(!said.isEmpty, "\(command)")
                 }
-                // Nor does one that is connected: what can be answered without it is.
+                // Commands also work when the hanging peer is the connected one.
                 try await session.run("connect \(hanging.id)", within: .seconds(15))
                 let status = try await session.run("status", within: .seconds(15))
                 #expect(status.contains { $0.contains("1002") || $0.contains("1,002") }, "\(status)")
@@ -141,7 +141,7 @@ extension Acceptance {
             try await withEast { cluster, leader, chain in
                 let session = try await ConsoleSession.start(cluster, "--timeout", "500ms")
                 try await session.prompt { $0.state == "ok" }
-                // At once.
+                // The condition already holds, so the command ends at once.
                 try await session.run("watch 1 status until ok")
                 let victim = try #require(cluster.others(than: leader).first)
 
@@ -166,7 +166,7 @@ extension Acceptance {
                 let shown = try await session.ended("watch 1 log --limit 1 until 1004", from: row)
                 #expect(shown.contains { $0.contains("1004") || $0.contains("1,004") }, "\(shown)")
 
-                // Without a condition until ^C; its time is 2 s.
+                // Without a condition, `watch` runs until ^C. Its default interval is 2 s.
                 row = try await session.begin("watch peers")
                 try await waits(session, "watch peers", from: row)
                 try await session.terminal.press(.interrupt)
@@ -184,7 +184,7 @@ extension Acceptance {
             }
         }
 
-        @Test func timesAndForms() async throws {
+        @Test func timingAndOutputFormatCanBeSetForTheSession() async throws {
             try await withEast { cluster, leader, chain in
                 let session = try await ConsoleSession.start(cluster, columns: 200)
                 try await session.prompt { $0.state == "ok" }
@@ -209,7 +209,7 @@ extension Acceptance {
                     let isOne = (try? JSON(parsing: Array(shown.joined(separator: "\n").utf8))) != nil
                     #expect(!shown.isEmpty && (isEach || isOne), "\(command): \(shown)")
                 }
-                // One command otherwise, and then as before.
+                // `--output` overrides the format for one command only.
                 let table = try await session.run("status --output table")
                 #expect(table.contains { (try? JSON(parsing: Array($0.utf8))) == nil }, "\(table)")
                 try await session.run("output tsv")
@@ -221,7 +221,7 @@ extension Acceptance {
         }
 
         /// Indices near the end of the log are completed, and from the last known when the peers are gone.
-        @Test func valuesAreCompletedFromTheLastKnown() async throws {
+        @Test func logIndicesAreCompletedFromTheLastKnownStatus() async throws {
             try await withEast { cluster, leader, chain in
                 let session = try await ConsoleSession.start(cluster)
                 try await session.prompt { $0.head == 1002 }

@@ -5,7 +5,7 @@ import Testing
 
 @testable import Harness
 
-/// A reader of a peer's events, as a browser's EventSource is one.
+/// Reads a peer's event stream, like a browser's EventSource.
 private final class EventReader: Sendable {
     struct Event: Hashable {
         var id: String
@@ -32,11 +32,11 @@ private final class EventReader: Sendable {
         }
     }
 
-    /// The peer has taken it in.
-    var stands: Bool { String(decoding: raw.withLock { $0 }, as: UTF8.self).contains(": events from") }
+    /// Whether the peer has accepted the subscription.
+    var isSubscribed: Bool { String(decoding: raw.withLock { $0 }, as: UTF8.self).contains(": events from") }
     var hasEnded: Bool { isOver.withLock { $0 } }
 
-    /// Without the chunks' frames.
+    /// The body without the chunk framing.
     private var text: String {
         let bytes = raw.withLock { $0 }
         guard let head = String(decoding: bytes, as: UTF8.self).range(of: "\r\n\r\n") else { return "" }
@@ -73,9 +73,9 @@ private final class EventReader: Sendable {
 }
 
 extension Acceptance {
-    /// What happens is told, to readers and to the operator's command, and telling is never in the way.
+    /// Events reach stream readers and the `on_change` command, and never delay the peer.
     @Suite struct EventTests {
-        @Test func readersAreToldWhatHappensAndGoOnWhereTheyWere() async throws {
+        @Test func readersReceiveEventsAndResumeWhereTheyLeftOff() async throws {
             try await withCluster(.calm) { cluster in
                 try await cluster.start()
                 let leader = try await cluster.leader()
@@ -83,10 +83,10 @@ extension Acceptance {
                 let blocks = try Chain().growing { try $0.next(6) }
                 let all = EventReader(follower)
                 let some = EventReader(follower, query: "?types=region,maintenance")
-                // Both stand.
+                // Wait until both readers are subscribed.
                 try await eventually("the readers are there") {
                     try await cluster.commit([blocks[0]])
-                    return try !all.events().isEmpty && some.stands
+                    return try !all.events().isEmpty && some.isSubscribed
                 }
                 try await cluster.commit(Array(blocks[1..<3]))
                 for (path, body): (String, JSON) in [
@@ -104,21 +104,21 @@ extension Acceptance {
                 _ = try await some.has("maintenance") { $0.type == "maintenance" }
                 try #require(try some.events().map(\.type) == ["region", "region", "maintenance"])
 
-                // One that was away gets what it missed, in order and once.
+                // A reader that reconnects gets the events that it missed, in order and once.
                 try await cluster.commit(Array(blocks[3...]))
                 let back = EventReader(follower, lastID: pause.id)
                 _ = try await back.has("block 1005") { $0.document["details.block_num"]?.int == 1005 }
                 let numbers = try back.events().map { try #require(Int($0.id.split(separator: "-")[1])) }
                 let start = try #require(Int(pause.id.split(separator: "-")[1]))
                 try #require(numbers == Array(start + 1..<start + 1 + numbers.count), "\(numbers) after \(start)")
-                // One whose events are of another run of the process is told so.
+                // A reader whose last ID is from another run of the process gets a `missed` event.
                 let stranger = EventReader(follower, lastID: "nobody-7")
                 let missed = try await stranger.has("that some are missing") { $0.type == "missed" }
                 try #require(try stranger.events().first == missed)
 
                 let wrong = try await follower.get("/v1/prodha/events?types=weather")
                 try #require(wrong.status == 400, "\(wrong)")
-                // The end of the peer is the end of the stream.
+                // The streams end when the peer does.
                 try #require(try await follower.terminate() == .exit(0))
                 try await eventually("the streams end") { all.hasEnded && some.hasEnded && back.hasEnded }
             }
@@ -129,7 +129,7 @@ extension Acceptance {
                 try await cluster.start()
                 let leader = try await cluster.leader()
                 let readers = (0..<64).map { _ in EventReader(leader) }
-                try await eventually("all are taken in") { readers.allSatisfy(\.stands) }
+                try await eventually("all are taken in") { readers.allSatisfy(\.isSubscribed) }
                 try #require(try await leader.get("/v1/prodha/events").status == 503)
                 try await cluster.commit(try Chain().growing { try $0.next(3) })
                 for reader in readers {
@@ -172,7 +172,7 @@ extension Acceptance {
             }
         }
 
-        /// One that hangs, one that fails, one that is not there: blocks go on, and the log says it.
+        /// The command hangs, fails or is killed. Blocks are still committed, and the log reports the failure.
         @Test(arguments: [
             ("sleep 1000 & sleep 1000", "killed after 10000 ms"),
             ("exec sleep 1000 >/dev/null 2>&1", "killed after 10000 ms"),
@@ -180,7 +180,7 @@ extension Acceptance {
             ("echo no pager here; exit 3", "exit 3; it says: no pager"),
             ("kill -9 $$", "died of signal 9"),
         ])
-        func aBadCommandIsNeverInTheWay(_ text: String, _ words: String) async throws {
+        func aFailingHookDoesNotDelayCommits(_ text: String, _ words: String) async throws {
             try await withCluster(.calm) { cluster in
                 let program = try script(text, in: cluster)
                 for peer in cluster.peers { try peer.edit { $0["on_change"] = [.string(program)] } }
@@ -193,7 +193,7 @@ extension Acceptance {
             }
         }
 
-        @Test func aCommandThatIsNotThereIsToldAndThePeerRuns() async throws {
+        @Test func aMissingHookIsReportedAndThePeerRuns() async throws {
             try await withCluster(.calm) { cluster in
                 for peer in cluster.peers { try peer.edit { $0["on_change"] = ["/nowhere/pager"] } }
                 try await cluster.start()

@@ -6,15 +6,16 @@ import Testing
 @testable import Harness
 
 extension Acceptance {
-    /// Every command in every state of a group: what it prints is what is true.
+    /// Runs every command in every state of a group, and compares its output with the peers' own status.
     @Suite struct EveryStateTests {
-        /// The commands, with a file that names the peers.
-        private struct Desk {
+        /// Runs commands with a file that names the peers.
+        private struct CommandRunner {
             let cluster: Cluster
             let file: String
             /// Peers that do not answer on the file's API, or not as themselves.
             var silent: Set<Int> = []
-            /// What runs differs from the file: each peer has addresses of its own for the others.
+            /// Whether the running configuration differs from the file, because each peer has its own addresses for the
+            /// others.
             var drifts = false
 
             init(_ cluster: Cluster) {
@@ -58,7 +59,7 @@ extension Acceptance {
                 return try JSON(parsing: Array(finished.output.utf8))
             }
 
-            /// As on a terminal of 60 columns.
+            /// Runs the command on a terminal of 60 columns.
             func onTerminal(_ arguments: [String], _ environment: [String: String]) async throws -> String {
                 let command = ([try Program.path()] + arguments + ["--config", file, "--timeout", "700ms"])
                     .map { "'\($0)'" }.joined(separator: " ")
@@ -81,16 +82,16 @@ extension Acceptance {
             return truths
         }
 
-        /// What all commands that only look say, beside what the peers say of themselves.
+        /// Compares the output of all read-only commands with the peers' own status.
         private func look(
-            _ desk: Desk, _ ending: Ending, _ state: String, _ words: String...
+            _ runner: CommandRunner, _ ending: Ending, _ state: String, _ words: String...
         ) async throws {
-            // A moment in which nothing changes.
+            // Retry until the peers' status is the same before and after the command.
             let (truth, shown) = try await value("nothing changes for a moment") {
-                let before = try await truths(desk.speaking)
-                let finished = try await desk.run(["status", "-o", "json"])
-                let after = try await truths(desk.speaking)
-                let changed = desk.speaking.flatMap { peer in
+                let before = try await truths(runner.speaking)
+                let finished = try await runner.run(["status", "-o", "json"])
+                let after = try await truths(runner.speaking)
+                let changed = runner.speaking.flatMap { peer in
                     Self.facts.filter { before[peer.id]?[$0] != after[peer.id]?[$0] }
                 }
                 guard changed.isEmpty else { throw TimedOut(description: "\(changed) changed") }
@@ -100,7 +101,7 @@ extension Acceptance {
             let region = try #require(shown["regions"]?.array?.first)
             try #require(region["state"]?.string == state, "\(region)")
             let peers = try #require(region["peers"]?.array)
-            try #require(peers.compactMap { $0["id"]?.int } == desk.cluster.peers.map(\.id), "\(region)")
+            try #require(peers.compactMap { $0["id"]?.int } == runner.cluster.peers.map(\.id), "\(region)")
             for peer in peers {
                 let id = try #require(peer["id"]?.int)
                 guard let truth = truth[id] else {
@@ -111,7 +112,7 @@ extension Acceptance {
                 for fact in Self.facts { try #require(said[fact] == truth[fact], "peer \(id), \(fact): \(peer)") }
                 try #require(said["raft.commit_index"]?.int ?? -1 >= truth["raft.commit_index"]?.int ?? 0, "\(peer)")
             }
-            // Who leads is what the latest term's leader says of itself.
+            // The leader shown must be the peer that claims to lead in the latest term.
             let leads = truth.values.filter { $0["raft.role"]?.string == "leader" }
                 .max { $0["raft.term"]?.int ?? 0 < $1["raft.term"]?.int ?? 0 }
             if let leads { try #require(region["leader_id"]?.int == leads["peer.id"]?.int, "\(region)") }
@@ -119,43 +120,43 @@ extension Acceptance {
             let headline = try #require(shown["headline"]?.string)
             for word in words { try #require(headline.contains(word), "\(word) is not in: \(headline)") }
             try #require((shown["verdict"]?.string == "well") == (ending == .exit(0)), "\(shown)")
-            try await lookAtTheRest(desk)
-            try await lookThroughASmallTerminal(desk)
+            try await lookAtTheRest(runner)
+            try await lookThroughASmallTerminal(runner)
         }
 
         /// The log, the history, the incident and the check of what runs.
-        private func lookAtTheRest(_ desk: Desk) async throws {
-            let speaker = try #require(desk.speaking.first)
-            let log = try await desk.run(["log", "-n", "5", "-o", "json", "--of", "\(speaker.id)"])
+        private func lookAtTheRest(_ runner: CommandRunner) async throws {
+            let speaker = try #require(runner.speaking.first)
+            let log = try await runner.run(["log", "-n", "5", "-o", "json", "--of", "\(speaker.id)"])
             try #require(log.ending == .exit(0), "\(log)")
             let all = try await speaker.get("/v1/prodha/log?limit=1000").document()
             let known = try #require(all["entries"]?.array)
             let lines = try log.output.split(separator: "\n").map { try JSON(parsing: Array($0.utf8)) }
             try #require(!lines.isEmpty && lines.allSatisfy(known.contains), "\(log)")
 
-            let told = try #require(try await desk.json(["history"], .exit(0))["regions"]?.array?.first)
-            let teller = try desk.cluster.peer(try #require(told["told_by"]?.int, "\(told)"))
-            try #require(!desk.silent.contains(teller.id))
-            let kept = try await teller.get("/v1/prodha/history").document()
+            let told = try #require(try await runner.json(["history"], .exit(0))["regions"]?.array?.first)
+            let sourcePeer = try runner.cluster.peer(try #require(told["told_by"]?.int, "\(told)"))
+            try #require(!runner.silent.contains(sourcePeer.id))
+            let kept = try await sourcePeer.get("/v1/prodha/history").document()
             let (shown, written) = (told["entries"]?.array ?? [], kept["entries"]?.array ?? [])
             try #require(!shown.isEmpty && shown.allSatisfy(written.contains), "\(told) but \(kept)")
 
-            let incident = try await desk.run(["log", "--incident"])
+            let incident = try await runner.run(["log", "--incident"])
             try #require(incident.ending == .exit(0), "\(incident)")
-            let live = try await desk.validateLive()
-            try #require(live.ending == .exit(desk.silent.isEmpty && !desk.drifts ? 0 : 2), "\(live)")
-            for id in desk.silent {
+            let live = try await runner.validateLive()
+            try #require(live.ending == .exit(runner.silent.isEmpty && !runner.drifts ? 0 : 2), "\(live)")
+            for id in runner.silent {
                 try #require(incident.everything.contains("peer \(id) does not answer"), "\(incident)")
                 try #require(live.everything.contains("peer \(id) gave no status"), "\(live)")
             }
         }
 
-        private func lookThroughASmallTerminal(_ desk: Desk) async throws {
+        private func lookThroughASmallTerminal(_ runner: CommandRunner) async throws {
             let plain = [["TERM": "dumb"], ["TERM": "xterm", "NO_COLOR": "1"]]
             for command in [["status"], ["history"], ["log", "-n", "5"], ["log", "--incident"]] {
                 for (index, environment) in (plain + [["TERM": "xterm"]]).enumerated() {
-                    // What is repainted on the way is not part of what stays.
-                    let screen = try await desk.onTerminal(command, environment)
+                    // Remove the progress lines, which are overwritten.
+                    let screen = try await runner.onTerminal(command, environment)
                         .replacing(/\r\u{1b}\[K(\.\.\. [^\r\n]*)?/, with: "")
                     let isColoured = screen.contains("\u{1b}")
                     try #require(
@@ -166,8 +167,10 @@ extension Acceptance {
             }
         }
 
-        private func act(_ desk: Desk, _ arguments: [String], _ endings: [Int32], says words: String...) async throws {
-            let finished = try await desk.run(arguments)
+        private func act(_ runner: CommandRunner, _ arguments: [String], _ endings: [Int32], says words: String...)
+            async throws
+        {
+            let finished = try await runner.run(arguments)
             try #require(endings.contains { finished.ending == .exit($0) }, "\(arguments): \(finished)")
             let good = finished.ending == .exit(0)
             try #require(finished.output.isEmpty == !good && finished.errors.isEmpty == good, "\(finished)")
@@ -181,21 +184,21 @@ extension Acceptance {
             return Array(blocks[3...])
         }
 
-        @Test func producingThenPaused() async throws {
+        @Test func commandsReportAProducingAndAPausedGroup() async throws {
             try await withCluster(.calm) { cluster in
                 try await cluster.start()
                 let rest = try await commitSome(cluster)
-                let desk = Desk(cluster)
+                let runner = CommandRunner(cluster)
                 let leader = try await cluster.leader()
-                try await look(desk, .exit(0), "producing", "peer \(leader.id) leads", "3 of 3 up")
+                try await look(runner, .exit(0), "producing", "peer \(leader.id) leads", "3 of 3 up")
                 let next = try #require(cluster.others(than: leader).first)
-                try await act(desk, ["transfer", "--to", "\(next.id)"], [0], says: "peer \(next.id) leads")
+                try await act(runner, ["transfer", "--to", "\(next.id)"], [0], says: "peer \(next.id) leads")
                 try #require(try await cluster.leader() === next)
-                try await look(desk, .exit(0), "producing", "peer \(next.id) leads")
-                try await act(desk, ["resume"], [0], says: "already")
+                try await look(runner, .exit(0), "producing", "peer \(next.id) leads")
+                try await act(runner, ["resume"], [0], says: "already")
 
-                try await act(desk, ["pause", "--reason", "disk swap"], [0], says: "is paused now")
-                try await look(desk, .exit(2), "paused", "paused", "disk swap")
+                try await act(runner, ["pause", "--reason", "disk swap"], [0], says: "is paused now")
+                try await look(runner, .exit(2), "paused", "paused", "disk swap")
                 let refused = try await next.commit(rest[0])
                 try #require(refused.status == 409 && refused.reason == "region_paused", "\(refused)")
                 try await act(desk, ["pause"], [0], says: "already", "disk swap")
@@ -211,12 +214,12 @@ extension Acceptance {
             }
         }
 
-        @Test func standby() async throws {
+        @Test func commandsReportAStandbyGroup() async throws {
             var settings = GroupSettings.calm
             settings.active = false
             try await withCluster(settings) { cluster in
                 try await cluster.start()
-                let desk = Desk(cluster)
+                let runner = CommandRunner(cluster)
                 let leader = try await cluster.leader()
                 try await look(desk, .exit(2), "standby", "nothing produces", "standby", "peer \(leader.id) leads")
                 try await act(desk, ["transfer"], [0], says: "leads")
@@ -225,13 +228,13 @@ extension Acceptance {
             }
         }
 
-        @Test func aPeerThatHangs() async throws {
+        @Test func commandsReportAHangingPeer() async throws {
             try await withCluster(.calm) { cluster in
                 try await cluster.start()
                 _ = try await commitSome(cluster)
                 let leader = try await cluster.leader()
                 let (hanging, other) = (cluster.others(than: leader)[0], cluster.others(than: leader)[1])
-                // Its last words must have reached the others.
+                // Its last status must have reached the others.
                 try await eventually("the others know of it") {
                     let group = try await other.get("/v1/prodha/group").document()
                     return group["peers"]?.array?.first { $0["id"]?.int == hanging.id }?["status.production.head"]
@@ -239,51 +242,51 @@ extension Acceptance {
                 }
                 hanging.send(SIGSTOP)
                 defer { hanging.send(SIGCONT) }
-                var desk = Desk(cluster)
-                desk.silent = [hanging.id]
-                try await look(desk, .exit(2), "producing", "2 of 3 up", "peer \(hanging.id)", "no answer within")
-                let before = try await lastKnown(hanging, desk)
+                var runner = CommandRunner(cluster)
+                runner.silent = [hanging.id]
+                try await look(runner, .exit(2), "producing", "2 of 3 up", "peer \(hanging.id)", "no answer within")
+                let before = try await lastKnown(hanging, runner)
                 try await eventually("what is known grows old") {
-                    try await lastKnown(hanging, desk).age > before.age + 1000
+                    try await lastKnown(hanging, runner).age > before.age + 1000
                 }
                 try #require(before.head == 1002)
-                try await act(desk, ["transfer", "--to", "\(hanging.id)"], [1, 3], says: "peer \(hanging.id)")
+                try await act(runner, ["transfer", "--to", "\(hanging.id)"], [1, 3], says: "peer \(hanging.id)")
                 let leads = try await cluster.leader(among: [leader, other])
                 let next = leads === leader ? other : leader
-                try await act(desk, ["transfer", "--to", "\(next.id)"], [0], says: "peer \(next.id) leads")
-                try await act(desk, ["pause"], [0])
-                try await look(desk, .exit(2), "paused", "peer \(hanging.id)")
-                try await act(desk, ["resume"], [0])
+                try await act(runner, ["transfer", "--to", "\(next.id)"], [0], says: "peer \(next.id) leads")
+                try await act(runner, ["pause"], [0])
+                try await look(runner, .exit(2), "paused", "peer \(hanging.id)")
+                try await act(runner, ["resume"], [0])
             }
         }
 
-        private func lastKnown(_ peer: Peer, _ desk: Desk) async throws -> (age: Double, head: Int?) {
+        private func lastKnown(_ peer: Peer, _ runner: CommandRunner) async throws -> (age: Double, head: Int?) {
             let peers = try #require(
-                try await desk.json(["status"], .exit(2))["regions"]?.array?.first?["peers"]?.array)
+                try await runner.json(["status"], .exit(2))["regions"]?.array?.first?["peers"]?.array)
             let known = try #require(peers.first { $0["id"]?.int == peer.id }?["last_known"])
             let age = try #require(known["age_ms"]?.double, "\(known)")
             return (age, known["status.production.head.block_num"]?.int)
         }
 
-        @Test func noQuorum() async throws {
+        @Test func commandsReportAMissingQuorum() async throws {
             try await withCluster { cluster in
                 try await cluster.start()
                 _ = try await commitSome(cluster)
                 for peer in cluster.peers[1...] { try await peer.kill() }
                 try await eventually("peer 1 knows of no leader") { try await cluster.peers[0].leaderID() == -1 }
-                var desk = Desk(cluster)
-                desk.silent = [2, 3]
-                try await look(desk, .exit(2), "stopped", "cannot produce", "no quorum", "peers 2 and 3 unreachable")
+                var runner = CommandRunner(cluster)
+                runner.silent = [2, 3]
+                try await look(runner, .exit(2), "stopped", "cannot produce", "no quorum", "peers 2 and 3 unreachable")
                 // Each waits for a leader as long as it may.
                 for arguments in [["resume"], ["maintenance", "on", "2"]] {
-                    try await act(desk, arguments, [3], says: "nothing was done", "no quorum")
+                    try await act(runner, arguments, [3], says: "nothing was done", "no quorum")
                 }
                 try await cluster.peers[0].kill()
                 for arguments in [["status"], ["history"], ["transfer"], ["log"], ["log", "--incident"]] {
-                    let finished = try await desk.run(arguments)
+                    let finished = try await runner.run(arguments)
                     try #require(finished.ending == .exit(69), "\(arguments): \(finished)")
                 }
-                let live = try await desk.validateLive()
+                let live = try await runner.validateLive()
                 try #require(live.ending == .exit(69), "\(live)")
                 let offline = try await Program.run(
                     ["log", "--data-dir", cluster.peers[0].dataDirectory.path], in: cluster.directory)
@@ -291,8 +294,8 @@ extension Acceptance {
             }
         }
 
-        /// The tool reaches all, the peers do not reach each other: the majority's word counts, and who says what is told.
-        @Test func twoViews() async throws {
+        /// The command reaches all peers, but they are partitioned. It trusts the majority and shows each side's view.
+        @Test func commandsReportAPartitionFromTheMajoritysView() async throws {
             try await withNetwork { cluster, network in
                 try await cluster.start()
                 _ = try await commitSome(cluster)
@@ -303,28 +306,28 @@ extension Acceptance {
                 try await eventually("the old one knows that it leads no more") {
                     try await old.status()["raft.role"]?.string != "leader"
                 }
-                var desk = Desk(cluster)
-                desk.drifts = true
-                try await look(desk, .exit(2), "producing", "peer \(new.id) leads")
-                let table = try await desk.run(["status"])
+                var runner = CommandRunner(cluster)
+                runner.drifts = true
+                try await look(runner, .exit(2), "producing", "peer \(new.id) leads")
+                let table = try await runner.run(["status"])
                 try #require(
                     table.output.contains("they disagree about the leader")
                         && table.output.replacing(/\s+/, with: " ").contains("peer \(old.id) says that nobody leads"),
                     "\(table)")
                 try #require(table.output.contains("a minority"), "\(table)")
-                try await act(desk, ["transfer", "--to", "\(old.id)"], [3], says: "peer \(old.id)")
-                try await act(desk, ["pause"], [0])
-                try await look(desk, .exit(2), "paused", "paused")
-                try await act(desk, ["resume"], [0])
+                try await act(runner, ["transfer", "--to", "\(old.id)"], [3], says: "peer \(old.id)")
+                try await act(runner, ["pause"], [0])
+                try await look(runner, .exit(2), "paused", "paused")
+                try await act(runner, ["resume"], [0])
                 try network.join()
-                try await eventually("all is well") { try await desk.run(["status"]).ending == .exit(0) }
+                try await eventually("all is well") { try await runner.run(["status"]).ending == .exit(0) }
             }
         }
 
-        /// One peer's API speaks another language, is something else, or takes connections and says nothing. It is asked by way of
-        /// the others, and told by way of them what to do.
+        /// One peer's API port has another version, another program, or a server that never answers. Queries and
+        /// changes for that peer go through the others.
         @Test(arguments: ["other version", "garbage", "silence"])
-        func oneThatCannotBeRead(_ kind: String) async throws {
+        func commandsReachAnUnreadablePeerThroughTheOthers(_ kind: String) async throws {
             try await withCluster(.calm) { cluster in
                 try await cluster.start()
                 _ = try await commitSome(cluster)
@@ -344,15 +347,15 @@ extension Acceptance {
                     (port, holder) = (free, try Listener(port: free))
                 }
                 defer { withExtendedLifetime(holder) {} }
-                // Of a follower, and then of the leader.
+                // First a follower is unreadable, then the leader.
                 for odd in [try #require(cluster.others(than: leader).first), leader] {
-                    let desk = try Desk(cluster, peer: odd.id, at: port)
-                    let document = try await desk.json(["status"], .exit(0))
+                    let runner = try CommandRunner(cluster, peer: odd.id, at: port)
+                    let document = try await runner.json(["status"], .exit(0))
                     let region = try #require(document["regions"]?.array?.first, "\(document)")
                     try #require(region["up"]?.int == 3 && region["leader_id"]?.int == leader.id, "\(document)")
-                    try await act(desk, ["pause"], [0])
+                    try await act(runner, ["pause"], [0])
                     try #require(try await leader.status()["production.paused"]?.bool == true)
-                    try await act(desk, ["resume"], [0])
+                    try await act(runner, ["resume"], [0])
                 }
             }
         }

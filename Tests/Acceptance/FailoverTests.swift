@@ -49,7 +49,7 @@ extension Acceptance {
             }
         }
 
-        @Test func allKilledAtOnceUnderLoadComeBackWithEverything() async throws {
+        @Test func killingAllPeersUnderLoadLosesNothing() async throws {
             try await withCluster { cluster in
                 try await cluster.start()
                 try await cluster.underLoad { load in
@@ -111,7 +111,7 @@ extension Acceptance {
                     try #require(cluster.ledger.count == acknowledged)
 
                     try await cluster.start(lost)
-                    // Unknown then, known now: it fits, or it was committed after all.
+                    // The outcome was unknown. Resubmitting succeeds whether or not the block had been committed.
                     try await cluster.commit([block])
                     try await cluster.commit(try chain.next(5))
                     try await cluster.allReach(try #require(chain.head).number)
@@ -119,7 +119,7 @@ extension Acceptance {
             }
         }
 
-        @Test func aLeaderThatIsToldToEndHandsOver() async throws {
+        @Test func aTerminatedLeaderHandsOver() async throws {
             try await withCluster { cluster in
                 try await cluster.start()
                 try await cluster.underLoad { load in
@@ -132,7 +132,7 @@ extension Acceptance {
                         try await leader.startAndServe()
                         try await load.advances()
                     }
-                    // A follower ends as well, and nobody minds.
+                    // Terminating a follower does not disturb the group.
                     let follower = try #require(try await cluster.followers().first)
                     try #require(try await follower.terminate() == .exit(0))
                     try await load.advances()
@@ -146,7 +146,7 @@ extension Acceptance {
             }
         }
 
-        @Test func aLeaderThatHungMayNotGoOn() async throws {
+        @Test func aLeaderThatHungMayNotProduceWhenItResumes() async throws {
             try await withCluster { cluster in
                 try await cluster.start()
                 let watch = LeaseWatch(cluster)

@@ -34,7 +34,7 @@ extension Acceptance {
             }
         }
 
-        /// - Parameter edited: so many of the three files say false when the region returns.
+        /// - Parameter edited: how many of the three files say false when the region returns.
         @Test(arguments: [3, 2]) func aRegionThatReturnsWithFalseMakesNoBlock(edited: Int) async throws {
             try await withCluster { east in
                 try await east.start()
@@ -55,7 +55,7 @@ extension Acceptance {
                     try await west.commit(try chain.next(3))
                 }
 
-                // The one whose file was forgotten is there first.
+                // The peer whose file may not have been edited starts first.
                 let inOrder = Array(east.peers.reversed())
                 try edit(Array(inOrder.suffix(edited)), active: false)
                 let isOver = Guarded(false)
@@ -78,7 +78,7 @@ extension Acceptance {
 
         /// An edit that was taken back while a peer was down is no edit: all three files say true in the end, and the region
         /// produces.
-        @Test func whatAQuorumOfFilesSaysNowCounts() async throws {
+        @Test func anEditRevertedWhileThePeerWasDownIsIgnored() async throws {
             try await withCluster { cluster in
                 try await cluster.start()
                 var chain = try Chain()
@@ -103,8 +103,8 @@ extension Acceptance {
             }
         }
 
-        /// All files are edited and read again and again, faster than the group follows; what they say at last is done.
-        @Test func manyEditsEndWithTheLastOne() async throws {
+        /// All files are edited and reloaded repeatedly, faster than the group can follow.
+        @Test func theRegionFollowsTheLastOfManyEdits() async throws {
             try await withCluster { cluster in
                 try await cluster.start()
                 var chain = try Chain()
@@ -113,7 +113,7 @@ extension Acceptance {
                     for value in [false, true, false, true] + (round.isMultiple(of: 2) ? [false] : []) {
                         for peer in cluster.peers.shuffled() {
                             try edit([peer], active: value)
-                            // Before it serves, a signal would end it.
+                            // A signal would kill the peer before it starts serving.
                             try await peer.serves()
                             if Bool.random() {
                                 peer.send(SIGHUP)
@@ -155,7 +155,7 @@ extension Acceptance {
                 }
                 try await cluster.commit(try chain.next(3))
                 try #require(try await isActive(first))
-                // It takes leadership where it must, and does not keep it.
+                // The peer becomes leader if it must, but then hands over.
                 for peer in cluster.others(than: first) {
                     try await peer.kill()
                     try await peer.startAndServe()

@@ -98,7 +98,7 @@ extension Acceptance {
             }
         }
 
-        @Test func noWayNeedsLessThanTheDirectCall() async throws {
+        @Test func aForwardedCallNeedsTheSameCredentialsAsADirectOne() async throws {
             try await withRegions(["east", "west", "north"]) { regions in
                 let (open, guarded, other) = (regions.east.peers[0], regions.east.peers[1], regions.east.peers[2])
                 // West and the first peer of east have no access control.

@@ -45,7 +45,7 @@ struct SmallDisk {
         try FileManager.default.removeItem(at: path.appending(path: "filler"))
     }
 
-    /// Also in a test that has been cancelled.
+    /// Runs even if the test has been cancelled.
     func unmount() async {
         await Task.detached {
             _ = try? await Finished.running(
@@ -63,7 +63,7 @@ extension Acceptance {
         }
 
         @Test(arguments: Victim.allCases)
-        func aFullDiskIsToldAndTheGroupGoesOn(_ victim: Victim) async throws {
+        func aFullDiskIsReportedAndTheGroupContinues(_ victim: Victim) async throws {
             try await withCluster { cluster in
                 try await cluster.start()
                 let leader = try await cluster.leader()
@@ -120,7 +120,7 @@ extension Acceptance {
                 try #require(id != peer.id && id != -1)
                 if !peer.runs { try #require(try await peer.end() == .exit(74)) }
 
-                // Room again: by itself if it still runs, else once it is started.
+                // Once there is space, the peer recovers by itself or after a restart.
                 try disk.clear()
                 if !peer.runs { try await peer.startAndServe() }
                 let height = try await rest[0].committedHeight()

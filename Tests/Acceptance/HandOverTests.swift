@@ -6,9 +6,9 @@ import Testing
 @testable import Harness
 
 extension Acceptance {
-    /// Leadership moves when it is told to, and a refusal changes nothing.
+    /// Leadership moves on request, and a refused request changes nothing.
     @Suite struct HandOverTests {
-        @Test func aFollowerTakesLeadershipWhenTold() async throws {
+        @Test func aFollowerTakesLeadershipOnRequest() async throws {
             try await withCluster(.calm) { cluster in
                 try await cluster.start()
                 try await cluster.underLoad { load in
@@ -22,7 +22,7 @@ extension Acceptance {
                         try #require(answer.json?["info"]?.string != nil, "\(answer)")
                         try #require(try await follower.status()["raft.role"]?.string == "leader")
                         try #require(try await cluster.leader() === follower)
-                        // Who wanted it is written down, and what became of it.
+                        // The history records who asked, and the result.
                         try await eventually("the history tells") {
                             let entries =
                                 try await follower.get("/v1/prodha/history").document()["entries"]?.array ?? []
@@ -32,14 +32,14 @@ extension Acceptance {
                         }
                         try await load.advances()
                     }
-                    // In maintenance it is told why not.
+                    // A peer in maintenance refuses.
                     let idle = try #require(try await cluster.followers().last)
                     let served = try await cluster.leader().post(
                         "/v1/prodha/maintenance", ["peer": .int(idle.id), "on": true])
                     try #require(served.status == 200, "\(served)")
                     let refused = try await idle.get("/v1/producer_ha/take_leadership")
                     try #require(refused.json?["success"]?.bool == false, "\(refused)")
-                    // To the leader itself it says something, and stays leader.
+                    // The leader itself answers the request too.
                     let leader = try await cluster.leader()
                     let answer = try await leader.get("/v1/producer_ha/take_leadership")
                     try #require(answer.status == 201 && answer.json?.keys == ["success", "info"], "\(answer)")
@@ -49,7 +49,7 @@ extension Acceptance {
             }
         }
 
-        @Test func noneOfAMinorityTakesLeadership() async throws {
+        @Test func aPeerWithoutAQuorumCannotTakeLeadership() async throws {
             try await withCluster { cluster in
                 try await cluster.start()
                 try await cluster.commit(try Chain().growing { try $0.next(2) })
@@ -85,14 +85,14 @@ extension Acceptance {
             }
         }
 
-        @Test func transfersThatMakeNoSenseAreRefused() async throws {
+        @Test func invalidTransfersAreRefused() async throws {
             try await withCluster(.calm) { cluster in
                 try await cluster.start()
                 let target = "/v1/prodha/transfer"
                 try await cluster.underLoad { load in
                     let leader = try await cluster.leader()
                     let others = cluster.others(than: leader)
-                    // To nobody, and what is no request.
+                    // An unknown target, and malformed requests.
                     let unknown = try await leader.post(target, ["to": 99])
                     try #require([400, 409].contains(unknown.status), "\(unknown)")
                     try unknown.error(unknown.status, nil)
@@ -101,17 +101,17 @@ extension Acceptance {
                         try #require([400, 409].contains(answer.status), "\(answer)")
                         try answer.error(answer.status, nil)
                     }
-                    // From one who does not have it.
+                    // A request to a peer that is not the leader.
                     let details = try await others[0].post(target, ["to": .int(others[1].id)]).error(409, "not_leader")
                     #expect(details["leader_id"]?.int == leader.id)
-                    // To itself: done already, or refused; in any case it stays.
+                    // A transfer to the leader itself succeeds or is refused. Either way it stays leader.
                     let own = try await leader.post(target, ["to": .int(leader.id)])
                     try #require([200, 409].contains(own.status), "\(own)")
                     if own.status == 409 { try own.error(409, nil) }
                     try await load.advances()
                     try #require(try await cluster.leader() === leader)
 
-                    // To one who is not there: it fails with a reason, and the group goes on, whoever leads.
+                    // A transfer to a dead peer fails with a reason, and the group continues.
                     try await others[0].kill()
                     let dead = try await leader.post(target, ["to": .int(others[0].id)], within: Bound.outcome)
                     try dead.error(409, nil)
@@ -125,7 +125,7 @@ extension Acceptance {
 }
 
 extension Chain {
-    /// What `body` makes of a chain that is needed no longer.
+    /// Runs `body` on a copy of this chain, and returns its result.
     func growing<Result>(_ body: (inout Chain) throws -> Result) rethrows -> Result {
         var chain = self
         return try body(&chain)

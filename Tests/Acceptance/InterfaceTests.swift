@@ -6,13 +6,13 @@ import Testing
 @testable import Harness
 
 extension Acceptance {
-    /// What monitoring and other people's tools rely on.
+    /// The interfaces that monitoring and third-party tools rely on.
     @Suite struct InterfaceTests {
         private func health(_ peer: Peer) async throws -> [String: Int] {
             var codes: [String: Int] = [:]
             for name in ["live", "ready", "leader"] {
                 codes[name] = try await peer.get("/health/\(name)").status
-                // As HAProxy asks, and who calls the service by a name of his own.
+                // HAProxy uses OPTIONS, and a load balancer may send any host name.
                 let request = "OPTIONS /health/\(name) HTTP/1.1\r\nHost: bp.svc\r\nConnection: close\r\n\r\n"
                 let port = peer.apiPort
                 let code = try await offload {
@@ -27,7 +27,7 @@ extension Acceptance {
             return codes
         }
 
-        @Test func healthAndMetricsTellThePeersState() async throws {
+        @Test func healthAndMetricsReportThePeersState() async throws {
             try await withCluster { cluster in
                 let first = cluster.peers[0]
                 try await first.startAndServe()
@@ -58,7 +58,8 @@ extension Acceptance {
             }
         }
 
-        /// Prometheus's text format: every sample's family has a type, told once and before; values are numbers.
+        /// Checks Prometheus's text format: each family declares its type once, before its samples, and all values are
+        /// numbers.
         private func checkMetrics(_ response: Response) throws {
             try #require(response.status == 200)
             try #require(response.headers["content-type"]?.hasPrefix("text/plain") == true, "\(response.headers)")
@@ -191,7 +192,7 @@ extension Acceptance {
                             Array("GET /health/live HTTP/1.1\r\nHost: localhost\r\n\r\n".utf8), deadline: deadline)
                         try #require(try HTTP.answer(from: socket, deadline: deadline).status == 200)
                     }
-                    // Many at once: as many answers come, the last one last.
+                    // Pipelined requests are all answered, in order.
                     let pipelined =
                         String(repeating: "GET /health/ready HTTP/1.1\r\nHost: localhost\r\n\r\n", count: 10)
                         + "GET /v1/nothing HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"
@@ -208,8 +209,8 @@ extension Acceptance {
             }
         }
 
-        /// As curl sends a body of more than a megabyte: it waits to be told to go on.
-        @Test func aClientThatWaitsForContinueIsToldToGoOn() async throws {
+        /// curl waits for `100 Continue` before it sends a body of more than a megabyte.
+        @Test func aClientThatExpects100ContinueReceivesIt() async throws {
             try await withCluster(.calm) { cluster in
                 try await cluster.start()
                 let block = try Chain().growing { try $0.next(size: 1_500_000) }

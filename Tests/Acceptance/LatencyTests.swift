@@ -29,7 +29,7 @@ extension Acceptance {
                                     let role = status["raft.role"]?.string
                                     if role == "candidate" || status["raft.term"]?.int != term { return true }
                                 }
-                                // So that latency grows by steps.
+                                // Let the latency grow in steps.
                                 try await Task.sleep(for: .milliseconds(300))
                                 return false
                             }
@@ -55,10 +55,10 @@ extension Acceptance {
                         try await cluster.leader(among: cluster.others(than: slow))
                         let begun = ContinuousClock.now
                         try await load.advances(by: 30)
-                        // In turn with the slow one it would be 48 s.
+                        // Waiting for the slow follower would take 48 s.
                         try #require(ContinuousClock.now - begun < Bound.outcome)
                         let height = try await cluster.leader(among: cluster.others(than: slow)).committedHeight()
-                        // Late, and complete.
+                        // The slow follower catches up in the end.
                         try await slow.reaches(height)
                         try network.join()
                         try await load.advances()

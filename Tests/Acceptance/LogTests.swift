@@ -6,7 +6,7 @@ import Testing
 @testable import Harness
 
 extension Acceptance {
-    /// The replicated log on the screen is the log: from every peer, live, and from the data of one that is dead.
+    /// `prodha log` shows the same replicated log from every peer, when following, and from a dead peer's data.
     @Suite struct LogTests {
         private func run(_ cluster: Cluster, _ arguments: [String]) async throws -> Finished {
             let file = cluster.peers[0].configurationFile.path
@@ -26,7 +26,7 @@ extension Acceptance {
             return files
         }
 
-        @Test func everyPeerAndItsDataTellTheSame() async throws {
+        @Test func everyPeerAndItsDataShowTheSameLog() async throws {
             try await withCluster(.calm) { cluster in
                 try await cluster.start()
                 let blocks = try Chain().growing { try $0.next(30) }
@@ -52,7 +52,7 @@ extension Acceptance {
                 for peer in cluster.peers {
                     let one = try await run(cluster, ["--from", "1", "-o", "json", "--of", "\(peer.id)"])
                     try #require(one.ending == .exit(0), "\(one)")
-                    // Who is behind by an instant has the same beginning.
+                    // A peer that lags slightly has a prefix of the log.
                     let its = try entries(one.output)
                     try #require(
                         its.count >= all.count - 1 && its == Array(all[..<its.count]), "peer \(peer.id): \(one)")
@@ -69,7 +69,7 @@ extension Acceptance {
                 }
                 try #require(rows.count == all.count + 1 && Set(rows.map(\.count)).count == 1, "\(tsv)")
 
-                // The data of one that runs is left alone.
+                // The data directory of a running peer is refused.
                 let peer = cluster.peers[1]
                 let offline = ["log", "--data-dir", peer.dataDirectory.path, "-o", "json"]
                 let inUse = try await Program.run(offline, in: cluster.directory)
@@ -87,7 +87,7 @@ extension Acceptance {
         }
 
         /// A peer gives a thousand entries at a time.
-        @Test func theNewestMayBeMoreThanAPage() async throws {
+        @Test func aLimitCanSpanSeveralPages() async throws {
             try await withCluster(.calm) { cluster in
                 try await cluster.start()
                 try await cluster.commit(together: try Chain().growing { try $0.next(1100) })
@@ -102,7 +102,7 @@ extension Acceptance {
             }
         }
 
-        /// Every byte of the data may be wrong: what is shown is sound, and the end is told.
+        /// Any byte of the data may be damaged. The entries shown must be correct, and an early end is reported.
         @Test func damagedDataIsReadUpToTheDamage() async throws {
             try await withCluster(.calm) { cluster in
                 try await cluster.start()
@@ -144,7 +144,7 @@ extension Acceptance {
             }
         }
 
-        @Test func followingOutlivesTheLeader() async throws {
+        @Test func followingTheLogSurvivesTheDeathOfAnyPeer() async throws {
             try await withCluster { cluster in
                 try await cluster.start()
                 let file = cluster.peers[0].configurationFile.path
@@ -167,7 +167,8 @@ extension Acceptance {
                     }
                 }
                 try await cluster.underLoad { load in
-                    // Each of them once: the one that is asked is among them, and dead until what came after was shown.
+                    // Kill each peer in turn, including the one being followed, and keep it dead until later entries
+                    // are shown.
                     for peer in cluster.peers {
                         try await load.advances()
                         try await showsAll()
@@ -191,7 +192,7 @@ extension Acceptance {
             }
         }
 
-        /// What all peers tell of a leader's death and of what an operator did then, in one order.
+        /// The events of all peers around a leader's death and an operator's transfer appear in one order.
         @Test func anIncidentIsOneTimeLine() async throws {
             try await withCluster { cluster in
                 try await cluster.start()
@@ -222,7 +223,7 @@ extension Acceptance {
                 }
                 let now = try await cluster.leader()
                 let between = try #require(cluster.running.first { $0 !== now })
-                // Dead, seen by the one that follows, led by the other, moved by the operator.
+                // The expected order: the death, its detection, the new leader, and the operator's transfer.
                 let leads = try place(between.id, "peer \(between.id) leads")
                 let drill = try place(nil, "transfer to peer \(now.id) by")
                 let end = try place(now.id, "peer \(now.id) leads")
@@ -236,7 +237,7 @@ extension Acceptance {
             }
         }
 
-        @Test func wrongUseIsTold() async throws {
+        @Test func invalidUsageIsReported() async throws {
             try await withCluster(.calm) { cluster in
                 try await cluster.start()
                 let file = cluster.peers[0].configurationFile.path

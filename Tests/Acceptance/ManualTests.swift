@@ -6,7 +6,7 @@ import Testing
 @testable import Harness
 
 extension Acceptance {
-    /// What a package installs beside the program says what the program does.
+    /// The installed manual pages, completions and monitoring files match the program.
     @Suite struct ManualTests {
         private let root = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
             .deletingLastPathComponent()
@@ -25,7 +25,7 @@ extension Acceptance {
             #expect(isSame, "prodha --generate-completion-script \(shell) > Completions/\(file)")
         }
 
-        /// What commands and options mean stands once, in the help texts.
+        /// The help texts are the only source of the descriptions of commands and options.
         @Test func pagesAreThoseOfThisVersion() async throws {
             let folder = FileManager.default.temporaryDirectory.appending(path: "prodha-\(UUID().uuidString)")
             try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
@@ -44,7 +44,7 @@ extension Acceptance {
             }
         }
 
-        @Test func pagesAreGoodManualPages() async throws {
+        @Test func manualPagesRenderWithoutWarnings() async throws {
             let folder = root.appending(path: "Man")
             for name in try pages(in: folder) {
                 // Both of the programs that show manual pages.
@@ -94,7 +94,7 @@ extension Acceptance {
 
         /// An alert on a metric that is not there never fires.
         @Test(arguments: ["alerts.yaml", "dashboard.json"])
-        func whatIsWatchedIsMeasured(_ file: String) async throws {
+        func everyMetricInAlertsAndDashboardsIsServedAndDocumented(_ file: String) async throws {
             try await withCluster(.calm) { cluster in
                 try await cluster.start()
                 let served = try await cluster.leader().get("/metrics").text

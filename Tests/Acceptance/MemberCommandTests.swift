@@ -23,7 +23,7 @@ extension Acceptance {
             ["\(peer.id)", "localhost:\(peer.peerPort)", "--api", "127.0.0.1:\(peer.apiPort)"]
         }
 
-        /// Takes over the lines that the command printed.
+        /// Copies the configuration lines that the command printed into the peer's file.
         private func join(_ peer: Peer, _ finished: Finished) throws {
             let lines = finished.output.split(separator: "\n").filter { $0.hasPrefix("  ") }.joined()
             let new = try JSON(parsing: Array("{\(lines.dropLast())}".utf8))
@@ -107,7 +107,7 @@ extension Acceptance {
                     let fifth = try await second
                     try #require(fifth.ending == .exit(0) && fifth.output.contains("has its vote"), "\(fifth)")
 
-                    // The leader, so it hands over first.
+                    // The removed peer is the leader, so it hands over first.
                     let one = try cluster.peer(1)
                     _ = try await run(cluster, ["transfer", "--to", "1"])
                     let removed = try await member(cluster, "remove", "1", "--reason", "sold")

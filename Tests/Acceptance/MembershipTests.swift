@@ -6,7 +6,7 @@ import Testing
 @testable import Harness
 
 extension Acceptance {
-    /// Who belongs to a group, and who does not.
+    /// Peers whose data or quorum size does not match the group are refused.
     @Suite struct MembershipTests {
         @Test func aPeerWithAnotherGroupsDataIsRefused() async throws {
             try await withCluster { cluster in
@@ -45,7 +45,7 @@ extension Acceptance {
                     // Alone it does not know yet that the last block it wrote was committed.
                     return id == -1 && [1001, 1002].contains(height)
                 }
-                // With nothing it is welcome.
+                // With an empty disk it can join.
                 try await old.kill()
                 try old.wipe()
                 try await old.startAndServe()
@@ -76,7 +76,7 @@ extension Acceptance {
                 #expect(try await odd.leaderID() == -1)
                 #expect(try await odd.committedHeight() == 0)
 
-                // The file put right, it joins.
+                // With a corrected file it joins.
                 _ = try await odd.terminate()
                 try odd.edit { $0["leader_election_quorum_size"] = 3 }
                 try await odd.startAndServe()

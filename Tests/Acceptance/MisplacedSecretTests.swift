@@ -18,13 +18,13 @@ extension Acceptance {
             ["status", "--peer", "\(key):1"],
             ["status", "--peer", "127.0.0.1:1", "--cert", token, "--key", key],
         ])
-        func onTheCommandLine(arguments: [String]) async throws {
+        func aSecretOnTheCommandLineIsNotEchoed(arguments: [String]) async throws {
             let result = try await TemporaryDirectory.with { try await Program.run(arguments, in: $0) }
             #expect(result.ending != .exit(0) && !result.everything.isEmpty, "\(result)")
             #expect(![Self.key, Self.token].contains { result.everything.contains($0.suffix(12)) }, "\(result)")
         }
 
-        @Test func inPlaceOfItsFileInTheEnvironment() async throws {
+        @Test func aTokenGivenInPlaceOfItsFileIsNotEchoed() async throws {
             let result = try await TemporaryDirectory.with {
                 try await Program.run(
                     ["status", "--peer", "127.0.0.1:1"], in: $0, environment: ["PRODHA_TOKEN_FILE": Self.token])
@@ -32,7 +32,7 @@ extension Acceptance {
             #expect(result.ending == .exit(78) && !result.everything.contains(Self.token), "\(result)")
         }
 
-        @Test func inTheDaemonsLog() async throws {
+        @Test func aSecretInAReasonIsMaskedInTheDaemonsLog() async throws {
             try await withEast { _, leader, _ in
                 let paused = try await leader.post(
                     "/v1/prodha/region/pause", ["reason": .string("new key \(Self.key)")])

@@ -6,7 +6,7 @@ import Testing
 @testable import Harness
 
 extension Acceptance {
-    /// What operators do from the command line: it is done, or they are told that it is not, or that nobody knows.
+    /// An operator's command reports that its change was made, that it was not, or that the outcome is unknown.
     @Suite struct OperatorTests {
         private func run(_ cluster: Cluster, _ arguments: String...) async throws -> Finished {
             let file = cluster.peers[0].configurationFile.path
@@ -48,7 +48,7 @@ extension Acceptance {
                     for peer in cluster.peers { try await peer.kill() }
                     try await cluster.start()
                 }
-                // Once more changes nothing and says whose it is.
+                // A second pause changes nothing and shows the first one's reason.
                 let again = try await run(cluster, "pause", "--reason", "other")
                 try #require(again.ending == .exit(0) && again.output.contains("(disk swap)"), "\(again)")
                 let resumed = try await run(cluster, "resume")
@@ -59,7 +59,7 @@ extension Acceptance {
             }
         }
 
-        @Test func aRequestIsCarriedOutOnceUnderItsName() async throws {
+        @Test func aRequestIsCarriedOutOncePerOperationID() async throws {
             try await withCluster(.calm) { cluster in
                 try await cluster.start()
                 let leader = try await cluster.leader()
@@ -68,7 +68,7 @@ extension Acceptance {
                 try #require(first.status == 200 && first.json?["changed"]?.bool == true, "\(first)")
                 let resumed = try await leader.post("/v1/prodha/region/resume", ["operation": "switch-8"])
                 try #require(resumed.status == 200, "\(resumed)")
-                // A copy of the first that was late on its way.
+                // A delayed copy of the first request arrives.
                 let late = try await leader.post("/v1/prodha/region/pause", body)
                 try #require(late.status == 200 && late.json?["index"] == first.json?["index"], "\(late)")
                 try #require(try await leader.status()["production.paused"]?.bool == false)
@@ -79,7 +79,7 @@ extension Acceptance {
                 let elsewhere = try await follower.post("/v1/prodha/region/pause", [:])
                 try #require(elsewhere.status == 409 && elsewhere.reason == "not_leader", "\(elsewhere)")
                 try #require(elsewhere.json?["error.details.leader_id"]?.int == leader.id, "\(elsewhere)")
-                // The leader chooses, once: the same request at the one that it chose moves nothing.
+                // The leader chooses a successor once. Repeating the request at the successor moves nothing.
                 let transfer: JSON = ["operation": "switch-9"]
                 let moved = try await leader.post("/v1/prodha/transfer", transfer, within: Bound.outcome)
                 try #require(moved.status == 200, "\(moved)")
@@ -140,7 +140,7 @@ extension Acceptance {
                     try await load.advances()
                     let stopgap = try await cluster.leader()
                     try #require(stopgap === first || stopgap === second)
-                    // As soon as one comes that may, it leads.
+                    // As soon as a peer outside maintenance returns, it leads.
                     try await third.startAndServe()
                     try await eventually("peer \(third.id) leads") { try await cluster.leader() === third }
                     try await load.advances()
@@ -153,7 +153,7 @@ extension Acceptance {
             }
         }
 
-        @Test func aTransferSaysWhatBecameOfItAndTheHistoryAgrees() async throws {
+        @Test func aTransferReportsItsOutcomeAndTheHistoryAgrees() async throws {
             try await withCluster(.calm) { cluster in
                 try await cluster.start()
                 try await cluster.underLoad { load in
@@ -172,7 +172,8 @@ extension Acceptance {
                     try #require(nobody.ending == .exit(64) && nobody.errors.contains("77"), "\(nobody)")
                     try await load.advances()
 
-                    // One that hangs has its link still, and does not take over; who leads goes on, or leads again.
+                    // A hanging target still has its link, but does not take over. The leader stays or is elected
+                    // again.
                     leader.send(SIGSTOP)
                     let failed = try await run(cluster, "transfer", "--to", "\(leader.id)", "--output", "json")
                     leader.send(SIGCONT)
@@ -191,7 +192,7 @@ extension Acceptance {
             }
         }
 
-        /// The leader hangs: whoever follows is asked instead, and the act is done once.
+        /// The command asks the next leader instead, and the change is made once.
         @Test func aHangingLeaderIsNotWaitedFor() async throws {
             try await withCluster { cluster in
                 try await cluster.start()
@@ -206,7 +207,7 @@ extension Acceptance {
             }
         }
 
-        @Test func withoutAQuorumNothingIsDoneAndThatIsSaid() async throws {
+        @Test func withoutAQuorumCommandsReportThatNothingWasDone() async throws {
             try await withCluster { cluster in
                 try await cluster.start()
                 try await cluster.commit(try Chain().growing { try $0.next(1) })

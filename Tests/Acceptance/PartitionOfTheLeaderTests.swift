@@ -6,7 +6,7 @@ import Testing
 @testable import Harness
 
 extension Acceptance {
-    /// The leader alone is cut off, while its own nodeos, loyal to it, goes on offering it blocks.
+    /// Only the leader is cut off, while its own nodeos keeps submitting blocks to it.
     @Suite struct PartitionOfTheLeaderTests {
         @Test func aLeaderThatIsCutOffBothWaysStopsAndTheOthersGoOn() async throws {
             try await theOthersGoOn(rounds) { network, old, round in

@@ -96,7 +96,7 @@ extension Acceptance {
                             try network.join()
                             try await late.reaches(try await cluster.leader().committedHeight())
                             try #require(try await late.index("raft.snapshot_index") > index)
-                            // It counts again.
+                            // It counts toward the quorum again.
                             let other = try #require(try await cluster.followers().first { $0 !== late })
                             network.separate([other], by: .drop)
                             try await load.advances()
@@ -150,7 +150,7 @@ extension Acceptance {
 }
 
 extension Peer {
-    /// A number of its status.
+    /// The integer at this path of the peer's status.
     func index(_ path: String) async throws -> Int {
         try #require(try await status()[path]?.int)
     }

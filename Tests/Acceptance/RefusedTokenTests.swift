@@ -6,11 +6,11 @@ import Testing
 @testable import Harness
 
 extension Acceptance {
-    /// A switch that is begun by somebody whom the peers do not let.
+    /// A switch by an operator whose token the peers refuse.
     @Suite struct RefusedTokenTests {
         private static let operating = "operator-0123456789"
 
-        /// From now on all peers want that token for whatever changes something.
+        /// Makes all peers require the operator's token for every change.
         private func close(_ regions: Regions) async throws {
             let path = regions.east.directory.appending(path: "operators").path
             try Self.operating.write(toFile: path, atomically: true, encoding: .utf8)

@@ -54,7 +54,7 @@ extension Acceptance {
                 let block = try chain.next()
                 try await checkStandby(cluster, block)
 
-                // One edited file alone.
+                // One edited file is not a quorum.
                 try edit(cluster.peers[0], active: true)
                 cluster.peers[0].send(SIGHUP)
                 try await always("one edit changes nothing") { try await isStandby(cluster.peers) }
@@ -65,13 +65,13 @@ extension Acceptance {
                 try await eventually("the region is active") { try await isActive(cluster.peers) }
                 try await cluster.commit([block])
                 try await cluster.commit(try chain.next(3))
-                // The last file: nothing new.
+                // Editing the last file changes nothing.
                 try edit(cluster.peers[2], active: true)
                 cluster.peers[2].send(SIGHUP)
                 try await cluster.commit(try chain.next(3))
                 try #require(try await isActive(cluster.peers))
 
-                // And back, after which a leader's word counts no more.
+                // Two files are edited back, and the region stops committing.
                 for peer in cluster.peers[1...] {
                     try edit(peer, active: false)
                     peer.send(SIGHUP)
@@ -141,7 +141,7 @@ extension Acceptance {
             }
         }
 
-        @Test func aBrokenFileIsToldAtSighupAndChangesNothing() async throws {
+        @Test func aBrokenFileIsReportedAtSighupAndChangesNothing() async throws {
             try await withCluster { cluster in
                 try await cluster.start()
                 var chain = try Chain()

@@ -6,7 +6,7 @@ import Testing
 @testable import Harness
 
 extension Acceptance {
-    /// The relay does what it says.
+    /// The harness's relay forwards, holds, delays and drops traffic as configured.
     @Suite struct RelayTests {
         private let way = Relay.Way(from: 2, to: 1)
 
@@ -51,7 +51,7 @@ extension Acceptance {
             try await eventually("the end arrives") { if case .end = socket.receive() { true } else { false } }
         }
 
-        @Test func whatIsSentArrivesBothWaysAndSoDoesTheEnd() async throws {
+        @Test func dataAndEndOfStreamAreForwarded() async throws {
             try await with { relay, server, port in
                 var near: RelaySocket? = try .connecting(to: port)
                 let far = try await server.accepted()
@@ -65,7 +65,7 @@ extension Acceptance {
             }
         }
 
-        @Test func whatIsHeldOneWayStaysAndComesLater() async throws {
+        @Test func dataHeldInOneDirectionArrivesAfterRelease() async throws {
             try await with { relay, server, port in
                 let near = try RelaySocket.connecting(to: port)
                 let far = try await server.accepted()
@@ -98,7 +98,7 @@ extension Acceptance {
             }
         }
 
-        @Test func whatIsDelayedComesInOrderAndNotEarlier() async throws {
+        @Test func delayedDataArrivesInOrderAndNotEarly() async throws {
             try await with { relay, server, port in
                 let near = try RelaySocket.connecting(to: port)
                 let far = try await server.accepted()
@@ -113,7 +113,7 @@ extension Acceptance {
                 relay.set(.pass, way)
                 try #require(near.send([3]) == 1)
                 try await receive([1, 2, 3], at: far)
-                // The other way it took no time that anybody set.
+                // The other direction is not delayed.
                 try #require(far.send([4]) == 1)
                 try await receive([4], at: near)
             }

@@ -61,7 +61,7 @@ extension Acceptance {
             #expect(Set(Release.programs.map(\.program)) == Set(Release.all.map(\.program)))
         }
 
-        @Test(arguments: Release.programs) func benchMeasuresBesideIt(_ release: Release) async throws {
+        @Test(arguments: Release.programs) func benchComparesThisVersionWithARelease(_ release: Release) async throws {
             let options = "bench --only commits --rounds 1 --seconds 1 --sizes 256 --clients 1 --entries 0 --beside"
             let done = try await Program.run(
                 options.components(separatedBy: " ") + [release.program], in: FileManager.default.temporaryDirectory)
@@ -69,7 +69,7 @@ extension Acceptance {
         }
 
         /// The released program, on another copy of the data, says what the data holds.
-        @Test(arguments: Release.all) func itsDataOpensWhole(_ release: Release) async throws {
+        @Test(arguments: Release.all) func aReleasesDataOpensWithTheSameContents(_ release: Release) async throws {
             var found: [[JSON?]] = []
             for program in [release.program, try Program.path()] {
                 try await release.withGroup { cluster, members in
@@ -100,7 +100,7 @@ extension Acceptance {
         }
 
         /// Peer by peer, the leader last, on data that this group did not write itself.
-        @Test(arguments: Release.all) func itsGroupServesWhileItIsUpgraded(_ release: Release) async throws {
+        @Test(arguments: Release.all) func aReleasedGroupServesWhileItIsUpgraded(_ release: Release) async throws {
             try await release.withGroup(spares: 1) { cluster, members in
                 let new = try #require(cluster.peers.last)
                 try new.edit {
@@ -146,7 +146,9 @@ extension Acceptance {
         }
 
         /// The files have activated the region, and the history has dropped that, so the state needs snapshot version 6.
-        @Test(arguments: Release.programs) func itsPeerTakesASnapshotFromThisVersion(_ release: Release) async throws {
+        @Test(arguments: Release.programs) func aReleasedPeerAcceptsASnapshotFromThisVersion(_ release: Release)
+            async throws
+        {
             var settings = GroupSettings.calm
             settings.active = false
             settings.keys["snapshot_distance"] = 40

@@ -6,7 +6,7 @@ import Testing
 @testable import Harness
 
 extension Acceptance {
-    /// A leader that stands still for long, and does not know it when it goes on.
+    /// A leader that is suspended for a long time and does not know it when it resumes.
     @Suite struct RestartAfterHangTests {
         @Test func aLeaderThatWasStoppedForTenSecondsNeverSaysThatItMayProduce() async throws {
             // No second election takes place, so every yes of the old leader after the first of the new one is wrong.
@@ -26,12 +26,13 @@ extension Acceptance {
                                     let lines = try await questions.lines(16)
                                     old.send(SIGSTOP)
                                     let stopped = ContinuousClock.now
-                                    // Every other time it hears of nobody what it missed: only its clock can tell it.
+                                    // In every other round it receives no messages, so only its clock shows that the
+                                    // lease has expired.
                                     if round % 2 == 0 { network.deafen(old) }
                                     let new = try await cluster.leader(among: others)
                                     let led = ContinuousClock.now
                                     let term = try await new.index("raft.term")
-                                    // What it finds when it goes on, and answers first.
+                                    // These requests are waiting when it resumes, and are answered first.
                                     try await questions.send(on: lines)
                                     try await rest.advances()
                                     try await eventually("10 s are over") {
@@ -71,12 +72,12 @@ private final class Questions: Sendable {
     private struct State {
         var answers = 0
         var stops = false
-        /// When each yes of late was asked for, and what it said.
+        /// The recent positive answers, each with the time of its request.
         var yeses: [(sent: ContinuousClock.Instant, answer: Response)] = []
     }
 
     private static let threads = 3
-    /// Those of the time before are of no interest.
+    /// Older answers are dropped.
     private static let maxYeses = 100_000
     private let peer: Peer
     private let state = Guarded(State())

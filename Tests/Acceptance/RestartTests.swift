@@ -21,7 +21,7 @@ extension Acceptance {
             }
         }
 
-        /// A lease that was handed over may end early; that it goes on after the next one has begun is found.
+        /// A lease that was handed over may end early, but must not be used after the next one has begun.
         @Test func theWatchOverHandOversFindsTwoLeasesAtOnce() throws {
             let start = ContinuousClock.now
             func yes(_ peer: Int, term: Int, at instant: Int) -> LeaseWatch.Yes {
@@ -38,14 +38,14 @@ extension Acceptance {
             }
         }
 
-        @Test func anyTwoOfThreeThatEndComeBackWithEverything() async throws {
+        @Test func restartingAnyTwoOfThreePeersLosesNothing() async throws {
             try await withCluster { cluster in
                 try await cluster.start()
                 try await cluster.underWatch(.handOver) { _ in
                     try await cluster.underLoad { load in
                         for round in 0..<rounds {
                             for survivor in cluster.peers {
-                                // Which of them leads, and who ends how, changes from time to time.
+                                // Vary which peer leads and which signal each peer gets.
                                 let ending = cluster.others(than: survivor)
                                 let first = (round + survivor.id) % 2
                                 let second = (first + round / 2) % 2

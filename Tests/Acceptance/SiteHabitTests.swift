@@ -19,7 +19,7 @@ extension Acceptance {
         @Test(
             .enabled(if: loader != nil, "the dynamic loader is not at a usual place"),
             arguments: [[], ["--inhibit-cache"]])
-        func itStartsThroughTheDynamicLoader(options: [String]) async throws {
+        func theProgramStartsThroughTheDynamicLoader(options: [String]) async throws {
             let command = [try #require(Self.loader)] + options + [try Program.path(), "--version"]
             let result = try await Finished.running(command, in: URL(filePath: "/"))
             #expect(result.ending == .exit(0) && result.output.hasPrefix("prodha "), "\(result)")

@@ -40,7 +40,7 @@ extension Acceptance {
         /// Far longer than a lease and an election timer.
         private static let longest = Duration.seconds(2)
 
-        /// Up to where a leader knows a follower's log to be durable; nil for itself, and where it leads no more.
+        /// The follower's match index at the leader; nil for the leader itself, or if it no longer leads.
         private func match(of peer: Peer, at leader: Peer) async throws -> Int? {
             let links = try await leader.status()["peers"]?.array ?? []
             return links.first { $0["id"]?.int == peer.id }?["match_index"]?.int
@@ -68,7 +68,7 @@ extension Acceptance {
             if let acknowledged, let now = try await match(of: peer, at: leader) {
                 try #require(now == acknowledged, "it acknowledged what its disk had not taken")
             }
-            // Says what it knows meanwhile.
+            // The peer still answers during the stall.
             let height = try await peer.committedHeight()
             disk.goOn()
             try await load.advances()

@@ -6,9 +6,9 @@ import Testing
 @testable import Harness
 
 extension Acceptance {
-    /// A peer that cannot run as it is told to says why, with the facts, and ends with the code for it.
+    /// A peer that cannot start says why, with the details, and exits with the matching code.
     @Suite struct StartUpTests {
-        /// A peer that must refuse to start: how it ended and what it said.
+        /// Runs a peer that must refuse to start, and returns its exit status and output.
         private func refusal(of peer: Peer, _ arguments: [String] = []) async throws -> Finished {
             try await Program.run(["run", "--config", peer.configurationFile.path] + arguments, in: peer.directory)
         }
@@ -90,7 +90,7 @@ extension Acceptance {
             }
         }
 
-        /// Whatever is wrong with the files that a configuration names, both say so.
+        /// `validate` and `run` both report any problem with the files that a configuration names.
         @Test(arguments: [
             (
                 "key_file",
@@ -126,7 +126,7 @@ extension Acceptance {
             }
         }
 
-        /// As monitoring agents do: a library that changes the environment before the program begins.
+        /// Monitoring agents preload libraries that change the environment before the program starts.
         @Test(.enabled(if: FakeClock.library != nil, "there is no libfaketime: install the Debian package faketime"))
         func aPreloadedLibraryTakesNoArgumentAway() async throws {
             try await TemporaryDirectory.with { directory in
@@ -138,7 +138,7 @@ extension Acceptance {
             }
         }
 
-        @Test func aGoodFileIsCalledGood() async throws {
+        @Test func aValidFileIsAccepted() async throws {
             try await withCluster { cluster in
                 let files = cluster.peers.map(\.configurationFile.path)
                 let finished = try await Program.run(["validate"] + files, in: cluster.directory)
@@ -220,7 +220,7 @@ extension Acceptance {
                 try await cluster.start()
                 var chain = try Chain()
                 try await cluster.commit(try chain.next(3))
-                // All else is its own: another file, other ports.
+                // The second process shares only the data directory: it has its own file and ports.
                 let (first, ports) = (cluster.peers[0], try Ports.free(2))
                 let second = try Peer(
                     id: 1, peerPort: ports[0], apiPort: ports[1],

@@ -48,7 +48,7 @@ extension Acceptance {
             }
         }
 
-        @Test func everyPeerIsShownDeadOrAliveAndTheExitCodeSaysHowItIs() async throws {
+        @Test func statusListsEveryPeerAndItsExitCodeReflectsTheirHealth() async throws {
             try await withCluster { cluster in
                 try await cluster.start()
                 try await cluster.commit(try Chain().growing { try $0.next(3) })
@@ -56,7 +56,7 @@ extension Acceptance {
                 try await eventually("all is well") { try await status(cluster).ending == .exit(0) }
                 try await check(cluster, ending: .exit(0))
 
-                // The peer whose file is read is as good a victim as any.
+                // This includes the peer whose file the command reads.
                 for peer in cluster.peers {
                     try await peer.kill()
                     try await eventually("a dead peer is noticed") { try await status(cluster).ending == .exit(2) }
@@ -87,7 +87,7 @@ extension Acceptance {
             }
         }
 
-        @Test func wrongUseIsTold() async throws {
+        @Test func invalidUsageIsReported() async throws {
             try await TemporaryDirectory.with { directory in
                 let missing = try await Program.run(["status", "--config", "none.json"], in: directory)
                 try #require(missing.ending == .exit(78) && missing.errors.contains("none.json"), "\(missing)")

@@ -16,7 +16,7 @@ extension Acceptance {
                 ["failover", "--region", region, "--config", file] + more, in: regions.east.directory)
         }
 
-        /// All committed blocks form one chain: what was acknowledged first is what the last head stands on.
+        /// Checks that the acknowledged blocks form one unbroken chain.
         private func checkChain(_ load: RegionLoad) throws {
             let blocks = load.acknowledged.withLock { $0 }
             for (block, next) in zip(blocks, blocks.dropFirst()) {
@@ -26,11 +26,11 @@ extension Acceptance {
             }
         }
 
-        @Test func thereAndBackNothingIsLost() async throws {
+        @Test func plannedSwitchesThereAndBackLoseNoBlock() async throws {
             try await withRegions { regions in
                 try await regions.start()
                 try await regions.underLoad { load in
-                    // What would be done, and nothing is.
+                    // A dry run changes nothing.
                     let dry = try await failover(regions, to: "west", "--dry-run")
                     try #require(dry.ending == .exit(0), "\(dry)")
                     try await load.advances(by: 2)
@@ -46,7 +46,7 @@ extension Acceptance {
                             print("to \(region): \(done.output.split(separator: "\n").last ?? "")")
                         }
                     }
-                    // It is so already.
+                    // A switch to the active region succeeds without doing anything.
                     try #require(
                         try await failover(regions, to: "east", "--confirm", "east").ending == .exit(0))
                     try checkChain(load)
@@ -55,7 +55,9 @@ extension Acceptance {
         }
 
         /// The command is killed some time after its start; whoever comes next finishes or undoes what it began.
-        @Test(arguments: ["--resume", "--rollback"]) func aKilledCommandIsGoneOnWith(by way: String) async throws {
+        @Test(arguments: ["--resume", "--rollback"]) func aKilledSwitchIsResumedOrRolledBack(by way: String)
+            async throws
+        {
             try await withRegions { regions in
                 try await regions.start()
                 try await regions.underLoad { load in
@@ -74,7 +76,7 @@ extension Acceptance {
                         child.send(SIGKILL)
                         _ = try await child.end()
                         let next = try await failover(regions, to: target, way)
-                        // Nothing may have begun, or all be done.
+                        // The killed command may not have begun, or may have finished.
                         let accepted: [Ending] = [.exit(0), .exit(3), .exit(4)]
                         try #require(accepted.contains(next.ending), "round \(round): \(next)")
                         try await load.advances(by: 2)
@@ -90,8 +92,8 @@ extension Acceptance {
             }
         }
 
-        /// Of each region one peer is down: what is left is a quorum, and enough. One more, and nothing is begun.
-        @Test func aRegionOfOneQuorumIsEnough() async throws {
+        /// The switch succeeds with one peer down in each region. With one more down, it is refused.
+        @Test func aSwitchNeedsOnlyAQuorumInEachRegion() async throws {
             try await withRegions { regions in
                 try await regions.start()
                 try await regions.underLoad { load in
@@ -114,8 +116,8 @@ extension Acceptance {
             }
         }
 
-        /// East stands still; west is forced; east goes on, gives way, and lists what only it has.
-        @Test func aLostRegionIsGivenUpAndGivesWay() async throws {
+        /// East is suspended and west is forced active. East then resumes, fences itself, and lists its lost blocks.
+        @Test func aLostRegionIsGivenUpAndFencesItselfOnReturn() async throws {
             try await withRegions { regions in
                 try await regions.start()
                 try await regions.underLoad { load in
@@ -137,19 +139,19 @@ extension Acceptance {
                     try #require(forced.ending == .exit(0), "\(forced)")
                     try #require(forced.errors.contains(/peer \d of east: .*; peer \d of west heard it [\d.]+ m?s ago/))
                     try await load.advances(by: 2)
-                    // What was known of it stands in the log, and is told as long as it cannot say itself what only it has.
-                    func told(_ arguments: String...) async throws -> String {
-                        let told = try await Program.run(
+                    // Until east can list its lost blocks, the commands show what west's log recorded about it.
+                    func printed(_ arguments: String...) async throws -> String {
+                        let printed = try await Program.run(
                             arguments + ["--config", file, "--timeout", "500ms"], in: regions.west.directory)
-                        return told.output.split(whereSeparator: \.isWhitespace).joined(separator: " ")
+                        return printed.output.split(whereSeparator: \.isWhitespace).joined(separator: " ")
                     }
                     let record =
                         /its last known block was \d+ \([0-9a-f]{16}\), told by its peer \d; the region was heard last [\d.]+ m?s before/
-                    let loss = try await told("history", "--loss")
+                    let loss = try await printed("history", "--loss")
                     try #require(loss.contains("east: it has not answered; when it was given up at "), "\(loss)")
                     try #require(loss.contains(record) && loss.contains(/; west went on from block \d+:/), "\(loss)")
                     for command in ["history", "log"] {
-                        let text = try await told(command)
+                        let text = try await printed(command)
                         try #require(text.contains("east was given up; ") && text.contains(record), "\(text)")
                     }
                     for peer in regions.east.peers { peer.send(SIGCONT) }
@@ -164,7 +166,7 @@ extension Acceptance {
                     let history = try await Program.run(
                         ["history", "--loss", "--config", file], in: regions.west.directory)
                     try #require(history.ending == .exit(0), "\(history)")
-                    // And back, planned, as if nothing had been, once a peer of east leads with the lease again.
+                    // A planned switch back works once east has a leader with a lease.
                     try await eventually("east is ready") {
                         try await failover(regions, to: "east", "--dry-run").ending == .exit(0)
                     }

@@ -5,7 +5,7 @@ import Testing
 
 @testable import Harness
 
-/// Where systemd would hear what a service notifies it of.
+/// A stand-in for systemd's notification socket.
 private final class NotifySocket: Sendable {
     let path: String
     private let descriptor: Int32
@@ -58,19 +58,19 @@ private final class NotifySocket: Sendable {
 }
 
 extension Acceptance {
-    /// What a service manager is told, by sd_notify(3). That a hanging loop feeds no watchdog is tried by Tests/Package.
+    /// The sd_notify(3) messages. Tests/Package checks that a hanging loop stops feeding the watchdog.
     @Suite struct SystemdTests {
-        @Test func readinessLifeAndTheEndAreTold() async throws {
+        @Test func readinessWatchdogAndStoppingAreNotified() async throws {
             try await withCluster(.calm) { cluster in
                 try await cluster.start()
-                // Whoever led has a vote.
+                // A former leader is a voter.
                 let peer = try await cluster.leader()
                 try #require(try await peer.terminate() == .exit(0))
                 let socket = try NotifySocket(in: peer.directory)
                 try await peer.start(environment: ["NOTIFY_SOCKET": socket.path, "WATCHDOG_USEC": "400000"])
                 let before = try await socket.hears("READY=1")
                 try #require(before.isEmpty, "\(before)")
-                // Ready is who serves: there is nothing to wait for.
+                // `READY=1` means that the API already serves.
                 try #require(try await peer.get("/health/live").status == 200)
 
                 let leader = try await cluster.leader()
@@ -87,7 +87,7 @@ extension Acceptance {
             }
         }
 
-        @Test func whatCannotServeIsNotReady() async throws {
+        @Test func aPeerThatCannotListenNeverNotifiesReadiness() async throws {
             try await withCluster { cluster in
                 let peer = cluster.peers[0]
                 let taken = try Listener(port: peer.apiPort)
@@ -100,7 +100,7 @@ extension Acceptance {
             }
         }
 
-        /// Another process's watchdog is not fed, and without one systemd is told the status alone.
+        /// Another process's watchdog is not fed. Without a watchdog, only the status is sent.
         @Test func onlyAWatchdogThatIsAskedForIsFed() async throws {
             try await withCluster { cluster in
                 let peer = cluster.peers[0]

@@ -116,7 +116,7 @@ extension Acceptance {
         }
 
         @Test(.enabled(if: documentedPortsAreFree, "something listens on the documented ports"))
-        func theFileOfTheDocumentationRunsToTheLetter() async throws {
+        func theFileOfTheDocumentationRunsUnchanged() async throws {
             try await withGroup(ports: [8988, 8989, 8990], file: Self.documented()) { peers, ledger in
                 for peer in peers {
                     try await peer.start(["--self", "\(peer.id)"])
@@ -140,7 +140,7 @@ extension Acceptance {
             }
         }
 
-        @Test func fourOfFiveAsQuorumAreWaitedFor() async throws {
+        @Test func aQuorumOfFourOfFiveIsEnforced() async throws {
             try await withCluster(GroupSettings(ids: [1, 2, 3, 4, 5], quorum: 4)) { cluster in
                 var chain = try Chain()
                 let some = Array(cluster.peers[..<3])
@@ -168,7 +168,7 @@ extension Acceptance {
             }
         }
 
-        @Test func idsFromZeroPortsAsTextSlowHeartbeatsAndNoLoggingLevel() async throws {
+        @Test func aFileWithIDZeroTextPortsAndSlowHeartbeatsRuns() async throws {
             let settings = GroupSettings(
                 ids: [0, 1, 2],
                 keys: ["heart_beat_interval_ms": 125, "leadership_expiry_ms": 2000, "logging_level": .null],

@@ -6,7 +6,7 @@ import Testing
 @testable import Harness
 
 extension Acceptance {
-    /// Of three regions one produces, two stand by, and each of the three knows of both others.
+    /// Three regions: one produces, two stand by, and each monitors the other two.
     @Suite struct ThreeRegionsTests {
         private func run(_ cluster: Cluster, _ arguments: String...) async throws -> Finished {
             try await Program.run(
@@ -14,10 +14,10 @@ extension Acceptance {
                 in: cluster.directory)
         }
 
-        private func become(_ region: Int, _ regions: Regions, _ load: RegionLoad, from teller: Int) async throws {
+        private func become(_ region: Int, _ regions: Regions, _ load: RegionLoad, from source: Int) async throws {
             let name = regions.names[region]
             let done = try await run(
-                regions.clusters[teller], "failover", "--region", name, "--confirm", name)
+                regions.clusters[source], "failover", "--region", name, "--confirm", name)
             try #require(done.ending == .exit(0), "to \(name): \(done)")
             try await load.advances(by: 2)
             try await onlyProduces(region, regions)
@@ -30,7 +30,7 @@ extension Acceptance {
                 "\(producers.map(\.id)) produce")
         }
 
-        /// Whichever region's file it is asked with, status knows all three.
+        /// Checks that `status` shows all three regions, whichever region's file it is given.
         private func statusAgrees(_ active: Int, _ regions: Regions) async throws {
             for cluster in regions.clusters {
                 try await eventually("status tells that \(regions.names[active]) produces and the others are ready") {
@@ -54,14 +54,14 @@ extension Acceptance {
             }
         }
 
-        @Test func theActiveRoleGoesRoundAndOneIsGivenUp() async throws {
+        @Test func eachRegionTakesOverInTurnAndALostOneIsSuperseded() async throws {
             try await withRegions(["east", "west", "north"]) { regions in
                 let (east, west, north) = (regions.east, regions.west, regions.clusters[2])
                 try await regions.start()
                 try await regions.underLoad { load in
                     try await become(1, regions, load, from: 0)
                     try await statusAgrees(1, regions)
-                    // A peer of the region that takes no part is away meanwhile, and the command runs there.
+                    // The command runs in the uninvolved region, while one of that region's peers is down.
                     let away = try #require(try await east.followers().first)
                     try await away.kill()
                     try await become(2, regions, load, from: 0)
@@ -73,7 +73,7 @@ extension Acceptance {
                     try #require(try await away.status()["production.state"]?.string == "standby")
                     try await statusAgrees(2, regions)
 
-                    // North is lost. East takes over while west is well, and stays as it is.
+                    // North is lost. East takes over, and west stays standby.
                     for peer in north.peers { peer.send(SIGSTOP) }
                     let forced = try await run(
                         west, "failover", "--region", "east", "--force", "--accept-loss", "--confirm", "east")
@@ -94,15 +94,15 @@ extension Acceptance {
                     }
                     try await onlyProduces(0, regions)
                     try await statusAgrees(0, regions)
-                    // And it is as good a standby region as before.
+                    // North can take over again like any standby region.
                     try await become(2, regions, load, from: 1)
                     try await become(0, regions, load, from: 2)
                 }
             }
         }
 
-        /// Two are active since the same epoch: the third one tells, and whoever asks it.
-        @Test func theThirdRegionTellsThatTwoAreActive() async throws {
+        /// East and west were activated at the same epoch. `status` reports the conflict from every region.
+        @Test func theThirdRegionReportsTwoActiveRegions() async throws {
             try await withRegions(["east", "west", "north"], active: ["east", "west"]) { regions in
                 try await regions.start()
                 let north = regions.clusters[2]
@@ -120,7 +120,7 @@ extension Acceptance {
                     }
                 }
                 try #require(try await regions.producers().isEmpty)
-                // To none of the three a planned switch goes; a forced one settles which is right, and north is none of it.
+                // A planned switch is refused. A forced switch resolves the conflict and leaves north standby.
                 let planned = try await run(
                     regions.east, "failover", "--region", "north", "--confirm", "north")
                 try #require(

@@ -40,7 +40,7 @@ extension Acceptance {
                 body: method == "POST" ? Array("{}".utf8) : nil)
         }
 
-        @Test func noCallThatChangesAnythingIsForgotten() async throws {
+        @Test func everyMutatingCallNeedsTheOperatorsToken() async throws {
             try await withCluster(.calm) { cluster in
                 try guardAll(cluster)
                 try await cluster.start()
@@ -61,7 +61,7 @@ extension Acceptance {
                         try #require(!refused.text.contains(token ?? "Bearer"), "\(path): \(refused)")
                     }
                 }
-                // Whoever is on the machine may look, and a token that is shown must be right.
+                // Local clients may read without a token, but a token that is sent must be valid.
                 let seeing = [
                     "status", "group", "can_produce", "log", "history", "events?once=true", "block?num=1",
                 ].map { "/v1/prodha/" + $0 }
@@ -89,7 +89,7 @@ extension Acceptance {
             }
         }
 
-        @Test func theToolsShowTheToken() async throws {
+        @Test func theCommandsSendTheToken() async throws {
             try await withCluster(.calm) { cluster in
                 try guardAll(cluster)
                 try await cluster.start()
@@ -123,8 +123,8 @@ extension Acceptance {
             }
         }
 
-        /// What is listened on stays as it was, so a file without tokens must not open it.
-        @Test func noReloadOpensTheDoors() async throws {
+        /// A reload does not change the listening addresses, so a file without tokens must not expose them.
+        @Test func aReloadCannotRemoveAccessControl() async throws {
             try await withCluster(.calm) { cluster in
                 try guardAll(cluster)
                 try await cluster.start()

@@ -7,12 +7,12 @@ import Testing
 @testable import Harness
 
 extension Acceptance {
-    /// Without a nodeos: what a peer knows of transactions by its log, and what it says when nobody can take them.
+    /// Transactions without a nodeos: what a peer knows from its log, and how it answers when nobody can execute them.
     @Suite struct TransactionTests {
         private struct Recorded {
             let id: String
             let block: Block
-            /// As a client sends it; nil for a receipt that has the id alone.
+            /// The request body; nil for a receipt that has only the ID.
             let body: JSON?
         }
 
@@ -63,7 +63,7 @@ extension Acceptance {
                 try await cluster.allReach(early[49].number)
                 for transaction in transactions.filter({ $0.block.number > early[49].number }).prefix(5) {
                     let told = try await state(transaction.id, cluster.peers[0])
-                    // One that was put off may be known by its first receipt.
+                    // A deferred transaction may already be known from its first receipt.
                     if told["state"]?.string != "committed" {
                         #expect(told["state"]?.string == "unknown", "\(told)")
                         #expect(told["not_in_blocks.from"]?.int == blocks[0].number)
@@ -75,7 +75,7 @@ extension Acceptance {
                 for peer in cluster.peers {
                     for transaction in transactions { try await knows(peer, transaction) }
                 }
-                // Whoever comes with one of them is told so.
+                // Resubmitting a committed transaction reports that it is committed.
                 for transaction in transactions.suffix(10) {
                     guard let body = transaction.body else { continue }
                     let response = try await cluster.peers[1].post("/v1/chain/push_transaction", body)
@@ -98,7 +98,7 @@ extension Acceptance {
             }
         }
 
-        @Test func afterASnapshotAPeerSaysFromWhereOnItKnows() async throws {
+        @Test func afterASnapshotAPeerReportsWhichBlocksItSearched() async throws {
             try await withCluster(GroupSettings(keys: ["snapshot_distance": 20])) { cluster in
                 try await cluster.start()
                 let blocks = Array(try Recording.blocks().prefix(150))
@@ -124,7 +124,7 @@ extension Acceptance {
             }
         }
 
-        @Test func withoutANodeosNothingIsTakenAndTheTruthIsTold() async throws {
+        @Test func withoutANodeosATransactionWaitsAndTheAnswerSaysWhy() async throws {
             try await withCluster { cluster in
                 try await cluster.start()
                 let blocks = Array(try Recording.blocks().prefix(60))

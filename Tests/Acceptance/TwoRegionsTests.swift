@@ -21,7 +21,7 @@ extension Acceptance {
             try await cluster.leader().post("/v1/prodha/region/\(call)", body)
         }
 
-        /// Its blocks are old, so a leader asks the other region before it produces.
+        /// Waits until the leader may produce. The test's blocks are old, so the leader first asks the other region.
         private func produces(_ cluster: Cluster) async throws {
             let leader = try await cluster.leader()
             try await eventually("the leader may produce") {
@@ -29,7 +29,7 @@ extension Acceptance {
             }
         }
 
-        /// West has heard of east, at every peer, that it is in this state.
+        /// Waits until every running peer sees the other region in this state.
         private func hears(_ cluster: Cluster, _ state: String, atLeast epoch: Int = 0) async throws {
             for peer in cluster.peers where peer.runs {
                 try await eventually("peer \(peer.id) hears that the other region is \(state)") {
@@ -43,17 +43,17 @@ extension Acceptance {
 
         private func begin(_ regions: Regions, _ id: String) async throws -> (east: Int, west: Int) {
             let epochs = (try await epoch(regions.east), try await epoch(regions.west))
-            let papers: JSON = [
+            let switchRecord: JSON = [
                 "id": .string(id), "kind": "planned", "from": "east", "to": "west", "from_expects": .int(epochs.0),
                 "to_expects": .int(epochs.1), "operation": .string("\(id)/begin"),
             ]
             for cluster in [regions.east, regions.west] {
-                try #require(try await post(cluster, "switch/begin", papers).status == 200)
+                try #require(try await post(cluster, "switch/begin", switchRecord).status == 200)
             }
             return epochs
         }
 
-        /// Every step of a planned switch, as the calls that it consists of; and what comes late loses.
+        /// Performs a planned switch call by call, and checks that late calls are refused.
         @Test func theCallsOfASwitchAreCompareAndSet() async throws {
             try await withRegions { regions in
                 try await regions.start()
@@ -61,14 +61,14 @@ extension Acceptance {
                 try await produces(regions.east)
                 try await regions.east.commit(try chain.next(3))
                 try await hears(regions.west, "active")
-                // West does not become active while east is, on anybody's word alone.
-                // What one peer tells another of it is no answer; until its leader has one it is silent.
+                // West refuses to become active while east is. Second-hand reports do not count, so east is considered
+                // silent until west's leader hears from it directly.
                 try await eventually("west's leader has its own answer") {
                     try await post(regions.west, "activate", [:]).reason == "other_region_active"
                 }
                 let epochs = try await begin(regions, "s1")
 
-                // Another one does not begin beside it, and what is no step of it is not done as one.
+                // A second switch cannot begin, and a step that names another switch is refused.
                 let other: JSON = [
                     "id": "s2", "kind": "planned", "from": "east", "to": "west", "from_expects": .int(epochs.east),
                     "to_expects": .int(epochs.west),
@@ -78,7 +78,7 @@ extension Acceptance {
                 try await post(
                     regions.east, "deactivate", ["expects": .int(epochs.east), "switch": "s2"]
                 ).error(409, "no_such_switch")
-                // Nor while a switch is under way, but by its steps.
+                // While a switch is open, only its own steps can activate or rebase a region.
                 try await post(regions.west, "activate", ["expects": .int(epochs.west)]).error(409, "switch_running")
                 let before = try #require(chain.head)
                 let last = try #require(try await regions.east.leader().block(before.number))
@@ -92,7 +92,7 @@ extension Acceptance {
                 try #require(
                     stopped["state"]?.string == "standby" && stopped["head.block_num"]?.int == chain.head?.number)
                 try await regions.east.submit(try chain.candidate()).error(409, "region_standby")
-                // The same request again is not done again.
+                // Repeating the request has no further effect.
                 let again = try await post(
                     regions.east, "deactivate", ["expects": .int(epochs.east), "switch": "s1", "operation": "s1/stop"]
                 ).document()
@@ -113,7 +113,7 @@ extension Acceptance {
                     activated["state"]?.string == "active" && activated["activated_epoch"]?.int == 40
                         && activated["head.block_id"]?.string == head.id)
                 try await regions.west.commit(try chain.next(3))
-                // A seal comes too late for that, and a rollback of east with it.
+                // It is now too late to fence west, and so too late to roll back to east.
                 try await post(
                     regions.west, "deactivate", ["expects": .int(epochs.west), "switch": "s1", "renew": true]
                 ).error(409, "epoch_changed")
@@ -125,20 +125,20 @@ extension Acceptance {
                     try #require(try await post(cluster, "switch/end", end).document()["changed"]?.bool == true)
                     try #require(try await post(cluster, "switch/end", end).document()["changed"]?.bool == false)
                 }
-                // It may be given another block now, and stays as it is.
+                // East can be rebased now, and keeps its state.
                 let after = try #require(chain.head)
                 let newest = try #require(try await regions.west.leader().block(after.number))
                 let given = try await post(regions.east, "rebase", ["base": .string(newest.hex)]).document()
                 try #require(
                     given["state"]?.string == "activating" && given["head.block_num"]?.int == after.number)
-                // The seal: what was asked for with the epoch before is refused from then on.
-                let stands = try await epoch(regions.east)
-                let seal = try await post(
-                    regions.east, "deactivate", ["expects": .int(stands), "renew": true]
+                // After a fence, requests that expect the previous epoch are refused.
+                let currentEpoch = try await epoch(regions.east)
+                let fence = try await post(
+                    regions.east, "deactivate", ["expects": .int(currentEpoch), "renew": true]
                 ).document()
-                try #require(seal["epoch"]?.int == stands + 1 && seal["changed"]?.bool == true)
+                try #require(fence["epoch"]?.int == currentEpoch + 1 && fence["changed"]?.bool == true)
                 try await post(
-                    regions.east, "activate", ["expects": .int(stands), "epoch": 99, "force": true]
+                    regions.east, "activate", ["expects": .int(currentEpoch), "epoch": 99, "force": true]
                 ).error(409, "epoch_changed")
                 let history = try await regions.east.leader().get("/v1/prodha/history").document()
                 let items = history["entries"]?.array ?? []
@@ -158,10 +158,10 @@ extension Acceptance {
                 try await produces(regions.east)
                 try await regions.east.commit(blocks)
                 try await hears(regions.east, "standby")
-                let stands = try await epoch(regions.east)
+                let currentEpoch = try await epoch(regions.east)
                 try #require(try await post(regions.east, "deactivate", [:]).status == 200)
                 try await post(
-                    regions.east, "activate", ["expects": .int(stands + 1), "base": .string(blocks[1].hex)]
+                    regions.east, "activate", ["expects": .int(currentEpoch + 1), "base": .string(blocks[1].hex)]
                 ).error(409, "base_refused")
                 try await post(regions.east, "activate", ["base": "zz"]).error(400, "malformed_request")
                 try await post(regions.east, "activate", ["base": "0011"]).error(400, "malformed_block")
@@ -169,14 +169,15 @@ extension Acceptance {
                     try await post(regions.east, "activate", ["base": .string(blocks[2].hex)]).status == 200)
                 try await produces(regions.east)
                 try await regions.east.commit(try chain.next(2))
-                // A rebase is an operator's word that the group's blocks are not the chain's.
+                // With a rebase, the operator confirms that the group's blocks are not on the public chain.
                 let far = try chain.next(3)
                 try await regions.east.submit(far[2]).error(409, "unlinkable")
                 let rebased = try await post(regions.east, "rebase", ["base": .string(far[1].hex)]).document()
                 try #require(rebased["head.block_id"]?.string == far[1].id)
                 try await regions.east.commit([far[2]])
 
-                // It stops, and west is forced to go on without its last block: it knows that, and is as it was.
+                // East stops, and west is forced to continue without east's last block. East records that it is
+                // orphaned, and keeps its state and epoch.
                 try #require(try await post(regions.east, "deactivate", [:]).status == 200)
                 let stopped = try await epoch(regions.east)
                 let forced = try await post(
@@ -219,7 +220,7 @@ extension Acceptance {
                     try await leader.canProduce()["reason"]?.string == "region_unconfirmed"
                 }
                 try await leader.commit(try chain.candidate()).error(409, "region_unconfirmed")
-                // One peer of west knows nothing of how west stands; two do.
+                // One peer of west cannot know west's state. A quorum of two can.
                 try await regions.west.start([regions.west.peers[0]])
                 try await always("one peer's word is not west's") {
                     try await leader.canProduce()["reason"]?.string == "region_unconfirmed"
@@ -228,7 +229,7 @@ extension Acceptance {
                 try await produces(regions.east)
                 try await regions.east.commit(try chain.next(2))
 
-                // And without west, on an operator's word.
+                // Without west, an operator's confirmation lets east produce.
                 for peer in regions.peers where peer.runs { try await peer.kill() }
                 try await regions.east.start()
                 let next = try await regions.east.leader()
@@ -241,8 +242,9 @@ extension Acceptance {
             }
         }
 
-        /// East stands still while west is forced; when it goes on it stops by itself, and says what only it has.
-        @Test func aRegionThatWasOvertakenFencesItself() async throws {
+        /// East is suspended while west is forced active. When east resumes, it stops producing and lists its lost
+        /// blocks.
+        @Test func aSupersededRegionFencesItself() async throws {
             try await withRegions { regions in
                 try await regions.start()
                 // The last of four holds a transaction.
@@ -267,7 +269,7 @@ extension Acceptance {
                 }
                 let head = "/v1/prodha/region/head?id=\(shared[3].id)"
                 try #require(try await regions.east.leader().get(head).status == 200)
-                // Its own last block is its base: that says nothing of where another one goes on.
+                // East's base is now its own last block, which must not be taken as the fork point.
                 try #require(try await post(regions.east, "activate", ["renew": true]).status == 200)
                 let own = try await regions.east.leader().get("/v1/prodha/region").document()
                 try #require(
@@ -284,7 +286,7 @@ extension Acceptance {
                 try await eventually("west does not hear east any more") {
                     try await west.post("/v1/prodha/region/activate", [:]).reason == "other_region_silent"
                 }
-                // Peers that tell each other what they heard do not make it young again.
+                // Second-hand reports between peers do not reset the age of a report.
                 for peer in regions.west.peers {
                     try await eventually("east is silent for 2 s, as peer \(peer.id) says") {
                         let east = try await peer.status()["regions"]?.array?.first
@@ -302,7 +304,7 @@ extension Acceptance {
                     ["epoch": 1_000_000, "force": true, "base": .string(shared[2].hex)]
                 ).document()
                 try #require(forced["activated_epoch"]?.int == 1_000_000)
-                // Nor does a block that is given to it since.
+                // A later rebase of west does not move the fork point either.
                 var other = try Chain(after: (shared[2].number, shared[2].id))
                 let far = try other.next(20)
                 try #require(try await post(regions.west, "rebase", ["base": .string(far[19].hex)]).status == 200)
@@ -310,7 +312,7 @@ extension Acceptance {
                 try #require(
                     goesOn["base.block_id"]?.string == far[19].id
                         && goesOn["inherited.block_id"]?.string == shared[2].id, "\(goesOn)")
-                // The record of what was known, though nobody told it.
+                // The history records what was known of east, although the request did not include it.
                 let history = try await west.get("/v1/prodha/history").document()["entries"]?.array ?? []
                 let record = try #require(history.last { $0["given_up.region"]?.string == "east" })
                 try #require(record["base"]?.int == Int(shared[2].number), "\(record)")
@@ -332,7 +334,7 @@ extension Acceptance {
                 try #require(loss["blocks"]?.array?.map { $0["block_id"]?.string } == [shared[3].id], "\(loss)")
                 try #require(loss["truncated"]?.bool == false && loss["fork_known"]?.bool == true)
                 try #require(loss["superseded.base.block_id"]?.string == shared[2].id)
-                // Nobody is told any more that they are the chain's, nor after a restart.
+                // No peer reports the lost block as committed any more, even after a restart.
                 let restarted = try #require(try await regions.east.followers().first)
                 try await restarted.kill()
                 try await restarted.startAndServe()
@@ -350,8 +352,8 @@ extension Acceptance {
             }
         }
 
-        /// What a peer was told by one of its own region answers no question, and goes no further: it would never be forgotten.
-        @Test func aPeerTellsOfOtherRegionsOnlyWhatItHeardItself() async throws {
+        /// A second-hand report is neither current nor passed on. Otherwise it would circulate forever.
+        @Test func aPeerPassesOnOnlyFirstHandRegionReports() async throws {
             try await withRegions { regions in
                 let (first, others) = (regions.east.peers[0], Array(regions.east.peers.dropFirst()))
                 let nobody: JSON = [["name": "west", "peers": [["id": 4, "api": "127.0.0.1:1"]]]]
@@ -361,28 +363,28 @@ extension Acceptance {
                     }
                 }
                 try await regions.start()
-                func told(_ peer: Peer) async throws -> JSON? {
+                func report(_ peer: Peer) async throws -> JSON? {
                     try await peer.status()["regions"]?.array?.first?["report"]
                 }
-                try await eventually("the first one hears west") { try await told(first)?["current"]?.bool == true }
+                try await eventually("the first one hears west") { try await report(first)?["current"]?.bool == true }
                 for peer in others {
-                    try await eventually("it tells peer \(peer.id)") { try await told(peer)?["epoch"] != nil }
-                    try #require(try await told(peer)?["current"]?.bool == false)
+                    try await eventually("it tells peer \(peer.id)") { try await report(peer)?["epoch"] != nil }
+                    try #require(try await report(peer)?["current"]?.bool == false)
                 }
                 try await first.kill()
                 try await others[1].kill()
                 try await others[1].startAndServe()
                 _ = try await regions.east.leader()
                 try await always("peer \(others[0].id) tells it no further", for: .seconds(4)) {
-                    try await told(others[1])?["epoch"] == nil
+                    try await report(others[1])?["epoch"] == nil
                 }
-                try #require(try await told(others[0])?["epoch"] != nil)
+                try #require(try await report(others[0])?["epoch"] != nil)
                 try await first.startAndServe()
-                try await eventually("the first one does") { try await told(others[1])?["epoch"] != nil }
+                try await eventually("the first one does") { try await report(others[1])?["epoch"] != nil }
             }
         }
 
-        /// Both files say active: nobody knows which is right, so neither produces until one is told to stop.
+        /// Both files say active, so neither region produces until an operator deactivates one.
         @Test func withTwoActiveRegionsNeitherProduces() async throws {
             try await withRegions(active: ["east", "west"]) { regions in
                 try await regions.start()

@@ -32,7 +32,7 @@ extension Acceptance {
                             try await peer.says("linked to peer \(other.id) .*wire_version=\(common)")
                         }
                         upgraded.insert(peer.id)
-                        // Both are in the group, and each can be told from the other.
+                        // The group commits with both versions in it.
                         try await load.advances(by: 20)
                     }
                     // A link that broke while the last one was exchanged is dialled again.
@@ -42,7 +42,7 @@ extension Acceptance {
                         return status.ending == .exit(0) && status.output.contains("\(old)+next")
                     }
                 }
-                // What the new one has written the old one leaves alone.
+                // The old version refuses the new version's data and leaves it unchanged.
                 let peer = try #require(try await cluster.followers().first)
                 _ = try await peer.terminate()
                 let files = try contents(of: peer.dataDirectory)
@@ -73,7 +73,7 @@ extension Acceptance {
                     let links = try await stranger.status()["peers"]?.array ?? []
                     try #require(links.count == 2 && links.allSatisfy { $0["connected"]?.bool == false })
                     try #require(load.doubts == 0)
-                    // As a version that knows both it is let in again.
+                    // A version that knows both formats is admitted again.
                     _ = try await stranger.terminate()
                     try await stranger.start(program: try Program.nextVersion())
                     try await stranger.serves()

@@ -55,7 +55,7 @@ extension Acceptance {
             }
         }
 
-        @Test func findingsAreTextOrJSONAndEndWithTheCodeForThem() async throws {
+        @Test func findingsArePrintedAsTextOrJSONAndSetTheExitCode() async throws {
             try await inFolder { folder in
                 let good = try await Program.run(["validate", "--nodeos-config", "1.ini"], in: folder)
                 #expect(good.ending == .exit(0) && good.output == "1.ini: valid\n", "\(good)")
@@ -102,7 +102,7 @@ extension Acceptance {
         }
 
         /// The signature gate's port follows from the peer.
-        @Test func eachIsComparedWithTheFileInTheSamePlace() async throws {
+        @Test func nodeosConfigsArePairedWithPeerFilesByPosition() async throws {
             try await inFolder { folder in
                 func validate(_ words: String...) async throws -> Finished {
                     try await Program.run(["validate"] + words, in: folder)
@@ -117,7 +117,7 @@ extension Acceptance {
                 #expect(swapped.output.contains("2.ini:9:1: error: signature-provider"), "\(swapped)")
                 let sole = try await validate("1.json", "--nodeos-config", "1.ini", "--nodeos-config", "2.ini")
                 #expect(sole.ending == .exit(78) && sole.output.contains("1.ini: valid\n"), "\(sole)")
-                // Which of the two it belongs to cannot be told.
+                // It is ambiguous which of the two peer files the configuration belongs to.
                 let unclear = try await validate("1.json", "2.json", "--nodeos-config", "1.ini")
                 #expect(unclear.ending == .exit(64) && unclear.output.isEmpty, "\(unclear)")
                 let live = try await validate("--live", "--nodeos-config", "1.ini")

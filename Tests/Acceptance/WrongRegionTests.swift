@@ -12,7 +12,7 @@ extension Acceptance {
             try await cluster.leader().status()["production.paused"]?.bool
         }
 
-        @Test func anActNamesItsRegionAndTheOneThatProduces() async throws {
+        @Test func aCommandNamesItsRegionAndTheActiveRegion() async throws {
             try await withRegions { regions in
                 try await regions.start()
                 try await regions.underLoad { load in
@@ -31,7 +31,7 @@ extension Acceptance {
                     }
                     try await load.advances(by: 2)
 
-                    // Where the region is the one that produces there is nothing to add.
+                    // A command for the active region prints no such hint.
                     let right = try await Program.run(
                         ["pause", "--region", "east", "--config", file, "--output", "json"], in: regions.west.directory)
                     let document = try JSON(parsing: Array(right.output.utf8))
@@ -46,7 +46,7 @@ extension Acceptance {
             }
         }
 
-        @Test func onATerminalItIsAskedFirst() async throws {
+        @Test func pausingAStandbyRegionOnATerminalAsksForConfirmation() async throws {
             try await withRegions { regions in
                 try await regions.start()
                 let directory = regions.west.directory
@@ -63,7 +63,7 @@ extension Acceptance {
                     try #require(try await terminal.ends() == .exit(Int32(ending)), "\(terminal)")
                     try #require(try await self.isPaused(regions.west) == isPaused)
                 }
-                // A script that runs on somebody's terminal goes on without a question, and so does who said yes already.
+                // There is no prompt for a script that runs on a terminal, or with `--yes`.
                 let script = pause.joined(separator: " ").replacing("pause", with: "resume")
                 for command in [["/bin/sh", "-c", "\(script); exit $?"], pause + ["--yes"]] {
                     let terminal = try await PseudoTerminal.start(command, in: directory)

@@ -9,7 +9,7 @@ extension Guarded {
     /// A nodeos keeps a block that it signed and the group never committed. Whatever its prodha forgets meanwhile, an
     /// outside node that is linked to that gate alone never gets it.
     @Suite struct AbandonedBlockTests {
-        /// Has a block that is signed and kept back; the prodha that knew it is dead.
+        /// Kills the halted prodha, and returns the signed block that its nodeos still holds.
         private func abandoned(_ machine: Machine) async throws -> (number: Int, id: String) {
             try await eventually("prodha stands still") { machine.peer.isStopped }
             try await machine.kill(.prodha)
@@ -40,7 +40,7 @@ extension Guarded {
             }
         }
 
-        @Test func aSnapshotDoesNotLetItOut() async throws {
+        @Test func anAbandonedBlockStaysPrivateAfterASnapshot() async throws {
             // The outside node alone is linked to the gates.
             func unlinked(_ chain: GuardedChain) throws {
                 for machine in chain.machines { try machine.configure(dialling: []) }
@@ -56,12 +56,12 @@ extension Guarded {
                 try await machine.peer.startAndServe(environment: machine.environment)
                 try await machine.peer.says("took over the leader's snapshot")
                 try await watch(chain, machine, for: block)
-                // Linked again it comes right.
+                // Reconnect the outside node, so that the machine recovers.
                 try await chain.outside.ask("/v1/net/connect", .string("127.0.0.1:\(machine.gatePort)"))
             }
         }
 
-        @Test func aRegionThatBecomesStandbyDoesNotLetItOut() async throws {
+        @Test func anAbandonedBlockStaysPrivateWhenTheRegionBecomesStandby() async throws {
             try await withCluster { cluster in
                 let machines = try cluster.peers.map { peer in
                     try Machine(peer, environment: HaltStep.held.environment(for: peer))
@@ -108,7 +108,7 @@ extension Guarded {
         }
     }
 
-    /// Where a group begins beside a chain that is there already.
+    /// A group that starts on an existing chain.
     @Suite struct BeginningTests {
         private func set(active: Bool, _ machines: [Machine]) throws {
             for machine in machines {

@@ -6,9 +6,9 @@ import Testing
 @testable import Harness
 
 extension Guarded {
-    /// What is wrong is told, and costs one machine at most.
+    /// Bad input is reported, and affects at most one machine.
     @Suite struct BadInputTests {
-        /// Nobody's key.
+        /// A key that no producer uses.
         private static let otherWIF = "5JHtiVcT8ofYawwQXNPufwY4d64ss3W7dtyyQv9huwYAc2TvgEL"
         private static let otherKey = "EOS4zyE3mrEfqNJ9sbbRDk9qVfYqbZEot4rS91rLXxWPDUkbCXWiU"
 
@@ -16,23 +16,23 @@ extension Guarded {
             chain.others(than: try await chain.producer())[0]
         }
 
-        @Test func aKeyFileThatCannotBeUsedIsToldAtStart() async throws {
+        @Test func anUnusableKeyFileIsReportedAtStart() async throws {
             try await withGuardedChain { chain in
                 let machine = try await follower(chain)
                 try #require(try await machine.peer.terminate() == .exit(0))
-                let broken: [(key: String, mode: Int, told: String)] = [
+                let broken: [(key: String, mode: Int, expected: String)] = [
                     (Self.otherWIF, 0o600, "not of nodeos.signer's"),
                     (Nodeos.developmentWIF, 0o644, "chmod 600"),
                     ("5KQwrPbwdL6", 0o600, "private key"),
                 ]
-                for (key, mode, told) in broken {
+                for (key, mode, expected) in broken {
                     try machine.write(key: key, mode: mode)
                     let mark = machine.peer.log.count
                     try await machine.peer.start()
                     try #require(try await machine.peer.end() == .exit(78))
-                    let said = String(machine.peer.log.dropFirst(mark))
-                    #expect(said.contains(told), "\(said)")
-                    #expect(!said.contains(key), "it tells the key")
+                    let logged = String(machine.peer.log.dropFirst(mark))
+                    #expect(logged.contains(expected), "\(logged)")
+                    #expect(!logged.contains(key), "it tells the key")
                 }
                 try await chain.advances()
                 try machine.write(key: Nodeos.developmentWIF)
@@ -40,8 +40,8 @@ extension Guarded {
             }
         }
 
-        /// The key file is that of the configuration, but nodeos has been told another key.
-        @Test func aSignerOfAnotherKeyThanNodeosWantsDoesNotStopTheChain() async throws {
+        /// The key file matches prodha's configuration, but nodeos is configured with another key.
+        @Test func aSignerWithTheWrongKeyDoesNotStopTheChain() async throws {
             try await withGuardedChain { chain in
                 let machine = try await follower(chain)
                 try #require(try await machine.peer.terminate() == .exit(0))
@@ -53,7 +53,7 @@ extension Guarded {
                     (try await machine.status()["signer.refused.wrong_key"]?.int ?? 0) > 0
                 }
                 try await eventually("nodeos's log says why") { machine.nodeos.log.contains("this gate signs for") }
-                // Nothing is made there, so another one takes over.
+                // This machine produces nothing, so another one takes over.
                 try await chain.producer(among: chain.others(than: machine))
                 try await chain.advances()
 
@@ -73,7 +73,7 @@ extension Guarded {
             }
         }
 
-        /// Leads, or has led.
+        /// Transfers leadership to the machine, which may already have lost it again when this returns.
         private func transfer(to machine: Machine, in chain: GuardedChain) async throws {
             try await eventually("peer \(machine.peer.id) leads") {
                 for other in chain.others(than: machine) {
@@ -84,7 +84,7 @@ extension Guarded {
             }
         }
 
-        @Test func aNodeosOfAnotherChainIsToldAndLeftAlone() async throws {
+        @Test func aNodeosOfAnotherChainIsReportedAndLeftAlone() async throws {
             try await withGuardedChain { chain in
                 let machine = try await follower(chain)
                 try await machine.nodeos.terminate()
@@ -95,7 +95,7 @@ extension Guarded {
                     try await machine.status()["condition"]?.string == "wrong_chain"
                 }
                 try await machine.peer.says("another chain")
-                // Whatever becomes of a transfer to it, the chain goes on, and nothing is made there.
+                // Whether or not the transfer succeeds, the chain advances and this machine produces nothing.
                 _ = try await chain.producer().peer.post("/v1/prodha/transfer", ["to": .int(machine.peer.id)])
                 try await chain.advances(by: 8)
                 try #require(try await machine.nodeos.head().number == 1)
@@ -107,11 +107,11 @@ extension Guarded {
             }
         }
 
-        @Test func aNodeosWithADirtyDatabaseIsToldAndHowToGoOn() async throws {
+        @Test func aDirtyNodeosDatabaseIsReportedWithTheRemedy() async throws {
             try await withGuardedChain { chain in
                 let machine = try await chain.producer()
                 try await machine.nodeos.kill()
-                // As a service manager does.
+                // Restart nodeos, as a service manager would.
                 try await machine.nodeos.start()
                 try await machine.nodeos.end()
                 try #require(machine.nodeos.log.contains("dirty"))
@@ -128,7 +128,7 @@ extension Guarded {
         @Test func aSecondProdhaBesideTheSameNodeosDoesNotStart() async throws {
             try await withGuardedChain { chain in
                 for machine in chain.machines {
-                    // The file is that of another group, but for the nodeos and what goes with it.
+                    // The file describes another group, but keeps the settings for the same nodeos.
                     var document = try JSON(parsing: Array(try Data(contentsOf: machine.peer.configurationFile)))
                     let ports = try Ports.free(6)
                     document["peers"] = .array(
@@ -152,7 +152,7 @@ extension Guarded {
             }
         }
 
-        @Test func garbageOnP2PHarmsNobodyElse() async throws {
+        @Test func garbageOnP2PDoesNotAffectOtherLinks() async throws {
             try await withGuardedChain { chain in
                 let info = try await chain.outside.info()
                 let machine = try await chain.producer()
@@ -162,14 +162,14 @@ extension Guarded {
                 let port = machine.gatePort
                 let held = try await offload { try Self.abuse(port, info) }
                 try await chain.advances(by: 6)
-                // All that closed their side, and those of the others that sent garbage.
+                // The count includes every connection that closed, and the open ones that sent garbage.
                 try await eventually("they are turned away, and counted") {
                     let count = try await turnedAway(machine) - before
                     guard count > Double(held.count) else { throw TimedOut(description: "\(count)") }
                     return true
                 }
                 withExtendedLifetime(held) {}
-                // Of many complaints of one kind it writes one, maybe before all this.
+                // Repeated warnings of one kind are logged once, possibly before this test sent anything.
                 try await machine.peer.says("p2p: no link with 127.0.0.1")
                 try #require(try await up(machine) >= links, "a link of somebody else was lost")
             }
@@ -186,7 +186,7 @@ extension Guarded {
             return try #require(line?.split(separator: " ").last.flatMap { Double($0) })
         }
 
-        /// What nodes do that are none; the links that stay open.
+        /// Sends malformed p2p openings, each on two connections, and returns the connections that the test keeps open.
         private static func abuse(_ port: Int, _ info: JSON) throws -> [Socket] {
             let noise = (0..<50_000).map { _ in UInt8.random(in: .min ... .max) }
             let hello = try RawLink.handshake(info)
@@ -201,7 +201,7 @@ extension Guarded {
             for opening in openings {
                 for stays in [false, true] {
                     let socket = try Socket(port: port, deadline: deadline)
-                    // Being cut off for it is fine.
+                    // The gate may close the connection during the write.
                     try? socket.send(opening, unlessAnswered: true, deadline: deadline)
                     if stays { held.append(socket) }
                 }
@@ -209,13 +209,13 @@ extension Guarded {
             return held
         }
 
-        @Test func aPeerThatStopsInTheMiddleOfAFrameIsLetGo() async throws {
+        @Test func aPeerThatStallsInTheMiddleOfAFrameIsDisconnected() async throws {
             try await withGuardedChain { chain in
                 let machine = try await chain.producer()
                 let info = try await chain.outside.info()
                 let mark = machine.peer.log.count
                 let port = machine.gatePort
-                let isLetGo = try await offload {
+                let isDisconnected = try await offload {
                     let link = try RawLink(port: port)
                     try link.send(try RawLink.handshake(info))
                     // A notice may come first.
@@ -223,7 +223,7 @@ extension Guarded {
                     try link.send(RawLink.little(UInt32(10_000)) + [7, 1, 2, 3])
                     return try link.isClosed(within: .seconds(30))
                 }
-                #expect(isLetGo)
+                #expect(isDisconnected)
                 try await machine.peer.says("in the middle of a message", after: mark)
                 try await chain.advances()
             }

@@ -7,7 +7,7 @@ import Testing
 @testable import Harness
 
 extension Guarded {
-    /// What a guarded nodeos keeps of the chain is whole, however often it was fed by prodha.
+    /// A guarded nodeos keeps a complete block log, however often prodha fed it blocks.
     @Suite struct BlockLogTests {
         @Test func everyNodeosStartsAgainHasAllBlocksAndCanBeSyncedFrom() async throws {
             try await withGuardedChain(.calm) { chain in

@@ -42,7 +42,7 @@ extension Guarded {
                 try await chain.advances(by: 6)
                 let gap = chain.watch.longestGap(since: start)
                 print("clock of \(whose) set \(seconds) s ahead: longest time without a block \(gap)")
-                try await eventually("it is told") { try await isTold(machine) }
+                try await eventually("it is told") { try await reportsClockProblem(machine) }
                 let end = try await chain.outside.head().number
                 let slots = try await Heights.slots(chain.outside, height...end)
                 let now = Int(Date().timeIntervalSince1970 * 2) - 2 * 946_684_800
@@ -50,7 +50,7 @@ extension Guarded {
                     Issue.record("block \(number) is \((slot - now) / 2) s ahead of the time")
                 }
 
-                // A block that it was at may wait for a time that was to come.
+                // A block in progress may be waiting for a time that is now in the future.
                 try await machine.nodeos.terminate()
                 try clock.set(secondsAhead: 0)
                 try await machine.nodeos.startAndServe(.usual, environment: clock.environment)
@@ -58,7 +58,7 @@ extension Guarded {
             }
         }
 
-        private func isTold(_ machine: Machine) async throws -> Bool {
+        private func reportsClockProblem(_ machine: Machine) async throws -> Bool {
             let status = try await machine.peer.status()
             let texts = [status["production.reason"]?.string, status["nodeos.problem"]?.string]
             guard texts.contains(where: { $0?.contains("clock") ?? false }) else {

@@ -15,7 +15,7 @@ import Testing
 //
 //     PRODHA_BINARY   the program; without it, `prodha` beside the test bundle
 //     PRODHA_NODEOS   nodeos; without it, what `get-nodeos` brings
-//     PRODHA_ROUNDS   how often each thing is done, 2 unless told
+//     PRODHA_ROUNDS   how often each thing is done, 2 by default
 //     PRODHA_KEEP     keeps the files of a test that fails; `all`: of every test
 
 /// One chain at a time: each is eight processes.

@@ -8,7 +8,7 @@ import Testing
 
 /// A nodeos and its prodha.
 final class Machine: Sendable {
-    /// What is killed, stopped or restarted.
+    /// The processes to kill, stop or restart.
     enum Part: CaseIterable {
         case nodeos, prodha, both
     }
@@ -19,7 +19,7 @@ final class Machine: Sendable {
     /// Where outside nodes and the other gates dial.
     let gatePort: Int
     let keyFile: URL
-    /// For its prodha.
+    /// The environment of its prodha.
     let environment: [String: String]
 
     /// - Parameter finalizer: which of `Finalizer.all` its nodeos votes with, if it is a Spring.
@@ -57,7 +57,7 @@ final class Machine: Sendable {
 
     // MARK: Processes
 
-    /// Of a nodeos and a prodha that both do not run.
+    /// Starts nodeos and prodha. Neither may be running.
     func start() async throws {
         try await nodeos.start()
         try await peer.start(environment: environment)
@@ -86,7 +86,7 @@ final class Machine: Sendable {
         if part != .prodha { try await nodeos.serves() }
     }
 
-    /// Empties its disk, of both.
+    /// Deletes the data of both nodeos and prodha.
     func wipe() throws {
         try nodeos.wipe()
         try peer.wipe()
@@ -94,7 +94,7 @@ final class Machine: Sendable {
 
     // MARK: Status
 
-    /// What its prodha says of its nodeos.
+    /// The `nodeos` section of its prodha's status.
     func status() async throws -> JSON { try #require(try await peer.status()["nodeos"]) }
 }
 
@@ -123,7 +123,7 @@ final class GuardedChain: Sendable {
         traffic = Traffic(machines.map(\.nodeos))
     }
 
-    /// What makes an outside nodeos dial the gates of `machines`.
+    /// The arguments that make an outside nodeos dial the gates of `machines`.
     func dialling(_ machines: [Machine]) -> [String] {
         machines.flatMap { ["--p2p-peer-address", "127.0.0.1:\($0.gatePort)"] }
     }

@@ -30,7 +30,7 @@ final class GuardedRegions: Sendable {
         return machines.filter { machine in cluster.peers.contains { $0 === machine.peer } }
     }
 
-    /// What makes an outside nodeos dial the gates of `machines`.
+    /// The arguments that make an outside nodeos dial the gates of `machines`.
     func dialling(_ machines: [Machine]) -> [String] {
         machines.flatMap { ["--p2p-peer-address", "127.0.0.1:\($0.gatePort)"] }
     }

@@ -14,7 +14,7 @@ extension Guarded {
         }
 
         @Test(arguments: HaltStep.allCases, Then.allCases)
-        func aBlockIsTheGroupsOrNobodys(_ step: HaltStep, _ then: Then) async throws {
+        func aLeaderHaltedAtAnyStepOfABlockCausesNoFork(_ step: HaltStep, _ then: Then) async throws {
             try await withGuardedChain(environment: step.environment) { chain in
                 for _ in 0..<rounds {
                     let machine = try await chain.haltLeader()

@@ -30,7 +30,7 @@ extension Guarded {
             }
         }
 
-        @Test func anEndOfProdhaMissesNoSlot() async throws {
+        @Test func terminatingProdhaMissesNoSlot() async throws {
             try await withGuardedChain(.calm) { chain in
                 var outages = Outages("SIGTERM of prodha")
                 for _ in 0..<max(rounds, 3) {

@@ -9,7 +9,7 @@ extension Guarded {
     /// SIGSTOP on the machine of the leader, and SIGCONT later.
     @Suite struct HangTests {
         @Test(arguments: Machine.Part.allCases, [3, 15])
-        func whatHungIsNoDangerWhenItGoesOn(_ part: Machine.Part, seconds: Int) async throws {
+        func aHungMachineCausesNoForkWhenItResumes(_ part: Machine.Part, seconds: Int) async throws {
             try await withGuardedChain { chain in
                 var outages = Outages("SIGSTOP of \(part) for \(seconds) s")
                 for _ in 0..<rounds {

@@ -4,10 +4,10 @@ import Foundation
 
 @testable import Harness
 
-/// Harm to the leader of the time, `longRounds` times, for whoever looks at what is kept meanwhile. After each the chain is
-/// well again.
+/// Faults that hit the current leader `longRounds` times while a test checks its guarantees. The chain settles after
+/// each.
 extension GuardedChain {
-    /// In turn; both at once come first.
+    /// Cycles through the parts, starting with both at once.
     private func part(_ round: Int) -> Machine.Part { [.both, .prodha, .nodeos][round % 3] }
 
     func killLeaders() async throws {
@@ -33,7 +33,7 @@ extension GuardedChain {
         }
     }
 
-    /// In either manner, in turn.
+    /// Alternates between holding and dropping the traffic.
     func cutLeadersOff(by network: Network) async throws {
         for round in 0..<longRounds {
             let machine = try await producer()

@@ -6,7 +6,7 @@ import Testing
 
 @testable import Harness
 
-/// What several nodeos have at the heights of a chain.
+/// Compares the blocks that several nodeos have at each height.
 enum Heights {
     /// The one id that all of `nodes` have at each of `heights`. Two ids at one height are a violation.
     static func compare(_ nodes: [Nodeos], _ heights: ClosedRange<Int>) async throws -> [Int: String] {

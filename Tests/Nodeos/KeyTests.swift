@@ -44,14 +44,15 @@ extension Guarded {
                     try await counts(Self.newKey, chain.outside)
                 }
                 try await chain.advances(by: 8)
-                // By the next leader as well, which takes over without a warning.
+                // The next leader, which takes over after a crash, also signs with the new key.
                 try await chain.producer().kill(.both)
                 try await chain.advances(by: 8)
                 for machine in chain.machines where !machine.peer.runs { try await machine.restart(.both) }
             }
         }
 
-        /// After a lasting change of leader the finalizer key of its nodeos is to count: prodha calls the system contract.
+        /// After a lasting change of leader, prodha calls the system contract to activate the finalizer key of its
+        /// nodeos.
         @Test func theLeadersFinalizerKeyIsActivated() async throws {
             func configure(_ chain: GuardedChain) throws {
                 for (machine, finalizer) in zip(chain.machines, Finalizer.all) {
@@ -88,7 +89,7 @@ extension Guarded {
             zip(chain.machines, Finalizer.all).first { $0.0 === machine }?.1.publicKey
         }
 
-        /// What the transaction with this id told the system contract, as the chain has it.
+        /// The key that the transaction with this ID passed to the system contract, as recorded on the chain.
         private func activatedKey(by id: String, _ node: Nodeos) async throws -> String? {
             let head = try await node.head().number
             for number in stride(from: head, to: 1, by: -1) {

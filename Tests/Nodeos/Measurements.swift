@@ -15,7 +15,7 @@ import Testing
 
 private let environment = ProcessInfo.processInfo.environment
 
-/// Numbers in order, and what is between them.
+/// Sorted samples and their quantiles.
 private struct Figures {
     let sorted: [Double]
 
@@ -56,7 +56,7 @@ private struct HistogramPage {
         }
     }
 
-    /// What came since `earlier`: all in milliseconds, quantiles as lines between the bounds of their buckets.
+    /// The samples since `earlier`, in milliseconds. Quantiles are interpolated linearly within their buckets.
     func since(_ earlier: HistogramPage, _ shares: [Double]) -> String {
         let total = count - earlier.count
         let parts = shares.map { share in "p\(Int(share * 100)) \(Figures.text(quantile(share, since: earlier)))" }

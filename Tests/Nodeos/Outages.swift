@@ -5,7 +5,7 @@ import Testing
 
 @testable import Harness
 
-/// What an outside node had to do without, round by round.
+/// The gaps and missed slots that an outside node saw in each round.
 struct Outages {
     private let name: String
     private(set) var gaps: [Duration] = []

@@ -64,7 +64,7 @@ final class OutsideWatch: Sendable {
         }
     }
 
-    /// Throws if it ever changed its mind.
+    /// Throws if the node ever switched forks or replaced a block.
     func check() throws {
         if let violation = state.withLock({ $0.violation }) { throw violation }
         let switches = node.log.split(separator: "\n").filter { $0.contains("switching forks") }
@@ -81,7 +81,7 @@ final class OutsideWatch: Sendable {
         return zip(times, times.dropFirst()).map { $1 - $0 }.max() ?? .zero
     }
 
-    /// How long after `start` the block came that was waited for longest.
+    /// The time from `start` to the block that ended the longest gap.
     func endOfLongestGap(since start: ContinuousClock.Instant) -> Duration {
         let sights = state.withLock { $0.sights }
         let before = sights.last { $0.at <= start }?.at ?? start

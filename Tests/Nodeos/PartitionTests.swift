@@ -19,7 +19,7 @@ extension Guarded {
                 var outages = Outages("the leader cut off (\(manner))")
                 for round in 0..<rounds {
                     let machine = try await chain.producer()
-                    // One that knows the chain by this machine alone.
+                    // A client node that is linked only to this machine.
                     let client = try Nodeos(
                         .nobody, in: chain.cluster.directory.appending(path: "client-\(round)"))
                     defer { client.killNow() }

@@ -6,7 +6,7 @@ import Testing
 
 @testable import Harness
 
-/// Clients that hand transactions in at all peers, all the time, and hold what they are told against the chain.
+/// Clients that continuously submit transactions to all peers, and check the answers against the chain.
 final class Promises: Sendable {
     /// Short, so that the fate of each is known soon.
     static let lifetime = 12
@@ -16,11 +16,11 @@ final class Promises: Sendable {
     private struct State {
         /// Block by id, of those that were reported committed.
         var committed: [String: (number: Int, blockID: String)] = [:]
-        /// Told that nothing is known, or not answered at all.
+        /// Transactions whose outcome was reported as unknown, or that got no answer.
         var open: Set<String> = []
         /// Refused by nodeos or expired, and why.
         var refused: [String: String] = [:]
-        /// What was said that must never be.
+        /// An answer that broke a guarantee.
         var violation: Violation?
         var unanswered = 0
         var latencies: [Duration] = []
@@ -48,7 +48,7 @@ final class Promises: Sendable {
     private func client(of machine: Machine) async {
         var info: JSON?
         while !state.withLock({ $0.stops }) {
-            // What it refers to is any nodeos's word: it may be old.
+            // The reference block may come from any nodeos, and may be old.
             for other in machines where info == nil { info = try? await other.nodeos.info(within: .seconds(1)) }
             guard let known = info else { continue }
             do {
@@ -71,7 +71,7 @@ final class Promises: Sendable {
             response = try await peer.post(
                 "/v1/chain/send_transaction?timeout_ms=\(timeout)", transaction, within: .seconds(25))
         } catch {
-            // Whether it was heard is open, unless nobody listened.
+            // The peer may have received the transaction, unless the connection was refused.
             state.withLock { state in
                 state.unanswered += 1
                 state.open.insert(id)
@@ -146,7 +146,7 @@ final class Promises: Sendable {
             """)
     }
 
-    /// What every peer says of one whose outcome was left open.
+    /// Checks what every peer reports about a transaction whose outcome was unknown.
     private func tell(_ id: String, isInChain: Bool, _ chain: GuardedChain) async throws {
         for machine in chain.machines where machine.peer.runs {
             let document = try await machine.peer.get("/v1/prodha/transaction?id=\(id)").document()
@@ -165,7 +165,7 @@ final class Promises: Sendable {
     }
 }
 
-/// Runs `test` on a guarded chain while clients hand transactions in, and checks afterwards what they were told.
+/// Runs `test` on a guarded chain while clients submit transactions, and then checks the answers that they got.
 func withPromises(
     environment: (Peer) -> [String: String] = { _ in [:] }, prepare: (GuardedChain) async throws -> Void = { _ in },
     _ test: (GuardedChain) async throws -> Void

@@ -9,8 +9,8 @@ import Testing
 @testable import BrokerHarness
 @testable import Harness
 
-/// A client that puts numbered transactions into a queue, all the time, and holds what it is answered, and the order in which
-/// they come, against the chain.
+/// A client that continuously publishes numbered transactions to a queue, and checks the replies and the transactions'
+/// order against the chain.
 final class QueuePromises: Sendable {
     static let queue = "trx"
     static let replies = "replies"
@@ -28,7 +28,7 @@ final class QueuePromises: Sendable {
     private struct State {
         /// The broker has confirmed these, in this order.
         var accepted: [String] = []
-        /// Perhaps in the queue: the broker went away while they were given to it.
+        /// These may or may not be in the queue: the broker went away while they were published.
         var perhaps: Set<String> = []
         var answers: [String: Answer] = [:]
         var repeated = 0
@@ -50,7 +50,7 @@ final class QueuePromises: Sendable {
 
     func stop() { state.withLock { $0.stops = true } }
 
-    /// What a wallet sends, as a message of one of the two kinds.
+    /// Encodes a wallet's transaction as a queue message of one of the two kinds.
     static func message(_ transaction: JSON, kind: UInt8) throws -> [UInt8] {
         let signatures = try (transaction["signatures"]?.array ?? []).flatMap {
             try Signature(text: try #require($0.string)).packed
@@ -136,7 +136,7 @@ final class QueuePromises: Sendable {
         }
     }
 
-    /// Whoever sent the reply has it in its log; if that peer is dead by now, the next leader has.
+    /// The peer that replied has the block in its log. If that peer has died, the next leader has it.
     private func isCommitted(_ number: Int, _ block: String) async throws {
         do {
             try await eventually("block \(number) \(block) is committed") {
@@ -257,7 +257,7 @@ func withQueue(
     }
 }
 
-/// The same with a flow of transactions, whose fate is checked afterwards.
+/// Like `withQueue`, with a flow of transactions whose outcomes are checked afterwards.
 func withQueuePromises(
     _ kind: [String: QueueArgument] = [:], prepare: (GuardedChain) async throws -> Void = { _ in },
     _ test: (GuardedChain, Broker) async throws -> Void

@@ -8,8 +8,8 @@ import Testing
 @testable import Harness
 
 extension Guarded {
-    /// Transactions come out of a real broker's queue while the leader, or the broker, comes to harm. What the broker had
-    /// accepted is in the chain, once, in the queue's order, and its client was told so.
+    /// Transactions are consumed from a real broker while the leader or the broker fails. Every accepted message must
+    /// be in the chain once, in the queue's order, and must be answered.
     @Suite struct QueuePromiseTests {
         @Test(arguments: [[:], QueueArgument.orderedQuorum]) func theOrderOutlivesAKill(
             of queue: [String: QueueArgument]
@@ -68,7 +68,7 @@ extension Guarded {
             }
         }
 
-        /// Orderly and not; and leadership goes from one to the other in between.
+        /// The broker is restarted cleanly and killed in turn, with a hand-over after each.
         @Test func theOrderOutlivesTheBrokersRestartsAndHandOvers() async throws {
             try await withQueuePromises { chain, broker in
                 for round in 0..<rounds {
@@ -147,7 +147,7 @@ extension Guarded {
             }
         }
 
-        @Test func failedMalformedAndExpiredOnesAreDoneWithAndTheOthersGoOn() async throws {
+        @Test func failedMalformedAndExpiredMessagesDoNotBlockTheQueue() async throws {
             try await withQueue { chain, broker in
                 let machine = try await producer(of: chain)
                 let info = try await machine.nodeos.info()
@@ -192,7 +192,7 @@ extension Guarded {
         }
 
         /// The session ends, and the message is given again: it is in the chain once.
-        @Test func oneThatIsInTheChainAlreadyIsAnsweredWithItsBlock() async throws {
+        @Test func aTransactionAlreadyInTheChainIsAnsweredWithItsBlock() async throws {
             try await withQueue { chain, broker in
                 let machine = try await producer(of: chain)
                 let transaction = try NewAccount.transaction(try await machine.nodeos.info(), lifetime: 300)
@@ -204,12 +204,12 @@ extension Guarded {
             }
         }
 
-        /// Else other nodes would pass them to the next leader's nodeos, in any order.
-        @Test func theQueuesTransactionsGetOutInBlocksAlone() async throws {
+        /// Otherwise other nodes would relay them to the next leader's nodeos, in any order.
+        @Test func queuedTransactionsArePublishedOnlyInBlocks() async throws {
             try await withQueue { chain, broker in
                 let machine = try await producer(of: chain)
                 let info = try await machine.nodeos.info()
-                // The one by HTTP shows that transactions are seen here at all.
+                // A transaction sent by HTTP proves that this link relays transactions at all.
                 let last = try NewAccount.transaction(info)
                 let wanted = try NewAccount.id(last)
                 let links = try await machine.status()["p2p.links"]?.array?.count ?? 0
@@ -238,7 +238,8 @@ extension Guarded {
             }
         }
 
-        /// As the calls of EOSIO-Taurus's `amqp_trx_api_plugin`: at one peer, until the next call or its restart.
+        /// The calls match EOSIO-Taurus's `amqp_trx_api_plugin`: they apply to one peer, until the next call or a
+        /// restart.
         @Test func anOperatorStartsAndStopsTheQueueAtAPeer() async throws {
             try await withQueue(["startup_stopped": true]) { chain, broker in
                 let machine = try await chain.producer()
@@ -274,7 +275,7 @@ extension Guarded {
             }
         }
 
-        @Test func aQueueThatIsMissingIsToldAndTakenUpOnceItIsThere() async throws {
+        @Test func aMissingQueueIsReportedAndConsumedOnceItExists() async throws {
             try await withQueue(["queue": "later", "retry_timeout_us": 1_000_000]) { chain, broker in
                 let machine = try await chain.producer()
                 try await eventually("it says so") {
@@ -289,7 +290,7 @@ extension Guarded {
             }
         }
 
-        @Test func thePasswordIsNowhere() async throws {
+        @Test func theBrokersPasswordIsNeverShown() async throws {
             try await withQueue { chain, broker in
                 try await broker.control("add_user", "bp", "wh1sper-it")
                 try await broker.control("set_permissions", "bp", ".*", ".*", ".*")
@@ -317,7 +318,7 @@ extension Guarded {
     }
 }
 
-/// The ids of all transactions that a gate tells an outside node of, up to one. Blocks.
+/// The IDs of the transactions that a gate relays to an outside node, up to `wanted`. This call blocks.
 private func transactions(port: Int, _ info: JSON, until wanted: String) throws -> Set<String> {
     let link = try RawLink(port: port)
     try link.send(try RawLink.handshake(info))

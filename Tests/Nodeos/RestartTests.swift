@@ -7,7 +7,7 @@ import Testing
 
 extension Guarded {
     @Suite struct RestartTests {
-        @Test func allEndAndStartAndTheChainGoesOn() async throws {
+        @Test func theChainContinuesAfterACleanRestartOfAllMachines() async throws {
             try await withGuardedChain { chain in
                 for _ in 0..<rounds {
                     for machine in chain.machines {
@@ -27,7 +27,7 @@ extension Guarded {
         }
 
         /// All at once, as when the power fails.
-        @Test func allAreKilledAndStartAndTheChainGoesOn() async throws {
+        @Test func theChainContinuesAfterAllMachinesAreKilled() async throws {
             try await withGuardedChain { chain in
                 for _ in 0..<rounds {
                     for machine in chain.machines {

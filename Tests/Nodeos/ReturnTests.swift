@@ -8,7 +8,8 @@ import Testing
 extension Guarded {
     /// A region that was given up while it made blocks, and comes back with them.
     @Suite struct ReturnTests {
-        /// East makes blocks that nobody else gets, and stands still. West goes on from the last one that it has.
+        /// East produces blocks that nobody else receives, and is then suspended. West continues from the last block
+        /// that it has.
         private func giveEastUp(_ chain: GuardedRegions) async throws {
             let (east, west) = (chain.machines(of: "east"), chain.machines(of: "west"))
             try await chain.outside.terminate()
@@ -42,8 +43,7 @@ extension Guarded {
             }
         }
 
-        /// What `history --loss` lists, which is what the log of the region has above the block that the other one went
-        /// on from.
+        /// The blocks that `history --loss` lists: those in east's log above the block that west continued from.
         private func loss(_ chain: GuardedRegions) async throws -> (base: Int, blocks: [Int: String]) {
             let listed = try await chain.prodha(
                 ["history", "--loss", "--region", "east", "--output", "json"], at: "east")
@@ -86,8 +86,9 @@ extension Guarded {
             _ = try await Heights.compare(nodes + [chain.outside], base...goal)
         }
 
-        /// Leap takes its own blocks for irreversible at once: it never follows by itself, and that is said.
-        private func staysBehind(_ chain: GuardedRegions, _ base: Int, _ lost: [Int: String]) async throws {
+        /// Leap treats its own blocks as irreversible at once, so it never rejoins the chain by itself. The status
+        /// reports this.
+        private func expectEastStaysDiverged(_ chain: GuardedRegions, _ base: Int, _ lost: [Int: String]) async throws {
             let east = chain.machines(of: "east")
             for (number, id) in lost {
                 for machine in east { try #require(try await machine.nodeos.id(at: number) == id) }
@@ -109,7 +110,7 @@ extension Guarded {
             try await withGuardedRegions { chain in
                 let east = chain.machines(of: "east")
                 try await chain.isReady("west")
-                // From before; its folder will be gone.
+                // A snapshot from before the fork, copied because its folder will be wiped.
                 let old = east[2].peer.directory.appending(path: "snapshot.bin")
                 try FileManager.default.copyItem(at: try await east[2].nodeos.snapshot(), to: old)
                 try await giveEastUp(chain)
@@ -121,10 +122,10 @@ extension Guarded {
                 try #require(lost.count >= 2)
                 for number in lost.keys { try #require(try await chain.outside.id(at: number) != lost[number]) }
                 if try await Nodeos.isSpring() {
-                    // East had no quorum of finalizers alone: its nodeos give up by themselves what nobody else has.
+                    // East alone had no quorum of finalizers, so its nodeos abandon their blocks by themselves.
                     try await isOnTheChain(east.map(\.nodeos), chain, since: base)
                 } else {
-                    try await staysBehind(chain, base, lost)
+                    try await expectEastStaysDiverged(chain, base, lost)
                 }
                 // None of its blocks gets out any more.
                 try await withClient(of: east[0], chain, "client") { client in
@@ -132,14 +133,14 @@ extension Guarded {
                     try await always("it gets no lost block") { try await client.id(at: base + 1) != lost[base + 1] }
                 }
 
-                // As Documentation/regions.md says, one after another.
+                // Rebuild the nodes one after another, as Documentation/regions.md describes.
                 let new = try await chain.machines(of: "west")[0].nodeos.snapshot()
                 var first = base
                 for (machine, start) in zip(east, [Nodeos.Start.usual, .from(snapshot: new), .from(snapshot: old)]) {
                     try await machine.nodeos.terminate()
                     try machine.nodeos.wipe()
                     try await machine.nodeos.startAndServe(start)
-                    // The block of a snapshot itself it cannot tell.
+                    // nodeos cannot return the snapshot's own block.
                     if case .from(new) = start { first = try await machine.nodeos.head().number + 1 }
                     try await isOnTheChain([machine.nodeos], chain, since: first)
                 }
@@ -150,7 +151,7 @@ extension Guarded {
                 try #require(done.ending == .exit(0), "\(done)")
                 try await chain.settles(since: first)
                 try #require(try await chain.producers() == ["east"])
-                // What was lost stays lost: neither the gates nor the log give it to anybody.
+                // Neither the gates nor the log serve the lost blocks to any node.
                 try await withClient(of: east[0], chain, "client-2") { client in
                     try await isOnTheChain([client], chain, since: base)
                 }
@@ -162,7 +163,7 @@ extension Guarded {
             }
         }
 
-        /// As Taurus's operators do: the flag in the files, and restarts, one peer after another.
+        /// The Taurus procedure: edit the flag in the files, and restart one peer after another.
         private func edit(active: Bool, _ machines: [Machine]) async throws {
             for machine in machines {
                 try machine.peer.edit { $0["is_active_raft_cluster"] = .bool(active) }
@@ -182,7 +183,8 @@ extension Guarded {
                     for (from, to) in [("east", "west"), ("west", "east")] {
                         let start = ContinuousClock.now
                         if from == "west" {
-                            // The wrong way round: what was asked for waits until the other region has stopped.
+                            // The files are edited in the wrong order, so the activation waits until the other region
+                            // has stopped.
                             try await edit(active: true, chain.machines(of: to))
                             try await always("west alone produces") { try await chain.producers() == [from] }
                             try await edit(active: false, chain.machines(of: from))

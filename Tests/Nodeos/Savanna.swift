@@ -11,7 +11,7 @@ struct Savanna {
     let machines: [Machine]
     let outside: Nodeos
 
-    /// Of the machine that produces.
+    /// The nodeos of the producing machine.
     private func producer() async throws -> Nodeos {
         try await value("one produces") {
             for machine in machines where machine.peer.runs {
@@ -40,7 +40,7 @@ struct Savanna {
         }
         try await producer().push([try HostCallContract.feature.install()])
         try await eventually("all protocol features are active", within: .seconds(60)) {
-            // A leader that was replaced takes what it was told last with it: ask, and tell the next one.
+            // A change of leader can lose the last request, so check again and resend it to the current leader.
             let leader = try await producer()
             let active = try await activeFeatures(leader)
             let left = features.filter { !active.contains($0.digest) }

@@ -114,7 +114,7 @@ extension Guarded {
         }
 
         /// Leadership changes between two turns: the old leader makes the last block of one, the new one the first of another.
-        @Test func whatIsPlannedWaitsForTheEndOfTheTurn() async throws {
+        @Test func aPlannedHandOverWaitsForTheEndOfTheTurn() async throws {
             try await withRival { chain, rival in
                 for act in ["transfer", "maintenance", "SIGTERM"] {
                     let machine = try await chain.producer()

@@ -77,7 +77,7 @@ extension Guarded {
                         #expect(status["signed_elsewhere"] == .null, "round \(round): \(status)")
                         #expect(machine.peer.log.firstMatch(of: /finalizers' votes|other producers/) == nil)
                     }
-                    // What the strangers left behind must not keep a successor from producing.
+                    // The state left by the hostile sessions must not keep a successor from producing.
                     try await leader.kill(.prodha)
                     let next = try await chain.group.producer()
                     let height = try await next.peer.committedHeight()

@@ -8,7 +8,7 @@ import Testing
 extension Guarded {
     /// `prodha failover` between two regions of real nodeos.
     @Suite struct SwitchTests {
-        @Test func aPlannedSwitchForksNothing() async throws {
+        @Test func aPlannedSwitchCausesNoFork() async throws {
             try await withGuardedRegions { chain in
                 try await chain.isReady("west")
                 for round in 0..<rounds {
@@ -26,8 +26,8 @@ extension Guarded {
             }
         }
 
-        /// East stands still and is given up; when it goes on it gives way, and follows the chain.
-        @Test func aForcedSwitchForksNothingThatWasSeen() async throws {
+        /// East is suspended and given up. When it resumes, it fences itself and follows the chain.
+        @Test func aForcedSwitchOrphansNoPublicBlock() async throws {
             try await withGuardedRegions { chain in
                 try await chain.isReady("west")
                 // Right after a block that everybody has.

@@ -46,7 +46,7 @@ extension Guarded {
                 let alone = try Nodeos(.itself, in: cluster.directory.appending(path: "alone"))
                 let outside = try Nodeos(.nobody, in: cluster.directory.appending(path: "outside"))
                 defer { for node in machines.map(\.nodeos) + [alone, outside] { node.killNow() } }
-                // A chain as it was before: one that produces, the others follow it.
+                // The chain before prodha: one node produces, and the others follow it.
                 try await alone.startAndServe()
                 let toAlone = ["--p2p-peer-address", "127.0.0.1:\(alone.p2p)"]
                 try await outside.startAndServe(.usual, toAlone)
@@ -114,7 +114,7 @@ extension Guarded {
 }
 
 extension Array where Element: Sendable {
-    /// The first one of which this holds.
+    /// The first element that satisfies the predicate.
     fileprivate func async(_ holds: (Element) async throws -> Bool) async throws -> Element? {
         for element in self where try await holds(element) { return element }
         return nil

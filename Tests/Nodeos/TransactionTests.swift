@@ -6,9 +6,9 @@ import Testing
 @testable import Harness
 
 extension Guarded {
-    /// Clients hand transactions in by HTTP at all peers, while the leader comes to harm. What was reported committed is in
-    /// the chain, once; what was left open is told truly afterwards.
-    /// Each ends with the expiration of what was left open, which takes its time.
+    /// Clients submit transactions by HTTP to all peers while the leader fails. A transaction reported as committed
+    /// must be in the chain once, and an unknown outcome must later be reported correctly. Each test is slow, because
+    /// it waits for the open transactions to expire.
     @Suite struct TransactionPromiseTests {
         @Test func promisesOutliveAKill() async throws {
             try await withPromises { try await $0.killLeaders() }
@@ -54,7 +54,7 @@ extension Guarded {
                             try await machine.nodeos.id(at: number) == json["block_id"]?.string
                         }
 
-                        // The same again, by any way: it is there already.
+                        // Resubmitting it reports the same block.
                         let again = try await machine.peer.post("/v1/chain/\(call)", body(call, transaction))
                         #expect(again.status == 202 && again.json?["block_num"]?.int == number, "\(again)")
                         #expect(again.json?["processed.receipt.status"]?.string == "executed")
@@ -81,7 +81,7 @@ extension Guarded {
             }
         }
 
-        /// nodeos passes over bytes behind a transaction, and they stand in the block.
+        /// nodeos ignores bytes after a transaction, but includes them in the block.
         @Test func theIDIsThatOfTheTransactionAndNotOfTheBytes() async throws {
             try await withGuardedChain { chain in
                 let machine = try await chain.producer()
@@ -114,7 +114,7 @@ extension Guarded {
                             #expect(ContinuousClock.now - start < .seconds(5))
                             #expect(response.status == direct.status)
                             if direct.status == 202 {
-                                // With a trace, which tells the time.
+                                // The answer has a trace with timings, so it cannot be compared byte for byte.
                                 let code = "processed.except.code"
                                 #expect(response.json?[code] == direct.json?[code])
                                 #expect(response.json?["block_num"] == nil, "\(response)")
@@ -129,20 +129,20 @@ extension Guarded {
                     let text = try await machine.peer.call("POST", "/v1/chain/push_transaction", body: Array("{".utf8))
                     #expect(text.status == 400 && text.reason == "invalid_http_request", "\(text)")
                 }
-                // A failure with its trace is a 202 of nodeos.
+                // nodeos reports a failure with its trace as HTTP 202.
                 let info = try await producer.nodeos.info()
                 let (name, lifetime) = (EosioAction(name: "nosuch", data: []), 30)
                 let failing = try EosioAction.transaction([name], info, lifetime: lifetime)
                 for machine in chain.machines {
                     let response = try await machine.peer.post(
                         "/v1/chain/send_transaction2", body("send_transaction2", failing))
-                    // eosio has no contract here, so any action of its is carried out, by nobody.
+                    // eosio has no contract here, so any of its actions succeeds without effect.
                     #expect(response.status == 202 && response.json?["block_num"] != nil, "\(response)")
                 }
             }
         }
 
-        @Test func theSameThroughTwoPeersIsInTheChainOnceAndBothAreTold() async throws {
+        @Test func aTransactionSentToSeveralPeersIsCommittedOnceAndAllAreAnswered() async throws {
             try await withGuardedChain { chain in
                 let producer = try await chain.producer()
                 for _ in 0..<10 {
@@ -161,7 +161,7 @@ extension Guarded {
             }
         }
 
-        @Test func whatExpiresWhileThereIsNoLeaderIsToldSo() async throws {
+        @Test func aTransactionSentWithoutALeaderIsReportedAsExpiredOrCommitted() async throws {
             try await withGuardedChain { chain in
                 let producer = try await chain.producer()
                 let others = chain.others(than: producer)
@@ -193,7 +193,7 @@ extension Guarded {
             }
         }
 
-        @Test func aThousandClientsWait() async throws {
+        @Test func aThousandWaitingClientsAreAnsweredWithFewThreads() async throws {
             try await withGuardedChain { chain in
                 let producer = try await chain.producer()
                 let follower = try #require(chain.others(than: producer).first)
@@ -225,7 +225,7 @@ extension Guarded {
                 let threads = try FileManager.default.contentsOfDirectory(
                     atPath: "/proc/\(try #require(follower.peer.pid))/task")
                 #expect(threads.count < 20, "\(threads.count) threads")
-                // Others are served as ever, and who goes away is not waited for.
+                // Other requests are still served promptly. Some of the waiting clients then disconnect.
                 let start = ContinuousClock.now
                 #expect(try await follower.peer.get("/health/live").status == 200)
                 #expect(ContinuousClock.now - start < .seconds(1))
@@ -239,7 +239,7 @@ extension Guarded {
                 }
                 let failed = answers.filter { $0.status != 202 }
                 #expect(failed.isEmpty, "\(failed.count), first \(failed.first?.description ?? "none")")
-                // Theirs go on without them.
+                // The transactions of the disconnected clients are committed too.
                 try await eventually("all are committed") {
                     let status = try await follower.peer.status()
                     guard status["transactions.committed"]?.int == 1000 else {

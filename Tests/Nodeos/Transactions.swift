@@ -9,12 +9,12 @@ import Testing
 
 @testable import Harness
 
-/// Something that `eosio` does to itself, with EOSIO's well-known development key.
+/// An action of `eosio` on its own account, signed with EOSIO's well-known development key.
 struct EosioAction {
     let name: String
     let data: [UInt8]
 
-    /// What `push_transaction` takes. `info` is an answer of `get_info`; it may be some seconds old.
+    /// The body of a `push_transaction` call. `info` is an answer of `get_info`; it may be some seconds old.
     /// - Parameters:
     ///   - lifetime: in seconds of this machine's clock.
     ///   - tail: bytes behind the transaction, which nodeos passes over.
@@ -82,7 +82,7 @@ enum NewAccount {
         return try EosioAction.transaction([.newAccount(name)], info, lifetime: lifetime, tail: tail)
     }
 
-    /// Of what `transaction` made, without a tail.
+    /// The ID of a transaction that `transaction` built without a tail.
     static func id(_ transaction: JSON) throws -> String {
         let hex = try #require(transaction["packed_trx"]?.string)
         let packed = stride(from: 0, to: hex.count, by: 2).compactMap { UInt8(hex.dropFirst($0).prefix(2), radix: 16) }
@@ -109,7 +109,7 @@ final class Traffic: Sendable {
     }
 
     var accepted: Int { state.withLock { $0.accepted } }
-    /// What was said about the last one that was not accepted.
+    /// The error of the last transaction that was not accepted.
     var refusal: String? { state.withLock { $0.refusal } }
 
     func stop() {
