@@ -38,7 +38,7 @@ extension BrokerTests {
             let session = try TestSession(port: relay.port, queue: queue, heartbeat: 60)
             try await eventually("the broker has sent all") { try await broker.depth(queue) == 0 }
             relay.resume()
-            // After 30 s the broker's heartbeat wakes who has not looked.
+            // A consumer that missed the buffered frames would wake only with the broker's heartbeat, after 30 s.
             try await session.delivered(100, within: .seconds(20))
             #expect(session.texts == texts(0..<100))
             try await session.close()
@@ -101,7 +101,7 @@ extension BrokerTests {
             #expect(left.map(\.text) == ["2"])
         }
 
-        @Test func aReplyFindsWhoAskedForIt() async throws {
+        @Test func aReplyReachesTheRequestersQueue() async throws {
             let broker = try await Broker.shared()
             let (queue, replies) = (newQueue(), newQueue())
             try await broker.declare(queue)
@@ -178,7 +178,7 @@ extension BrokerTests {
             #expect(try await broker.take(from: replies).map(\.text) == texts(0..<100))
         }
 
-        /// What was answered and not read yet is there after the broker's orderly end and after kill -9.
+        /// Unread replies survive a clean stop of the broker and kill -9.
         @Test(arguments: [SIGTERM, SIGKILL])
         func aReplyWhoseMessageIsAcknowledgedOutlivesTheBroker(_ signal: Int32) async throws {
             let broker = try await Broker.start()
@@ -223,7 +223,7 @@ extension BrokerTests {
             try await session.close()
         }
 
-        @Test func whatDoesNotFitIntoAFrameIsNotPublished() async throws {
+        @Test func anOversizedReplyIsNotPublished() async throws {
             let broker = try await Broker.shared()
             let queue = newQueue()
             try await broker.declare(queue)
@@ -256,7 +256,7 @@ extension BrokerTests {
             try await session.close()
         }
 
-        @Test func bodiesOfEverySizeCome() async throws {
+        @Test func bodiesOfEverySizeAreDelivered() async throws {
             let broker = try await Broker.shared()
             let queue = newQueue()
             try await broker.declare(queue)
@@ -319,7 +319,7 @@ extension BrokerTests {
             #expect(try await broker.depth(queue) == 0)
         }
 
-        /// The first session that is not told that another has the queue.
+        /// Opens sessions until one is not refused because another consumer has the queue.
         func openWhenFree(
             _ port: Int, _ queue: String, isAcknowledging: Bool = true
         ) async throws -> TestSession {
@@ -335,11 +335,11 @@ extension BrokerTests {
             }
         }
 
-        @Test func theyComeBackInOrderAfterAClose() async throws {
+        @Test func messagesAreRedeliveredInOrderAfterAClose() async throws {
             try await messagesComeBackInOrder { session, _ in try await session.close() }
         }
 
-        @Test func theyComeBackInOrderWhenTheConsumerIsKilled() async throws {
+        @Test func messagesAreRedeliveredInOrderWhenTheConsumerIsKilled() async throws {
             try await messagesComeBackInOrder { session, relay in
                 relay.cut()
                 guard case .lost = try await session.ended() else {
@@ -349,7 +349,7 @@ extension BrokerTests {
             }
         }
 
-        @Test func theyComeBackInOrderWhenTheConsumerIsSuspended() async throws {
+        @Test func messagesAreRedeliveredInOrderWhenTheConsumerIsSuspended() async throws {
             try await messagesComeBackInOrder(heartbeat: 1) { session, relay in
                 relay.hold()
                 guard case .lost(let text) = try await session.ended() else {

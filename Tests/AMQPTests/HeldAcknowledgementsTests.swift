@@ -9,7 +9,7 @@ import Testing
 @Suite struct HeldAcknowledgementsTests {
     private let start = NIODeadline.now()
 
-    @Test func eachWaitsForWhatWasPublishedBeforeIt() {
+    @Test func anAcknowledgementWaitsForEarlierPublications() {
         var held = HeldAcknowledgements()
         held.hold(1)
         #expect(held.release() == [1], "nothing was published")
@@ -42,7 +42,7 @@ import Testing
     }
 
     /// One client's queue that is full, or has no majority, stops nobody else.
-    @Test func aReplyThatNobodyWillHaveIsNotWaitedFor() {
+    @Test func anUndeliverableReplyIsNotWaitedFor() {
         var held = HeldAcknowledgements()
         held.notePublication(to: "full", at: start)
         held.notePublication(to: "well", at: start)

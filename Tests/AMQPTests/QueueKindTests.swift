@@ -10,7 +10,7 @@ extension BrokerTests {
     /// Queues that are more than a classic one without arguments.
     @Suite struct QueueKinds {
         /// A client that does not read its replies stops nobody else.
-        @Test func aReplyToAFullQueueIsGivenUpAndTold() async throws {
+        @Test func aReplyToAFullQueueIsDroppedAndReported() async throws {
             let broker = try await Broker.shared()
             let (queue, full, well) = (newQueue(), newQueue(), newQueue())
             try await broker.declare(queue)

@@ -23,7 +23,7 @@ final class Relay: Sendable {
     private struct State {
         var isHeld = false
         var descriptors: Set<Int32> = []
-        /// Of all connections, in the order in which they came to their ends.
+        /// The frames of all connections, in the order in which they were completed.
         var frames: [Frame] = []
         var lastMethod: [UInt16]?
     }
@@ -101,7 +101,7 @@ final class Relay: Sendable {
         shutdown(sink, Int32(SHUT_RDWR))
     }
 
-    /// Nothing passes any more, and nobody is told: as if the client were suspended.
+    /// Silently stops all traffic, as if the client were suspended.
     func hold() { Self.hold(mayPass) }
 
     private static func hold(_ mayPass: ConditionLock<Bool>) {
@@ -127,7 +127,7 @@ final class Relay: Sendable {
         resume()
     }
 
-    /// What the clients have sent, as frames (AMQP 0-9-1, section 2.3.5).
+    /// A frame that a client sent (AMQP 0-9-1, section 2.3.5).
     struct Frame: Hashable {
         let type: UInt8
         /// Class and method of a method frame.

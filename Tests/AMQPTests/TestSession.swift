@@ -15,7 +15,7 @@ import Testing
 
 /// A consumer and all that it has reported.
 final class TestSession: Sendable {
-    /// What to do with a delivery, on the event loop.
+    /// Handles a delivery, on the event loop.
     typealias Answer = @Sendable (OrderedQueue.Delivery, AMQPConsumer) -> Void
 
     private struct State {
@@ -65,7 +65,7 @@ final class TestSession: Sendable {
 
     var events: [AMQPEvent] { state.withLockedValue { $0.events } }
 
-    /// Of events.
+    /// The number of events.
     var count: Int { state.withLockedValue { $0.events.count } }
 
     var deliveries: [OrderedQueue.Delivery] {

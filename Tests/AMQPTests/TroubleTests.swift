@@ -28,7 +28,7 @@ extension BrokerTests {
             for word in words { #expect(text.contains(word), "\(text)") }
         }
 
-        @Test func aQueueThatIsMissing() async throws {
+        @Test func aMissingQueueIsReported() async throws {
             let broker = try await Broker.shared()
             let session = try TestSession(port: broker.port, queue: "nothing-here")
             guard case .queueMissing(let text) = try await refusal(session) else {
@@ -38,19 +38,19 @@ extension BrokerTests {
             #expect(text.contains("nothing-here"), "\(text)")
         }
 
-        @Test func aWrongPassword() async throws {
+        @Test func aWrongPasswordIsReportedWithoutShowingIt() async throws {
             let broker = try await Broker.shared()
             let session = try TestSession(port: broker.port, queue: "q", password: "sesame")
             try await expect(session, "login", "ACCESS_REFUSED", "password")
             #expect(!"\(session.events)".contains("sesame"))
         }
 
-        @Test func aVirtualHostThatIsMissing() async throws {
+        @Test func aMissingVirtualHostIsReported() async throws {
             let broker = try await Broker.shared()
             try await expect(TestSession(port: broker.port, queue: "q", vhost: "/no-such"), "no-such", "not found")
         }
 
-        @Test func aQueueThatAnotherConnectionOwns() async throws {
+        @Test func aQueueOwnedByAnotherConnectionIsReported() async throws {
             let broker = try await Broker.shared()
             let queue = newQueue()
             let client = try await offload { [port = broker.port] in
@@ -62,18 +62,18 @@ extension BrokerTests {
             withExtendedLifetime(client) {}
         }
 
-        @Test func nobodyListens() async throws {
+        @Test func aRefusedConnectionIsReported() async throws {
             let port = try Ports.free()
             try await expect(TestSession(port: port, queue: "q"), "refused", "127.0.0.1:\(port)")
         }
 
-        @Test func aNameThatIsNotKnown() async throws {
+        @Test func anUnknownHostIsReported() async throws {
             let settings = AMQPSettings(
                 host: "no-such-host.invalid", port: 5672, queue: "q", prefetch: 1)
             try await expect(TestSession(settings), "no-such-host.invalid")
         }
 
-        @Test func aListenerThatSaysNothing() async throws {
+        @Test func aSilentListenerTimesOut() async throws {
             let listener = try LoopbackServer { connection in waitForEnd(connection) }
             defer { listener.stop() }
             try await expect(
@@ -81,7 +81,7 @@ extension BrokerTests {
                 "did not answer in time")
         }
 
-        @Test func aListenerThatSaysNothingWhereTLSIsWanted() async throws {
+        @Test func aSilentListenerTimesOutWithTLS() async throws {
             let listener = try LoopbackServer { connection in waitForEnd(connection) }
             defer { listener.stop() }
             let settings = AMQPSettings(
@@ -90,7 +90,7 @@ extension BrokerTests {
             try await expect(TestSession(settings), "did not answer in time")
         }
 
-        @Test func aBrokerThatIsSuspendedAfterTheLogin() async throws {
+        @Test func aBrokerSuspendedAfterTheLoginTimesOut() async throws {
             // It takes what a broker says up to the end of the login, and nothing that is asked for later.
             let broker = try await Broker.shared()
             let relay = try Relay(to: broker.port)
@@ -105,7 +105,7 @@ extension BrokerTests {
             "\u{1}\u{0}\u{0}\u{0}",
             "\u{1}\u{0}\u{0}\u{0}\u{0}\u{0}\u{4}\u{0}\u{a}\u{0}\u{a}\u{4e}", "",
         ])
-        func aListenerThatSpeaksAnotherLanguage(_ words: String) async throws {
+        func aListenerOfAnotherProtocolIsReported(_ words: String) async throws {
             let listener = try LoopbackServer { connection in
                 let bytes = Array(words.utf8)
                 _ = send(connection, bytes, bytes.count, Int32(MSG_NOSIGNAL))
@@ -116,7 +116,7 @@ extension BrokerTests {
             try await expect(TestSession(port: listener.port, queue: "q"), "127.0.0.1:\(listener.port)")
         }
 
-        @Test func aListenerThatSpeaksNoTLS() async throws {
+        @Test func aListenerWithoutTLSIsReported() async throws {
             let broker = try await Broker.shared()
             let settings = AMQPSettings(
                 host: "127.0.0.1", port: broker.port, queue: "q", prefetch: 1,
@@ -157,7 +157,7 @@ extension BrokerTests {
             for word in words { #expect(text.contains(word), "\(text)") }
         }
 
-        @Test func theQueueIsDeleted() async throws {
+        @Test func deletingTheQueueEndsTheSession() async throws {
             let broker = try await Broker.shared()
             let queue = newQueue()
             try await broker.declare(queue)
@@ -190,7 +190,7 @@ extension BrokerTests {
             }
         }
 
-        @Test func theBrokerIsSilent() async throws {
+        @Test func aSilentBrokerEndsTheSession() async throws {
             let broker = try await Broker.start()
             try await broker.declare("q")
             try await broker.publish(numbers(0..<2), to: "q")
@@ -221,7 +221,7 @@ extension BrokerTests {
         }
 
         /// It reads nothing from a connection that publishes, and must read the acknowledgements to have less.
-        @Test func aBrokerThatIsShortOfMemoryIsStillRelieved() async throws {
+        @Test func aBrokerThatIsShortOfMemoryStillGetsAcknowledgements() async throws {
             let broker = try await Broker.start()
             try await broker.declare("q")
             try await broker.publish(numbers(0..<20), to: "q")
@@ -296,7 +296,7 @@ extension BrokerTests {
                 let refused = try TestSession(port: broker.port, queue: "nothing-here")
                 try await refused.ended()
             }
-            // What is set up once and stays.
+            // Warm up, so that one-time allocations are not counted.
             for _ in 0..<2 { try await cycle() }
             try await eventually("the threads have ended") { threads(named: "prodha-amqp") == 0 }
             let before = try openFiles()
@@ -317,7 +317,7 @@ private func waitForEnd(_ connection: Int32) {
     while recv(connection, &buffer, buffer.count, 0) > 0 {}
 }
 
-/// Of this process.
+/// The number of this process's threads with this name.
 private func threads(named name: String) -> Int {
     let tasks = (try? FileManager.default.contentsOfDirectory(atPath: "/proc/self/task")) ?? []
     return tasks.filter {

@@ -38,7 +38,7 @@ import struct Raft.SplitMix64
     }
 
     /// All but the root over what the transactions did, which takes a node to compute.
-    @Test func builtBlocksAreWhatNodeosWrites() throws {
+    @Test func builtBlocksMatchThoseOfNodeos() throws {
         var compared = 0
         for recorded in Recording.blocks {
             let block = try SignedBlock(parsing: recorded.packed)

@@ -105,9 +105,9 @@ import struct Raft.SplitMix64
         return try builder.build()
     }
 
-    /// Said of blocks of 200 bytes: the count is refused where it stands, so nothing was set aside for what it claims.
+    /// The blocks have 200 bytes. The count is refused at its offset, before anything is allocated for it.
     @Test(arguments: counts.filter { !$0.what.contains("bandwidth") })
-    func hugeCountsAreRefusedWhereTheyStand(what: String, offset: Int) throws {
+    func hugeCountsAreRefusedAtTheirOffset(what: String, offset: Int) throws {
         let block = try Self.plainBlock()
         let largest: [UInt8] = [0xff, 0xff, 0xff, 0xff, 0x0f]
         for huge in [largest, [0x80, 0x80, 0x80, 0x08], [0x81, 0x80, 0x40], [0xff, 0x7f]] {

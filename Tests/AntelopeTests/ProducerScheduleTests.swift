@@ -13,7 +13,7 @@ import Testing
             of: { own.contains("\($0)") }, at: BlockTimestamp.epochUnixMilliseconds + round + time, room: Self.room)
     }
 
-    @Test func whatIsPlannedWaitsUntilTheTurnIsOver() throws {
+    @Test func aPlannedChangeWaitsUntilTheTurnIsOver() throws {
         let names = ["a", "b", "c"]
         // Turns of six seconds: a from 0, b from 6 s, c from 12 s. A turn's blocks are made half a second before.
         #expect(try wait(names, own: ["b"], at: 0) == 0)
@@ -26,7 +26,7 @@ import Testing
         #expect(try wait(names, own: ["a", "c"], at: 12_000) == 11_800)
     }
 
-    @Test func whoMakesAllBlocksHasNothingToWaitFor() throws {
+    @Test func aGroupWithAllTurnsHasNoTurnToWaitFor() throws {
         #expect(try wait(["a"], own: ["a"], at: 0) == nil)
         #expect(try wait(["a", "b"], own: ["a", "b"], at: 0) == nil)
         #expect(try wait(["a", "b", "c"], own: [], at: 0) == 0)

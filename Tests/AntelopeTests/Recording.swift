@@ -6,7 +6,7 @@ import Testing
 
 import struct Raft.SplitMix64
 
-/// What a real nodeos made and said, see Fixtures/README.md.
+/// Blocks that a real nodeos produced, and its descriptions of them. See Fixtures/README.md.
 enum Recording {
     /// One line of `nodeos-blocks.tsv` and the block it is about.
     struct Block: CustomTestStringConvertible {

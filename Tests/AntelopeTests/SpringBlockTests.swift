@@ -55,7 +55,7 @@ import Testing
         #expect(votes.allSatisfy { $0.key.count == FinalizerVote.keySize })
     }
 
-    @Test func aVoteThatEndsEarlyIsNone() throws {
+    @Test func aTruncatedVoteIsRejected() throws {
         let vote = try #require(try SpringSession.frames().first { $0.type == .vote }).content
         for length in 0..<(32 + 1 + 1 + FinalizerVote.keySize) {
             #expect(throws: MalformedBlock.self) { try FinalizerVote(parsing: Array(vote.prefix(length))) }

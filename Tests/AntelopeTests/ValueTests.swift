@@ -107,7 +107,7 @@ import struct Raft.SplitMix64
         #expect(BlockTimestamp(String(text.dropLast()))?.slot == slot)
     }
 
-    @Test func everyDayIsTheCalendars() {
+    @Test func everyDayMatchesTheCalendar() {
         var (year, month, day) = (2000, 1, 1)
         let slotsPerDay: UInt32 = 172_800
         func padded(_ value: Int) -> String { value < 10 ? "0\(value)" : "\(value)" }

@@ -34,7 +34,7 @@ import Vocabulary
             #expect(hello[4] == 0)
             // It wants blocks alone: no transactions are sent to it.
             #expect(String(decoding: hello, as: UTF8.self).contains("127.0.0.1:1:blk - prodha"))
-            // As Spring answers: its time and a notice come first.
+            // Answer as Spring does: its time and a notice come before the handshake.
             try await wire.send(Frames.time(1) + Frames.notice(1) + Frames.handshake(1))
             try await first
             try await give(blocks[1])
@@ -48,7 +48,7 @@ import Vocabulary
         await node.stop()
     }
 
-    @Test func whatStandsInTheWayIsSaidWithItsRemedy() async throws {
+    @Test func aFeedFailureIsReportedWithItsRemedy() async throws {
         let block = try FeedBlock(Frames.blocks[0])
         func failure(_ port: Int, _ answer: () async throws -> Void) async throws -> String {
             var text = ""

@@ -148,7 +148,7 @@ struct NodeosAcceptanceTests {
         }
     }
 
-    @Test func aBlockCommittedBesideAnOwnOneComesUpWithItsChild() async throws {
+    @Test func nodeosAbandonsItsOwnBlockWhenTheCommittedOneGetsAChild() async throws {
         try await withNodes { nodes in
             let (a, b) = (nodes[0], nodes[1])
             let common = try await a.makeBlocks(2)
@@ -173,7 +173,7 @@ struct NodeosAcceptanceTests {
             let others = try await b.makeBlocks(2)
             let first = try await Guarded(a)
             try await first.commit(common + others.prefix(1))
-            // Of two blocks of one height, a nodeos may prefer the group's by its id.
+            // nodeos may break the tie between the two blocks by ID, and switch to the group's at once.
             let competitor = try BlockHeader(parsingPrefixOf: others[0]).id
             try await eventually("it is not well any more, or has switched") {
                 try await a.info().head == competitor ? true : !first.isHealthy()
@@ -199,7 +199,7 @@ struct NodeosAcceptanceTests {
         try await withNodes(1) { nodes in
             let nodeos = nodes[0]
             let blocks = try await nodeos.makeBlocks(2)
-            // What was made is not committed yet: the head is an own block on top of the group's head.
+            // The last block is not committed yet: nodeos's head is its own block on top of the group's head.
             let guarded = try await Guarded(nodeos)
             let head = try await nodeos.info().head
             try await guarded.commit(Array(blocks.dropLast()))
@@ -224,7 +224,7 @@ struct NodeosAcceptanceTests {
         }
     }
 
-    @Test func aNodeosThatStandsStillOrDiesOrIsKilledIsTold() async throws {
+    @Test func aHungStoppedOrKilledNodeosIsReported() async throws {
         try await withNodes(1) { nodes in
             let nodeos = nodes[0]
             let blocks = try await nodeos.makeBlocks(2)
@@ -249,7 +249,7 @@ struct NodeosAcceptanceTests {
             }
             try await nodeos.start()
             try await guarded.until("well again") { $0.condition == .well && $0.production == .paused }
-            // Killed: it does not start again, and what to do about it is said.
+            // After a kill nodeos does not start again, and the status names the remedy.
             try await nodeos.process.kill()
             try await nodeos.start()
             try await guarded.until("what to do is said") {
@@ -272,7 +272,7 @@ struct NodeosAcceptanceTests {
         }
     }
 
-    @Test func whatNodeosSaysIsKept() async throws {
+    @Test func aRefusalKeepsNodeossStatusAndMessage() async throws {
         try await withNodes(1) { nodes in
             #expect(try await nodes[0].id(at: 999) == nil)
             let block = BlockID(number: 5, digest: .zero)

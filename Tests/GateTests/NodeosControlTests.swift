@@ -10,7 +10,7 @@ import Testing
     static let seeds = UInt64(300)
 
     /// Faults for 40 s, then 20 s in which all must come right.
-    @Test func itComesRightWhateverHappensAndNeverPushesOrResumesWrongly() {
+    @Test func theControlRecoversFromRandomFaultsAndNeverPushesOrResumesWrongly() {
         var counts: [String: Int] = [:]
         for seed in 0..<Self.seeds {
             var world = NodeosSimulation(seed: seed, faultsUntil: .seconds(40))
@@ -34,7 +34,7 @@ import Testing
             if !world.failures.isEmpty || !isHealthy { break }
             counts.merge(world.counts, uniquingKeysWith: +)
         }
-        // What does not happen tests nothing.
+        // Check that the runs reached each case often enough.
         for (kind, least) in ["made": 1000, "switched": 50, "propose": 50, "push": 10000, "resume": 300, "pause": 300] {
             #expect(counts[kind, default: 0] > least, "\(kind): \(counts)")
         }

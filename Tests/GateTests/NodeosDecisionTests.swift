@@ -6,8 +6,8 @@ import Testing
 
 @testable import Gate
 
-/// What `NodeosControl` makes of single answers, each given by hand.
-private struct Hand {
+/// Drives `NodeosControl` with single answers that the test supplies.
+private struct ManualDriver {
     var control = NodeosControl(at: Instant(nanoseconds: 0))
     var now = Instant(nanoseconds: 0)
     var orders = NodeosOrders()
@@ -74,141 +74,141 @@ private struct Hand {
 }
 
 @Suite struct NodeosDecisionTests {
-    private let five = Hand.block(5)
-    private let other = Hand.block(5, 9)
-    private let six = Hand.block(6)
+    private let five = ManualDriver.block(5)
+    private let other = ManualDriver.block(5, 9)
+    private let six = ManualDriver.block(6)
 
-    @Test func aNodeosOfAnotherChainIsToldAndLeftAlone() throws {
-        var hand = Hand(head: five, committed: five)
-        hand.info.chainID = Hand.sum(8)
-        try hand.answerInfo()
-        #expect(hand.control.status.condition == .wrongChain(hand.info.chainID))
-        #expect(hand.calls.isEmpty, "\(hand.calls)")
+    @Test func aNodeosOfAnotherChainIsReportedAndLeftAlone() throws {
+        var driver = ManualDriver(head: five, committed: five)
+        driver.info.chainID = ManualDriver.sum(8)
+        try driver.answerInfo()
+        #expect(driver.control.status.condition == .wrongChain(driver.info.chainID))
+        #expect(driver.calls.isEmpty, "\(driver.calls)")
     }
 
-    @Test func anAnswerThatWasOvertakenChangesNothing() throws {
-        var hand = Hand(head: five, committed: five)
-        hand.step(.confirm(1))
-        #expect(hand.calls.count == 2)
-        hand.calls.swapAt(0, 1)
-        hand.info.head = six
-        try hand.answerInfo()
-        hand.info.head = five
-        try hand.answerInfo()
-        #expect(hand.control.status.head == six)
+    @Test func anOutdatedAnswerIsIgnored() throws {
+        var driver = ManualDriver(head: five, committed: five)
+        driver.step(.confirm(1))
+        #expect(driver.calls.count == 2)
+        driver.calls.swapAt(0, 1)
+        driver.info.head = six
+        try driver.answerInfo()
+        driver.info.head = five
+        try driver.answerInfo()
+        #expect(driver.control.status.head == six)
     }
 
     /// It may have made one more block before it stopped.
     @Test func onlyAHeadThatWasReadAfterThePauseCounts() throws {
-        var hand = Hand(head: five, committed: five)
-        try hand.pause()
-        #expect(hand.control.isKnownPaused && hand.control.status.pausedAt == nil)
-        try hand.answerInfo()
-        #expect(hand.control.status.pausedAt == five)
+        var driver = ManualDriver(head: five, committed: five)
+        try driver.pause()
+        #expect(driver.control.isKnownPaused && driver.control.status.pausedAt == nil)
+        try driver.answerInfo()
+        #expect(driver.control.status.pausedAt == five)
     }
 
     @Test func aNodeosThatMayNoLongerProduceIsPausedAtOnce() throws {
-        var hand = Hand(head: five, committed: five)
-        try hand.pause()
-        hand.order { $0.mayProduce = true }
-        while hand.isAsked(.info) { try hand.answerInfo() }
-        try hand.answer(.resume, .done)
-        #expect(!hand.isAsked(.pause))
-        hand.order { $0.mayProduce = false }
-        #expect(hand.isAsked(.pause), "\(hand.calls)")
+        var driver = ManualDriver(head: five, committed: five)
+        try driver.pause()
+        driver.order { $0.mayProduce = true }
+        while driver.isAsked(.info) { try driver.answerInfo() }
+        try driver.answer(.resume, .done)
+        #expect(!driver.isAsked(.pause))
+        driver.order { $0.mayProduce = false }
+        #expect(driver.isAsked(.pause), "\(driver.calls)")
     }
 
     @Test func aPausedNodeosOnAnotherBlockConfirmsNothing() throws {
-        var hand = Hand(head: other, committed: five)
-        try hand.pause()
-        try hand.answerInfo()
-        #expect(hand.control.isKnownPaused && hand.control.status.pausedAt == nil)
+        var driver = ManualDriver(head: other, committed: five)
+        try driver.pause()
+        try driver.answerInfo()
+        #expect(driver.control.isKnownPaused && driver.control.status.pausedAt == nil)
     }
 
     @Test func productionGoesOnOnlyOnAFreshHead() throws {
-        var hand = Hand(head: five, committed: five)
-        try hand.pause()
-        try hand.answerInfo()
+        var driver = ManualDriver(head: five, committed: five)
+        try driver.pause()
+        try driver.answerInfo()
         // The next report is late.
-        hand.wait(.seconds(2))
-        if hand.isAsked(.isPaused) { try hand.answer(.isPaused, .isPaused(true)) }
-        hand.order { $0.mayProduce = true }
-        #expect(!hand.isAsked(.resume))
-        while hand.isAsked(.info) { try hand.answerInfo() }
-        if hand.isAsked(.isPaused) { try hand.answer(.isPaused, .isPaused(true)) }
-        #expect(hand.isAsked(.resume))
+        driver.wait(.seconds(2))
+        if driver.isAsked(.isPaused) { try driver.answer(.isPaused, .isPaused(true)) }
+        driver.order { $0.mayProduce = true }
+        #expect(!driver.isAsked(.resume))
+        while driver.isAsked(.info) { try driver.answerInfo() }
+        if driver.isAsked(.isPaused) { try driver.answer(.isPaused, .isPaused(true)) }
+        #expect(driver.isAsked(.resume))
     }
 
     /// Only nodeos decides whether missing votes stop it. `aPauseForWantOfVotesIsNotOverruled` has the other half.
     @Test func aNewLeadersNodeosIsResumedEvenWithoutVotes() throws {
-        var hand = Hand(head: five, committed: five)
-        try hand.pause()
-        try hand.answerInfo()
-        hand.order {
+        var driver = ManualDriver(head: five, committed: five)
+        try driver.pause()
+        try driver.answerInfo()
+        driver.order {
             $0.mayProduce = true
             $0.lacksVotes = true
         }
-        #expect(hand.isAsked(.resume))
+        #expect(driver.isAsked(.resume))
     }
 
     /// Leap cannot answer while it waits for a signature, so the gate must know the head before.
     @Test func anActivationReportsThePausedHeadBeforeItResumes() throws {
-        var hand = Hand(head: six, committed: five)
-        hand.order { $0.committed = nil }
-        try hand.pause()
-        try hand.answerInfo()
-        hand.order {
+        var driver = ManualDriver(head: six, committed: five)
+        driver.order { $0.committed = nil }
+        try driver.pause()
+        try driver.answerInfo()
+        driver.order {
             $0.committed = six
             $0.mayProduce = true
         }
-        #expect(hand.isAsked(.resume) && hand.statuses.contains { $0.pausedAt == six })
+        #expect(driver.isAsked(.resume) && driver.statuses.contains { $0.pausedAt == six })
     }
 
     /// Spring shows a block as soon as it has checked the header, and serves `resume` before it applies the block.
     @Test func nodeosIsResumedOnlyAfterItHasAppliedTheLastBlock() throws {
-        var hand = Hand(head: five, committed: five)
-        try hand.pause()
-        try hand.answerInfo()
+        var driver = ManualDriver(head: five, committed: five)
+        try driver.pause()
+        try driver.answerInfo()
         let block = FeedBlock(id: six, previous: five)
-        hand.order {
+        driver.order {
             $0.committed = six
             $0.mayProduce = true
         }
-        hand.step(.loaded(6, block))
-        try hand.answer(.push(block), .done)
-        try hand.answer(.blockID(6), .blockID(six))
-        #expect(!hand.isAsked(.resume) && hand.control.status.pausedAt != six)
-        hand.info.head = six
-        hand.wait(.milliseconds(5))
-        try hand.answerInfo()
-        #expect(hand.isAsked(.resume) && hand.statuses.contains { $0.pausedAt == six })
+        driver.step(.loaded(6, block))
+        try driver.answer(.push(block), .done)
+        try driver.answer(.blockID(6), .blockID(six))
+        #expect(!driver.isAsked(.resume) && driver.control.status.pausedAt != six)
+        driver.info.head = six
+        driver.wait(.milliseconds(5))
+        try driver.answerInfo()
+        #expect(driver.isAsked(.resume) && driver.statuses.contains { $0.pausedAt == six })
     }
 
     @Test(arguments: [true, false]) func aBlockIsReadAsJSONOnlyIfItDidNotComeOverP2P(cameOverP2P: Bool) throws {
-        var hand = Hand(head: five, committed: five)
-        try hand.pause()
-        try hand.answerInfo()
-        hand.order { $0.mayProduce = true }
-        try hand.answer(.resume, .done)
-        hand.step(.signing(.signed))
-        if cameOverP2P { hand.step(.proposed(six)) }
-        hand.info.head = six
-        hand.wait(.milliseconds(300))
-        while hand.isAsked(.info) { try hand.answerInfo() }
-        #expect(hand.isAsked(.rawBlock(six)) == !cameOverP2P)
+        var driver = ManualDriver(head: five, committed: five)
+        try driver.pause()
+        try driver.answerInfo()
+        driver.order { $0.mayProduce = true }
+        try driver.answer(.resume, .done)
+        driver.step(.signing(.signed))
+        if cameOverP2P { driver.step(.proposed(six)) }
+        driver.info.head = six
+        driver.wait(.milliseconds(300))
+        while driver.isAsked(.info) { try driver.answerInfo() }
+        #expect(driver.isAsked(.rawBlock(six)) == !cameOverP2P)
     }
 
     /// The group's head changed while nodeos's block was read.
     @Test(arguments: [true, false]) func onlyABlockOnTheGroupsHeadIsProposed(follows: Bool) throws {
-        var hand = Hand(head: six, committed: five)
-        hand.order { $0.mayProduce = true }
-        try hand.answerInfo()
-        try hand.answer(.rawBlock(six), .rawBlock(FeedBlock(id: six, previous: follows ? five : other)))
-        #expect(hand.proposed.map(\.id) == (follows ? [six] : []))
+        var driver = ManualDriver(head: six, committed: five)
+        driver.order { $0.mayProduce = true }
+        try driver.answerInfo()
+        try driver.answer(.rawBlock(six), .rawBlock(FeedBlock(id: six, previous: follows ? five : other)))
+        #expect(driver.proposed.map(\.id) == (follows ? [six] : []))
     }
 
-    /// Another region may have gone on without it.
-    @Test func aNodeosBesideTheChainHasMadeNothingIrreversible() {
+    /// Its irreversible blocks may be orphaned.
+    @Test func irreversibleBlocksOfADivergedNodeosAreIgnored() {
         var status = NodeosStatus(condition: .well, irreversible: five)
         #expect(status.hasMadeIrreversible(5) && !status.hasMadeIrreversible(6))
         status.condition = .diverged(six)

@@ -10,7 +10,7 @@ import Testing
 private struct NodeosOfMany {
     private(set) var control: NodeosControl
     private(set) var now = Instant(nanoseconds: 0)
-    /// What it was asked, in order, without `get_info`.
+    /// The requests that it received, in order, without `get_info`.
     private(set) var asked: [NodeosRequest] = []
     var isPaused = true
     var mainThreadHangs = false
@@ -20,7 +20,7 @@ private struct NodeosOfMany {
     /// From the last irreversible block to the head.
     private(set) var chain: [FeedBlock]
     private var known: [BlockID: FeedBlock] = [:]
-    /// What the group has committed: its own blocks.
+    /// The blocks that the group has committed.
     var log: [UInt32: FeedBlock] = [:]
 
     /// Blocks that another producer made.
@@ -134,7 +134,7 @@ private func block(_ number: UInt32, _ branch: UInt8, on previous: FeedBlock? = 
     }
 
     /// Its HTTP threads answer `get_info` all the while, and others make the chain's blocks.
-    @Test func aHungMainThreadIsNoticedAlthoughItsHeadIsTold() throws {
+    @Test func aHungMainThreadIsNoticedAlthoughGetInfoAnswers() throws {
         var nodeos = try producing()
         nodeos.mainThreadHangs = true
         nodeos.run(for: .seconds(6))
@@ -242,7 +242,7 @@ private func block(_ number: UInt32, _ branch: UInt8, on previous: FeedBlock? = 
     }
 
     /// Another producer made the next one, which comes by p2p.
-    @Test func besideAnAbandonedBlockOthersCanGoOn() throws {
+    @Test func anotherProducersBlockMovesNodeosOffAnAbandonedOne() throws {
         let (base, common) = (block(48, 1), block(49, 1, on: block(48, 1)))
         var nodeos = try NodeosOfMany(chain: [base, common, block(50, 9, on: common)])
         let first = block(50, 1, on: common)

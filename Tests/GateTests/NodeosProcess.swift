@@ -79,7 +79,7 @@ final class NodeosProcess: @unchecked Sendable {
         }.get()
     }
 
-    /// Asks on while nodeos takes longer than the client waits: asking twice does no harm, and this machine may be busy.
+    /// Retries on a timeout: repeating a call does no harm, and this machine may be busy.
     func call(_ request: NodeosRequest) async throws -> NodeosAnswer {
         let deadline = ContinuousClock.now + .seconds(30)
         while true {

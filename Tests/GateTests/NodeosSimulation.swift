@@ -51,7 +51,7 @@ struct NodeosSimulation {
     var isHung = false
     var isDown = false
     var inbox: [Call] = []
-    /// The last time it was brought to produce by what the control cannot know.
+    /// The last time that nodeos was resumed without the control's knowledge.
     var resumedUnseen = Instant(nanoseconds: -10_000_000_000)
     var resumeWanted: Set<UInt64> = []
 
@@ -61,7 +61,7 @@ struct NodeosSimulation {
     var outstanding: Block?
     var open: [UInt64: NodeosRequest] = [:]
 
-    // What is judged.
+    // The results of the run.
     var failures: [String] = []
     var callTimes: [Instant] = []
     var wakes = 0
@@ -179,7 +179,7 @@ struct NodeosSimulation {
 }
 
 extension NodeosSimulation {
-    // MARK: - What the control asks for
+    // MARK: - The control's actions
 
     private mutating func carryOut(_ action: NodeosControl.Action) {
         switch action {
@@ -324,7 +324,7 @@ extension NodeosSimulation {
 
     // MARK: - The group
 
-    /// What is made on a lease that is over is not committed.
+    /// A block produced after the lease has ended is not committed.
     private mutating func commitOwn(_ block: Block) {
         guard orders.mayProduce, block.previous == committed.last?.id else { return }
         commit(block)
@@ -346,7 +346,7 @@ extension NodeosSimulation {
             feedControl(.orders(orders))
         }
         if !orders.mayProduce {
-            // Not without knowing what this peer's last lease may have committed: that is what the lease is for.
+            // Another leader commits only on top of this peer's last committed block, as the lease guarantees.
             commit(child(of: committed[committed.count - 1]))
         }
         at(wait(200, 500), .groupMoves)

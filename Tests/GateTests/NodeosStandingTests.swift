@@ -19,7 +19,7 @@ import Testing
             wallClock: BlockTimestamp(slot: clock).unixMilliseconds)
     }
 
-    @Test func anyLaterBlockOfAnotherProducerWillDo() {
+    @Test func aLaterBlockOfAnotherProducerCountsAsFollowingTheChain() {
         #expect(standing(Self.block(100, slot: 500), isGuarded: true, clock: 0) == .atGroupHead)
         #expect(standing(Self.block(101, slot: 501), isGuarded: false, clock: 501) == .followsChain)
         #expect(standing(Self.block(9_000_000, slot: 9_100_000), isGuarded: false, clock: 0) == .followsChain)

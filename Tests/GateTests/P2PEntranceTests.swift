@@ -8,7 +8,7 @@ import Testing
 @testable import Configuration
 @testable import Gate
 
-/// Who gets a link, and what it carries.
+/// Which nodes get a link, and which traffic it carries.
 @Suite struct P2PEntranceTests {
     /// A handshake in nodeos's layout, with this address.
     private func handshake(_ address: String, node: UInt8 = 1) -> [UInt8] {
@@ -79,7 +79,7 @@ import Testing
     }
 
     @Test(arguments: [P2PEndpoint.Traffic.blocks, .transactions])
-    func aListenerTellsBothNodesItsKindAndCarriesNothingElse(_ traffic: P2PEndpoint.Traffic) async throws {
+    func aListenerAnnouncesItsTrafficKindAndCarriesNothingElse(_ traffic: P2PEndpoint.Traffic) async throws {
         let node = try await FakeNode.start()
         let long = String(repeating: "h", count: 118)
         let both = Frames.block(1) + transaction + Frames.time(1)
@@ -100,7 +100,7 @@ import Testing
         await node.stop()
     }
 
-    @Test func aPeerForBlocksIsToldSoAndItsTransactionsStayOut() async throws {
+    @Test func aBlocksOnlyPeerIsAnnouncedAsSuchAndItsTransactionsAreDropped() async throws {
         let (node, peer) = (try await FakeNode.start(), try await FakeNode.start())
         try await TestGate.run(node: node.port, peers: [peer.port], traffic: .blocks) { _ in
             let (local, outside) = (try await node.wire(0), try await peer.wire(0))

@@ -53,7 +53,7 @@ import Testing
             try await one.outside.receives(Frames.handshake(11) + before + Frames.block(0))
             try await two.outside.receives(Frames.handshake(21) + before + Frames.block(0))
             try await three.outside.receives(Frames.handshake(31) + Frames.block(0))
-            // The late copy is one too many. Once it is asked for it is not.
+            // The late copy is dropped as a duplicate, but a requested copy passes.
             gate.owner.state.withLockedValue { $0.hold = { _ in false } }
             try await three.local.send(Frames.block(0) + Frames.time(3))
             try await three.outside.receives(Frames.handshake(31) + Frames.block(0) + Frames.time(3))
@@ -71,7 +71,7 @@ import Testing
         await node.stop()
     }
 
-    @Test func whatAnOutsideNodeAsksForItGets() async throws {
+    @Test func anOutsideNodeGetsTheBlocksThatItRequests() async throws {
         let node = try await FakeNode.start()
         try await TestGate.run(node: node.port) { gate in
             let (outside, local) = try await gate.link(node)
@@ -85,7 +85,7 @@ import Testing
         await node.stop()
     }
 
-    @Test func releasedBlocksKeepTheirOrderAndSkipWhoHasThem() async throws {
+    @Test func releasedBlocksKeepTheirOrderAndSkipLinksThatHaveThem() async throws {
         let node = try await FakeNode.start()
         try await TestGate.run(node: node.port) { gate in
             let one = try await gate.link(node, 10)
@@ -139,7 +139,7 @@ import Testing
             try await local.send(Frames.notice(1) + Frames.block(0))
             try await eventually("it is held") { gate.owner.heldBlocks.count == 1 }
             try await gate.release(0)
-            // What this session has not sent yet, it will name in its handshake.
+            // A block that this session has not sent yet will be named in its handshake.
             try await gate.release(1)
             try await local.send(Frames.time(1))
             try await outside.receives(Frames.notice(1) + Frames.time(1), "nothing before the handshake")
@@ -150,7 +150,7 @@ import Testing
         await node.stop()
     }
 
-    @Test func aReleaseFromWithinTheDecisionIsWhole() async throws {
+    @Test func aReleaseFromWithinTheVerdictCallbackKeepsFramesIntact() async throws {
         let node = try await FakeNode.start()
         try await TestGate.run(node: node.port) { gate in
             let (outside, local) = try await gate.link(node)
@@ -182,7 +182,7 @@ import Testing
         await node.stop()
     }
 
-    @Test func aViewTellsWhatTheBlockSays() async throws {
+    @Test func aBlockViewMatchesTheParsedBlock() async throws {
         for (index, packed) in Frames.blocks.enumerated() {
             let block = try SignedBlock(parsing: packed)
             var frame = ByteBuffer(bytes: [1, 2, 3] + Frames.block(index))
@@ -239,7 +239,7 @@ import Testing
         await node.stop()
     }
 
-    @Test func aNodeosWhoseBlocksWouldNotBeKnownIsRefused() async throws {
+    @Test func aNodeosWithAnUnsupportedProtocolVersionIsRefused() async throws {
         let node = try await FakeNode.start()
         try await TestGate.run(node: node.port) { gate in
             for version: UInt16 in 1208...1211 {
@@ -255,7 +255,7 @@ import Testing
         await node.stop()
     }
 
-    @Test func whoStopsInTheMiddleOfAMessageIsGivenUp() async throws {
+    @Test func aLinkThatStallsInTheMiddleOfAMessageIsClosed() async throws {
         let node = try await FakeNode.start()
         try await TestGate.run(node: node.port, limits: quick { $0.frameTimeout = .milliseconds(150) }) { gate in
             for side in [true, false] {
@@ -265,7 +265,7 @@ import Testing
                 try await local.closes()
                 #expect((side ? local : outside).bytes == Frames.handshake(side ? 1 : 2), "half a message passes")
             }
-            // At a boundary silence is no offence.
+            // Silence between messages is allowed.
             let (outside, local) = try await gate.link(node)
             try await Task.sleep(for: .milliseconds(400))
             try await local.send(Frames.time(1))
@@ -274,7 +274,7 @@ import Testing
         await node.stop()
     }
 
-    @Test func theSilentAreGivenUp() async throws {
+    @Test func silentLinksAreClosed() async throws {
         let node = try await FakeNode.start()
         let limits = quick {
             $0.helloTimeout = .milliseconds(150)
@@ -323,7 +323,7 @@ import Testing
         await node.stop()
     }
 
-    @Test func whoTakesNothingIsGivenUpAfterABound() async throws {
+    @Test func aLinkThatReadsNothingIsClosedAfterATimeout() async throws {
         let node = try await FakeNode.start()
         let limits = quick {
             $0.pauseBytes = 1 << 16
@@ -343,7 +343,7 @@ import Testing
         await node.stop()
     }
 
-    @Test func releasesToOneThatDoesNotReadAreBounded() async throws {
+    @Test func releasesToALinkThatDoesNotReadAreBounded() async throws {
         let node = try await FakeNode.start()
         let limits = quick {
             $0.maxFrameBytes = 1 << 20

@@ -12,7 +12,7 @@ import Testing
 @testable import Configuration
 @testable import Gate
 
-/// What is awaited comes within this time, or the test fails. Wide, since machines are shared.
+/// The timeout of every wait. It is generous, because machines are shared.
 let p2pPatience = TimeAmount.seconds(60)
 
 struct P2PTooLate: Error { var what: String }
@@ -32,7 +32,7 @@ enum Frames {
     private static let fixtures = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
         .deletingLastPathComponent().appending(path: "AntelopeTests/Fixtures")
 
-    /// What a real nodeos said over two links, one behind the other.
+    /// The recorded output of a real nodeos on two consecutive links.
     static let recorded: [UInt8] = (try? Array(Data(contentsOf: fixtures.appending(path: "nodeos-p2p.bin")))) ?? []
 
     /// Real blocks from number 2 on, packed.
@@ -309,7 +309,7 @@ struct TestGate {
     }
 }
 
-/// Test limits: everything that waits waits shortly.
+/// Limits with short waits, for tests.
 func quick(_ change: (inout P2PLimits) -> Void = { _ in }) -> P2PLimits {
     var limits = P2PLimits()
     limits.redialPause = .milliseconds(10)...(.milliseconds(100))

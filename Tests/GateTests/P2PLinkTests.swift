@@ -7,7 +7,7 @@ import Testing
 
 /// Links come, go and come again.
 @Suite struct P2PLinkTests {
-    /// What happens on a link, step by step; either side may close after any of them.
+    /// Goes through the steps of a link's life. Either side may close after any of them.
     @Test func closingAtEveryPointClosesTheOtherSideAndLeavesNothing() async throws {
         let node = try await FakeNode.start()
         try await TestGate.run(node: node.port, limits: quick(), hold: true) { gate in
@@ -40,7 +40,7 @@ import Testing
         await node.stop()
     }
 
-    @Test func whatWasSaidBeforeClosingGetsThrough() async throws {
+    @Test func messagesSentBeforeACloseAreDelivered() async throws {
         let node = try await FakeNode.start()
         try await TestGate.run(node: node.port) { gate in
             let goAway = Frames.frame(2, [UInt8](repeating: 3, count: 33))
@@ -64,7 +64,7 @@ import Testing
         try await TestGate.run(node: node.port) { gate in
             #expect(try await gate.on(\.nodeosClockOffset) == nil)
             let (outside, local) = try await gate.link(node)
-            // What an outside node says of its time is not nodeos's, and half a message says nothing.
+            // An outside node's time is not taken for nodeos's, and an incomplete message is ignored.
             try await outside.send(Frames.frame(3, [UInt8](repeating: 0xff, count: 32)))
             try await local.receives(Frames.handshake(1) + Frames.frame(3, [UInt8](repeating: 0xff, count: 32)))
             #expect(try await gate.on(\.nodeosClockOffset) == 0x0202_0202_0202_0202 / 1_000_000)
@@ -81,8 +81,8 @@ import Testing
         await node.stop()
     }
 
-    /// Those of a message queue, out only: what comes in passes.
-    @Test func theTransactionsThatAreToStayAreKeptFromEveryLink() async throws {
+    /// Transactions from a message queue are withheld on the way out only. Incoming ones pass.
+    @Test func withheldTransactionsAreKeptFromEveryLink() async throws {
         // No signatures, not compressed, no context-free data, three bytes of a transaction.
         let (kept, other) = ([0, 0, 0, 3, 7, 7, 7] as [UInt8], [0, 0, 0, 3, 7, 7, 8] as [UInt8])
         let digest = try TransactionMessage(parsing: [0] + kept).packedDigest
@@ -148,7 +148,7 @@ import Testing
         await peer.stop()
     }
 
-    @Test func aLostPeerIsDialledAgainAtOnceAndALastingFailureMoreAndMoreSeldom() async throws {
+    @Test func aLostPeerIsRedialledAtOnceAndThenWithBackOff() async throws {
         let (node, peer) = (try await FakeNode.start(), try await FakeNode.start())
         try await TestGate.run(node: node.port, peers: [peer.port], limits: quick()) { gate in
             for round in 0..<5 {
@@ -173,10 +173,10 @@ import Testing
         await node.stop()
     }
 
-    @Test func whenNodeosComesBackAllLinksDoAtOnce() async throws {
+    @Test func allLinksReturnAtOnceWhenNodeosDoes() async throws {
         let (node, peer) = (try await FakeNode.start(), try await FakeNode.start())
         var limits = quick()
-        // Only the look-out for nodeos may make it fast.
+        // Only the probe for nodeos may trigger a fast redial.
         limits.redialPause = .milliseconds(10)...(.seconds(60))
         try await TestGate.run(node: node.port, peers: [peer.port], limits: limits) { gate in
             _ = try await peer.wire(0)
@@ -223,7 +223,7 @@ import Testing
         await peer.stop()
     }
 
-    @Test func whoWaitsForNodeosInVainIsClosed() async throws {
+    @Test func aLinkThatWaitsTooLongForNodeosIsClosed() async throws {
         let node = try await FakeNode.start()
         await node.stop()
         let limits = quick {
@@ -273,7 +273,7 @@ import Testing
     }
 
     /// Two gates that dial each other have two links, and nodeos wants one.
-    @Test(arguments: [true, false]) func whoHasALinkAlreadyIsNotDialledAgainAtOnce(byLocal: Bool) async throws {
+    @Test(arguments: [true, false]) func aPeerThatIsAlreadyLinkedIsNotRedialledAtOnce(byLocal: Bool) async throws {
         let (node, peer) = (try await FakeNode.start(), try await FakeNode.start())
         let limits = quick {
             $0.redialPause = .milliseconds(5)...(.milliseconds(5))

@@ -5,7 +5,7 @@ import Testing
 
 @testable import Gate
 
-/// What a reader hands on of a stream that comes in these pieces, with or without its blocks.
+/// The output of a reader for a stream that arrives in these pieces, with or without its blocks.
 private func passed(_ pieces: [ArraySlice<UInt8>], blocks: P2PFrameReader.Verdict) throws -> (
     bytes: [UInt8], frames: UInt64
 ) {
@@ -123,7 +123,7 @@ private func passed(_ pieces: [ArraySlice<UInt8>], blocks: P2PFrameReader.Verdic
         }
     }
 
-    @Test func whatAnotherRegionWentOnWithoutStaysOut() {
+    @Test func orphanedBlocksAreDropped() {
         for region in [Region.standby, .active] {
             for production in [P2PProduction.paused, .possible, .unknown] {
                 for presence in [Presence.has, .lacksOrUnknown] {
@@ -133,7 +133,7 @@ private func passed(_ pieces: [ArraySlice<UInt8>], blocks: P2PFrameReader.Verdic
         }
     }
 
-    @Test func anActiveGroupTakesOnlyWhatItCommitted() {
+    @Test func anActiveGroupAcceptsOnlyCommittedBlocks() {
         for production in [P2PProduction.paused, .possible, .unknown] {
             for presence in [Presence.has, .lacksOrUnknown] {
                 let isSafe = production == .paused || presence == .has
@@ -148,7 +148,7 @@ private func passed(_ pieces: [ArraySlice<UInt8>], blocks: P2PFrameReader.Verdic
     }
 
     /// Every combination, since a block that gets out cannot be taken back.
-    @Test func onlyWhatIsCommittedOrCannotBeOursGoesOut() {
+    @Test func onlyCommittedOrPublicBlocksGoOut() {
         for height in [
             P2PHeight.committed(id), .committed(other), .aboveTheHead, .belowTheLog, .orphaned, .maybeOrphaned,
         ] {

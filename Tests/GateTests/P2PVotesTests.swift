@@ -19,7 +19,7 @@ import Testing
         #expect(votes.latest.ofOthers != nil && votes.latest.ofGroup == nil)
     }
 
-    @Test func theGroupsVotesAreNotTheChains() throws {
+    @Test func theGroupsOwnVotesDoNotCountAsVotesOfOthers() throws {
         var votes = P2PVotes()
         votes.peerKeys = [try #require(FinalizerKey(bytes: try vote(key: 2).key)).fingerprint]
         votes.received(try vote(key: 2), signatureEnd: 1, link: 1)

@@ -7,7 +7,7 @@ import Testing
 @testable import Gate
 
 @Suite struct ProducerScheduleAnswerTests {
-    /// As Leap and Spring say it, and as EOSIO 1.8 did.
+    /// The format of Leap and Spring, and that of EOSIO 1.8.
     @Test(arguments: [
         #""authority":[0,{"threshold":1,"keys":[{"key":"EOS6MR","weight":1}]}]"#, #""block_signing_key":"EOS6MR""#,
     ])
@@ -33,7 +33,7 @@ import Testing
         #expect(try NodeosDocuments.activeFinalizerKey(Array(#"{"rows":[]}"#.utf8), of: try Name("bpa")) == nil)
     }
 
-    @Test func whatHasNoActiveScheduleIsNone() {
+    @Test func anAnswerWithoutAnActiveScheduleIsRejected() {
         for text in [#"{"active":{"version":0,"producers":[]}}"#, "{}", #"{"code":500}"#, "[]", ""] {
             #expect(throws: InvalidJSON.self) { try NodeosDocuments.activeSchedule(Array(text.utf8)) }
         }

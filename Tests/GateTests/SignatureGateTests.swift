@@ -17,7 +17,7 @@ private let developmentPublicKey = "EOS6MRyAjQq8ud7hVNYcfnVPJqcVpscN5So8BhtHuGYq
 private let otherKey = "5KBj4hCJNTZkaWw5XLgXmiqMC1Ryjkcrz6nDDoxMp7fwK2EJcvT"
 private let otherPublicKey = "EOS7s7hn59GKtNjiQ2t9CHwB9RWsdNDNecnqm9ZthD1TYrpQTFPp4"
 
-/// What a peer says to its gate.
+/// A fake of the peer that owns the gate.
 private final class Owner: SignatureGateOwner {
     var obstacle: SigningObstacle?
     var questions: [SignaturePermit.Question] = []
@@ -30,7 +30,7 @@ private final class Owner: SignatureGateOwner {
     func sawRequest(isRefused: Bool) { if isRefused { refusals += 1 } }
 }
 
-/// Signs when it is told to.
+/// Signs only when the test calls `finish`.
 private final class SlowSigner: BlockSigner {
     let key: PrivateKey
     let eventLoop: any EventLoop
@@ -128,13 +128,13 @@ private final class Asked {
     }
 }
 
-/// A bench and its loop. What one turn sets off is done before the next one.
+/// A bench and its loop. All work that one turn triggers is done before the next turn.
 private struct Stage {
     private let loop: any EventLoop
     private let bench: NIOLoopBound<Bench>
 
     /// - Parameters:
-    ///   - wait: nobody waits unless told. A test that is not about time takes an hour.
+    ///   - wait: by default no request waits. A test that is not about time takes an hour.
     ///   - isSlow: the key signs only by `slow.finish`.
     init(
         keys: [String] = [developmentKey], wait: TimeAmount = .zero, pause: TimeAmount = .zero, isSlow: Bool = false
@@ -174,7 +174,7 @@ private struct Stage {
 
     @Test func aSignatureIsGivenOnceUntilItsBlockIsCommitted() async throws {
         try await Stage().turn { bench in
-            // After a start nodeos's word is needed.
+            // After a start, nodeos must confirm its head.
             #expect(bench.ask("a").text.contains("unconfirmed_head"))
             #expect(bench.owner.questions == [1])
             bench.gate.answered(1, head: Bench.head, committed: Bench.head)
@@ -185,7 +185,7 @@ private struct Stage {
             let digest = try #require(Checksum256(hex: String(repeating: "a", count: 64)))
             #expect(try "\(PublicKey(recoveredFrom: signature, of: digest))" == developmentPublicKey)
             #expect(bench.gate.gave(signature))
-            // The same again, another one not, and nothing without the right to produce.
+            // The same digest is signed again, but no other one, and none without the right to produce.
             #expect(bench.ask("a").text == first.text)
             let other = bench.ask("b")
             #expect(other.response?.status == .internalServerError && other.text.contains("uncommitted_block"))
@@ -211,7 +211,7 @@ private struct Stage {
     }
 
     /// keosd takes its time; a lease that ends meanwhile takes the signature back.
-    @Test func aLeaseThatEndsWhileTheKeyIsAtWorkGivesNothing() async throws {
+    @Test func aSignatureIsWithheldIfTheLeaseEndsDuringSigning() async throws {
         try await Stage(isSlow: true).turn { bench in
             bench.gate.confirmedPaused()
             let answer = bench.ask("a")
@@ -251,16 +251,16 @@ private struct Stage {
         "[\"\(String(repeating: "g", count: 64))\",\"\(developmentPublicKey)\"]",
         "[\"\(String(repeating: "a", count: 64))\",\"\(developmentPublicKey)\",1]",
     ])
-    func whatIsNoRequestIsToldSo(body: String) async throws {
+    func aMalformedRequestIsAnswered400(body: String) async throws {
         try await Stage().turn { bench in #expect(bench.ask(body: body).response?.status == .badRequest) }
     }
 
-    @Test func anotherKeyIsNamed() async throws {
+    @Test func aRequestForAnotherKeyIsRefusedWithThatKey() async throws {
         try await Stage().turn { bench in
             let answer = bench.ask("a", key: otherPublicKey)
             #expect(answer.response?.status == .internalServerError)
             #expect(answer.text.contains("not for \(otherPublicKey)"))
-            // Nothing will come of it before somebody mends it.
+            // The problem lasts until an operator fixes it.
             #expect(bench.gate.trouble == .wrongKey && bench.owner.refusals == 1)
         }
     }
@@ -312,7 +312,8 @@ private struct Stage {
         }
     }
 
-    /// Only then is nodeos's next connection a new one when this process ends. Each new connection costs nodeos's word.
+    /// Closing makes nodeos open a new connection, which survives a restart of this process. But each new connection
+    /// needs a confirmation of nodeos's head.
     @Test func aRefusalClosesTheConnectionOnlyWhereAnotherPeerProduces() async throws {
         try await Stage().turn { bench in
             for (obstacle, closes) in [
@@ -385,8 +386,8 @@ private struct Stage {
         }
     }
 
-    /// From Spring 1.1 on nodeos tells its head also while it waits for a signature.
-    @Test func aRequestWaitsForNodeosToSayWhereItStands() async throws {
+    /// From Spring 1.1 on, nodeos reports its head even while it waits for a signature.
+    @Test func aRequestWaitsForNodeosToConfirmItsHead() async throws {
         let stage = try await Stage(wait: .hours(1))
         try await stage.turn { bench in
             #expect(bench.ask("a").response == nil && bench.owner.questions == [1])
@@ -400,7 +401,7 @@ private struct Stage {
     }
 
     /// A nodeos that asks again at once is answered at once, so that it gets to other things in between.
-    @Test func aWaitIsBoundedAndAVainOneIsNotRepeatedAtOnce() async throws {
+    @Test func aWaitIsBoundedAndIsNotRepeatedAtOnceAfterATimeout() async throws {
         for pause in [TimeAmount.hours(1), .zero] {
             let stage = try await Stage(wait: .milliseconds(30), pause: pause)
             try await stage.turn { bench in

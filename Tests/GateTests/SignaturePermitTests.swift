@@ -40,7 +40,7 @@ private struct Bench {
     var connection: SignaturePermit.Connection = 1
     /// The permit accepted this connection without asking for nodeos's head. It gets one signature at most.
     var uncheckedConnection: SignaturePermit.Connection?
-    /// What the gate works on; an earlier call may still be with the key.
+    /// The calls in progress at the gate. An earlier call may still be with the signer.
     var pending: [Pending] = []
     /// Calls of which the gate knows that nodeos waits no more.
     var abandoned: Set<UInt64> = []
@@ -89,7 +89,7 @@ private struct Bench {
             // A restart, after which it may have less than it had.
             if Int.random(in: 0..<4, using: &random) == 0, chain.count > 2 { chain.removeLast() }
         case 6 where Int.random(in: 0..<12, using: &random) == 0:
-            // prodha restarts. What it has answered may be on its way.
+            // prodha restarts. Its last answer may still be in flight.
             connection += 1
             if answer == nil { call = nil }
             permit = SignaturePermit()
@@ -128,7 +128,7 @@ private struct Bench {
         }
     }
 
-    /// What both have for good need not be kept.
+    /// Drops the blocks that both nodeos and the group have for good.
     private mutating func forget() {
         guard chain == committed, chain.count > 20 else { return }
         chain = chain.suffix(2)
@@ -148,7 +148,7 @@ private struct Bench {
         let tookAny = uncheckedConnection == connection
         abandoned.formUnion(pending.map(\.call.number))
         decide(Pending(call: new, tookAny: tookAny))
-        // As the gate does: what waited is decided after what overtook it.
+        // Like the gate, decide the waiting calls after the one that overtook them.
         decideAgain()
     }
 
@@ -284,7 +284,7 @@ private struct Bench {
         #expect(permit.request(Self.call(3, on: 2), obstacle: nil) == .sign)
     }
 
-    @Test func aCallThatIsOverGetsNothingAndSpendsNothing() {
+    @Test func anAbandonedCallGetsNoSignatureAndDoesNotSpendThePermit() {
         var permit = SignaturePermit()
         permit.confirmedPaused()
         let late = SigningObstacle("lease_expired", .transient)
@@ -357,7 +357,7 @@ private struct Bench {
             abandoned += bench.refusedAsAbandoned
             keptBack += bench.keptBack
         }
-        // Else nothing was tried.
+        // Check that the runs reached each case often enough.
         #expect(made > 2_000)
         #expect(freed > 100)
         #expect(paused > 100)

@@ -39,8 +39,8 @@ enum RecordedBlocks {
         }
     }
 
-    /// As a nodeos wrote it, spaces and order aside; of which `packed` is what its p2p link sent.
-    @Test func statusesAndKindsOfTransactionsAreNodeossWords() throws {
+    /// The JSON must match what nodeos wrote for the same blocks, apart from spaces and order.
+    @Test func statusesAndTransactionKindsUseNodeossNames() throws {
         let all = try RecordedBlocks.packed.map { try SignedBlock(parsing: $0).json() }
         let text = all.map { String(decoding: $0, as: UTF8.self) }.joined()
         for words in [
@@ -82,7 +82,7 @@ enum RecordedBlocks {
         }
     }
 
-    @Test func whatIsNoBlockIsRefused() throws {
+    @Test func invalidBlockJSONIsRefused() throws {
         let json = try SignedBlock(parsing: RecordedBlocks.packed[0]).json()
         let text = String(decoding: json, as: UTF8.self)
         func isRefused(_ old: String, _ new: String) -> Bool {

@@ -6,7 +6,7 @@ import Testing
 
 @testable import Gate
 
-/// What Spring's nodes say that older ones do not: their time before the handshake, and finalizers' votes.
+/// Messages that only Spring nodes send: their time before the handshake, and finalizers' votes.
 @Suite struct SpringSessionTests {
     private let block = Frames.id(Frames.blocks[0])
 
@@ -28,7 +28,7 @@ import Testing
         await node.stop()
     }
 
-    @Test func whoSendsNoHandshakeIsTurnedAway() async throws {
+    @Test func aNodeThatSendsNoHandshakeIsRefused() async throws {
         let node = try await FakeNode.start()
         try await TestGate.run(node: node.port) { gate in
             let outside = try await Wire.dial(gate.port)

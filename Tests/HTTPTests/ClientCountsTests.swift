@@ -5,7 +5,7 @@ import Vocabulary
 
 @testable import HTTP
 
-/// Who gets a connection, and by which names a server may be called.
+/// Which clients get a connection, and which host names a server accepts.
 @Suite struct ClientCountsTests {
     private func origin(_ address: String) throws -> ClientOrigin {
         ClientOrigin(try SocketAddress(ipAddress: address, port: 1))
@@ -45,7 +45,7 @@ import Vocabulary
         #expect(!ClientOrigin(nil).isLocal)
     }
 
-    @Test func whoeverIsOnTheMachineGetsInWhenAllIsTaken() throws {
+    @Test func localClientsGetInWhenAllConnectionsAreTaken() throws {
         var counts = ClientCounts()
         let limits = limits(4)
         let others = try (1...4).map { try origin("10.0.0.\($0)") }
@@ -55,7 +55,7 @@ import Vocabulary
             #expect(counts.refusal(of: .loopback, limits) == nil)
             counts.enter(.loopback)
         }
-        // Everybody on the machine can take that; whoever may use the socket gets in still.
+        // Any local user can exhaust the loopback reserve, but clients of the unix socket still get in.
         #expect(counts.refusal(of: .loopback, limits) == .tooManyConnections(limit: 6))
         for _ in 0..<2 {
             #expect(counts.refusal(of: .unixSocket, limits) == nil)
@@ -75,7 +75,7 @@ import Vocabulary
         ("", false), (":80", false), ("[::1", false), ("[evil]", false), ("1.2.3", false), ("1.2.3.4.evil", false),
         ("127.0.0.1.", true), ("..", false), ("localhost..", false),
     ])
-    func onlyItsNamesAndAddressesCallAServer(_ host: String, _ isPermitted: Bool) {
+    func onlyConfiguredNamesAndAddressesAreAcceptedAsHost(_ host: String, _ isPermitted: Bool) {
         let names = HostNames(["bp1.example"])
         let request = Request(method: .GET, path: "/", headers: ["host": host])
         #expect(names.foreignName(in: request) == (isPermitted ? nil : host))
@@ -104,7 +104,7 @@ import Vocabulary
         #expect(next == [true, true, true, false, true])
     }
 
-    @Test func twoHostsOrNone() throws {
+    @Test func twoHostHeadersAreRefusedAndNoneIsAccepted() throws {
         let names = HostNames([])
         let two = Request(method: .GET, path: "/", headers: ["host": "localhost", "Host": "localhost"])
         #expect(names.foreignName(in: two) == "localhost, localhost")
@@ -115,7 +115,7 @@ import Vocabulary
         #expect(names.foreignName(in: bySocket) == nil)
     }
 
-    @Test func pagesAreKnownByWhatBrowsersAdd() {
+    @Test func browserPagesAreRecognizedByTheirHeaders() {
         for (name, value, isPage) in [
             ("origin", "https://x", true), ("Origin", "null", true), ("sec-fetch-site", "same-site", true),
             ("Sec-Fetch-Site", "none", false), ("sec-fetch-mode", "navigate", false),

@@ -20,7 +20,7 @@ import Vocabulary
         }
     }
 
-    @Test func whatAnswersIsRead() async throws {
+    @Test func theClientReadsAnAnswer() async throws {
         try await TestServer.run(routes: plainRoutes) { server in
             let body = ByteBuffer(string: "abc")
             let call = HTTPCall(.POST, server.url("/echo"), headers: ["x": "y"], body: body, timeout: patience)

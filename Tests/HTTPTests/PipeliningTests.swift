@@ -6,7 +6,7 @@ import NIOHTTP1
 import NIOPosix
 import Testing
 
-/// Requests that come before the one before them is answered.
+/// Requests that arrive before the previous one is answered.
 @Suite struct PipeliningTests {
     private let client = HTTPClient(eventLoop: MultiThreadedEventLoopGroup.singleton.next())
 
@@ -32,7 +32,7 @@ import Testing
         }
     }
 
-    /// What is wrong with a request says nothing of the one before it, which is still being answered.
+    /// A malformed request does not affect the previous one, which is still being answered.
     @Test func garbageBehindARequestIsAnsweredAfterIt() async throws {
         let slow = HeldAnswer()
         try await TestServer.run { router, loop in

@@ -142,7 +142,7 @@ import Vocabulary
                 return HTTPCall(.POST, server.url("/size"), body: body, timeout: patience)
             }
             #expect(try await client.send(call(30_000)).status == .serviceUnavailable)
-            // An operator's word is heard all the same.
+            // A small request, such as an operator's, is still served.
             #expect(try await client.send(call(1000)).text == "1000")
             try await holder.send("a")
             _ = try await holder.received(containing: "\r\n\r\n80000")
@@ -216,7 +216,7 @@ import Vocabulary
                 try await raw.send("GET /hello HTTP/1.1\r\n\r\n")
                 _ = try await raw.received(containing: "hello")
             }
-            // Told so, even though it never says anything.
+            // The refusal is sent even though the client sends nothing.
             let third = try await server.connect()
             let text = try await third.receivedToTheEnd()
             #expect(text.hasPrefix("HTTP/1.1 503 ") && text.contains("too_many_connections"))
@@ -264,7 +264,7 @@ import Vocabulary
         }
     }
 
-    @Test func whatIsNotThereIsAnsweredInTheOwnersForm() async throws {
+    @Test func errorsAreAnsweredInTheOwnersFormat() async throws {
         try await TestServer.run(routes: plainRoutes) { server in
             let missing = try await client.send(HTTPCall(.GET, server.url("/nothing"), timeout: patience))
             #expect(missing.status == .notFound && missing.text == #"{"name":"not_found"}"#)
@@ -295,7 +295,7 @@ import Vocabulary
         }
     }
 
-    @Test func expectedContinueIsSaidBeforeTheBodyAndNotForOneTooLarge() async throws {
+    @Test func continueIsSentBeforeTheBodyUnlessTheBodyIsTooLarge() async throws {
         try await TestServer.run(routes: plainRoutes) { server in
             let raw = try await server.connect()
             try await raw.send("POST /echo HTTP/1.1\r\nExpect: 100-Continue\r\ncontent-length: 3\r\n\r\n")

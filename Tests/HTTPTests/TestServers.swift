@@ -8,14 +8,14 @@ import NIOPosix
 import Testing
 import Vocabulary
 
-/// No test may hang: what is awaited comes within this time, or the test fails. Wide, since machines are shared.
+/// The timeout of every wait, so that no test hangs. It is generous, because machines are shared.
 let patience = TimeAmount.seconds(20)
 
 struct TooLate: Error {
     var what: String
 }
 
-/// What a handler fails with where its owner has an answer to that.
+/// An error for which the server's owner has a specific response.
 struct KnownFailure: Error {}
 
 /// A server of ours on a free port of loopback.

@@ -51,11 +51,10 @@ struct BlockRootTree: Hashable, Sendable {
     }
 }
 
-/// What a producer signs when it makes a block (`block_header_state.cpp`, `sig_digest`).
-///
-/// It is made of more than the block: of the ids of all blocks before it and of the latest schedule that a header
-/// announced. So it can be told for a chain that was followed from its first block on, or from a node that knows both.
-/// Not for blocks after the change to Savanna, which are signed over their id.
+/// The digest that a producer signs for a block (`block_header_state.cpp`, `sig_digest`). Besides the block it covers
+/// the IDs of all earlier blocks and the latest schedule that a header announced. It can therefore be computed for a
+/// chain that was followed from its first block, or from a node that knows both. It does not apply after the change to
+/// Savanna, where blocks are signed over their ID.
 struct BlockSignatureDigest: Hashable, Sendable {
     /// The ids of all blocks up to the last one taken.
     private(set) var blocks: BlockRootTree

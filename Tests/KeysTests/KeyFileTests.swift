@@ -67,7 +67,7 @@ import Testing
             ("key = \(Vectors.developmentWIF)", .badKey(line: 1, .unknownForm(wanted: "5, PVT_K1_ or PVT_R1_"))),
             (String(repeating: "#", count: 4096) + "\n", .file(.tooLong(limit: KeyFile.longest))),
         ] as [(String, KeyFileError.Problem)])
-    func whatIsWrongIsSaidWithItsLine(contents: String, problem: KeyFileError.Problem) {
+    func aProblemIsReportedWithItsLine(contents: String, problem: KeyFileError.Problem) {
         #expect(throws: problem) { try read(contents) }
     }
 
@@ -77,7 +77,7 @@ import Testing
         #expect(try read(contents + padding).publicKey.description == Vectors.developmentLegacy)
     }
 
-    @Test func whatIsNoFileIsRefused() throws {
+    @Test func aMissingOrIrregularKeyFileIsRefused() throws {
         #expect(throws: KeyFileError("/nowhere/key", .file(.unreadable(reason: "No such file or directory")))) {
             try KeyFile.read("/nowhere/key")
         }

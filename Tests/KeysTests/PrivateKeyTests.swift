@@ -36,7 +36,7 @@ import Testing
             ("PVT_K1_2wkBET2rRgE8pahuaczxKbhPFFp7gb6Kvp7zHyaJMz1jGGSEJ4", .invalidForCurve),
             ("PVT_R1_111111111111111111111111111111117FF8iA", .invalidForCurve),
         ] as [(String, InvalidKey)])
-    func whatIsNoPrivateKeyIsRefusedForItsReason(text: String, reason: InvalidKey) {
+    func anInvalidPrivateKeyIsRefusedWithItsReason(text: String, reason: InvalidKey) {
         #expect(throws: reason) { try PrivateKey(text: text) }
     }
 

@@ -63,7 +63,7 @@ import Testing
         }
     }
 
-    @Test func lettersThatLookAlikeAreNone() {
+    @Test func lookAlikeCharactersAreRejected() {
         for (text, position) in [("0", 0), ("1O", 1), ("I1", 0), ("11l", 2), ("1 ", 1), ("é", 0)] {
             #expect(throws: InvalidKey.badCharacter(position: position)) { try decode(text, count: 8) }
         }
@@ -119,7 +119,7 @@ import Testing
             ("PUB_R1_6qEXhM6ZH2gQTk7ijrzrxoKkLr9x7XdMvDKjT4gyy2AUo6E7KQ", .invalidForCurve),
             ("PUB_K1_AEvKddUXzG5PLenMmunQ2WPSj4JummCNQKvNbH4Y9FE4UWRU8u", .invalidForCurve),
         ] as [(String, InvalidKey)])
-    func whatIsNoKeyIsRefusedForItsReason(text: String, reason: InvalidKey) {
+    func anInvalidPublicKeyIsRefusedWithItsReason(text: String, reason: InvalidKey) {
         #expect(throws: reason) { try PublicKey(text: text) }
     }
 
@@ -169,7 +169,7 @@ import Testing
         #expect(!block.signature.isCanonical)
     }
 
-    @Test func numbersOfNobodyAreRefused() throws {
+    @Test func unrecoverableSignaturesAreRefused() throws {
         for first in [0, 27, 30, 35, 255] as [UInt8] {
             let signature = try #require(Signature(k1: [first] + (0..<64).map { UInt8($0 + 1) }))
             #expect(throws: InvalidSignature.unrecoverable) { try PublicKey(recoveredFrom: signature, of: .zero) }

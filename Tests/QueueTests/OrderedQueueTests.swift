@@ -12,7 +12,7 @@ import Vocabulary
     private let samples = (0..<8).map { Sample(UInt16($0)) }
 
     /// nodeos serves several requests at once in any order.
-    @Test func nodeosIsGivenOneAtATimeInOrder() {
+    @Test func nodeosGetsOneTransactionAtATimeInOrder() {
         let stage = Stage()
         for tag in 0..<4 { stage.deliver(UInt64(tag + 1), samples[tag]) }
         #expect(stage.executed == [samples[0].body])
@@ -22,7 +22,7 @@ import Vocabulary
         }
     }
 
-    @Test func nothingIsAcknowledgedOrToldBeforeItsBlockIsCommitted() throws {
+    @Test func nothingIsAcknowledgedOrAnsweredBeforeItsBlockIsCommitted() throws {
         let stage = Stage()
         stage.deliver(1, samples[0], replyTo: "r")
         stage.step(.outcome(samples[0].executed))
@@ -42,7 +42,7 @@ import Vocabulary
     }
 
     @Test(arguments: AckMode.allCases)
-    func theModeSaysWhenTheBrokerForgetsAndNotWhenTheClientHears(_ mode: AckMode) throws {
+    func theAckModeChangesWhenAMessageIsAcknowledgedButNotWhenItIsAnswered(_ mode: AckMode) throws {
         let stage = Stage(mode)
         stage.deliver(1, samples[0], replyTo: "r")
         #expect(stage.acknowledged == (mode == .received ? [1] : []))
@@ -53,9 +53,10 @@ import Vocabulary
         #expect(stage.acknowledged == [1] && stage.replies.count == 1)
     }
 
-    /// The broker gives more for each one that it may forget: without a bound the whole queue would come.
+    /// The broker delivers another message for each acknowledgement, so without a bound it would deliver the whole
+    /// queue.
     @Test(arguments: [AckMode.received, .executed])
-    func whatTheBrokerHasForgottenIsBounded(_ mode: AckMode) throws {
+    func earlyAcknowledgementsAreBounded(_ mode: AckMode) throws {
         let stage = Stage(mode, limit: 2)
         for tag in 0..<5 { stage.deliver(UInt64(tag + 1), samples[tag]) }
         for sample in samples[0..<5] { stage.step(.outcome(sample.executed)) }
@@ -67,7 +68,7 @@ import Vocabulary
         #expect(stage.acknowledged.sorted() == [1, 2, 3, 4, 5] && stage.queue.waiting == 0)
     }
 
-    @Test func aRefusalIsToldWhenTheEarlierOnesAreCommittedAndTheOthersGoOn() throws {
+    @Test func aRefusalIsAnsweredOnceEarlierTransactionsAreCommitted() throws {
         let stage = Stage()
         for tag in 0..<3 { stage.deliver(UInt64(tag + 1), samples[tag], replyTo: "r") }
         stage.step(.outcome(samples[0].executed))
@@ -104,10 +105,10 @@ import Vocabulary
         #expect(stage.replies[0].text.contains("\"block_num\":10"))
     }
 
-    // MARK: - What came before
+    // MARK: - Redeliveries
 
     /// The leader before this one died between the commit and the acknowledgement.
-    @Test func oneThatWasCommittedBeforeIsNotGivenAgain() throws {
+    @Test func aTransactionThatIsAlreadyCommittedIsNotExecutedAgain() throws {
         let stage = Stage()
         stage.known[samples[0].id] = .init(block: try reference(7), receipt: receipt(samples[0]))
         stage.deliver(1, samples[0], replyTo: "r", redelivered: true)
@@ -160,7 +161,7 @@ import Vocabulary
         .answered(NodeosReply(status: 503, body: [])), .answered(NodeosReply(status: 429, body: [])),
         .answered(NodeosReply(status: 504, body: [])),
     ])
-    func whatIsNotKnownGoesBackToTheQueue(_ outcome: TransactionTracker.Outcome) {
+    func anUnclearOutcomeRequeuesTheMessages(_ outcome: TransactionTracker.Outcome) {
         let stage = Stage()
         for tag in 0..<3 { stage.deliver(UInt64(tag + 1), samples[tag], replyTo: "r") }
         stage.step(.outcome(samples[0].executed))
@@ -174,7 +175,7 @@ import Vocabulary
     }
 
     /// A later one would overtake it.
-    @Test func oneThatNodeosLostEndsTheSession() throws {
+    @Test func aTransactionThatNodeosLostEndsTheSession() throws {
         let stage = Stage()
         stage.deliver(1, samples[0])
         stage.step(.outcome(samples[0].executed))
@@ -195,7 +196,7 @@ import Vocabulary
         }
     }
 
-    @Test func closingGivesBackWhatIsNotAcknowledged() throws {
+    @Test func closingRequeuesUnacknowledgedMessages() throws {
         var queue = OrderedQueue(mode: .executed, limit: 1000)
         for tag in 0..<3 {
             _ = queue.step(
@@ -213,10 +214,10 @@ import Vocabulary
     @Test(
         arguments: [
             [], [0], [2, 0, 0, 0, 0], [0, 0, 0, 0, 5, 1, 2, 3, 4], [0, 0, 2, 0, 0], [0, 0, 0, 0, 0],
-            // Of the second kind, with signatures and data pruned.
+            // A message of the second kind, with signatures and data pruned.
             [1, 0, 1] + [UInt8](repeating: 7, count: 32) + [0],
         ] as [[UInt8]])
-    func whatIsNoTransactionIsRejectedAndTheOthersGoOn(_ bytes: [UInt8]) {
+    func aMalformedMessageIsRejectedAndTheOthersContinue(_ bytes: [UInt8]) {
         let stage = Stage()
         stage.step(.delivered(.init(tag: 1, body: bytes, replyTo: "r")))
         stage.deliver(2, samples[0])
@@ -224,13 +225,13 @@ import Vocabulary
         #expect(stage.executed == [samples[0].body] && stage.queue.counters.rejected == 1)
     }
 
-    @Test func aRejectedOneIsNotAcknowledgedInAnyMode() {
+    @Test func aRejectedMessageIsNotAcknowledgedOnReceipt() {
         let stage = Stage(.received)
         stage.step(.delivered(.init(tag: 1, body: [9])))
         #expect(stage.rejected == [1] && stage.acknowledged.isEmpty)
     }
 
-    @Test func oneThatIsTooLongIsRejected() {
+    @Test func anOversizedMessageIsRejected() {
         let stage = Stage()
         stage.step(.delivered(.init(tag: 1, body: samples[0].message + [UInt8](repeating: 0, count: 1_000_000))))
         #expect(stage.rejected == [1])
@@ -238,7 +239,7 @@ import Vocabulary
 
     // MARK: - The block's own message
 
-    @Test func aQueueIsToldOfABlockOnce() throws {
+    @Test func eachQueueGetsOneMessagePerBlock() throws {
         let stage = Stage()
         for tag in 0..<4 { stage.deliver(UInt64(tag + 1), samples[tag], blockQueue: tag == 2 ? "other" : "blocks") }
         for sample in samples[0..<4] { stage.step(.outcome(sample.executed)) }

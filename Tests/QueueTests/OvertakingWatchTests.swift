@@ -13,7 +13,7 @@ import Testing
         case ask, refuse, commit
     }
 
-    /// What happens at each signing request.
+    /// The decision at each signing request.
     private func decisions(_ steps: Step...) -> [String] {
         func id(_ number: UInt8) -> TransactionID { BlockID(number: UInt32(number), digest: .zero).checksum }
         var watch = OvertakingWatch()
@@ -57,7 +57,7 @@ import Testing
         #expect(decisions(.ask, .give(1), .answer, .give(2), .refuse, .commit, .ask) == ["sign", "requeue", "requeue"])
     }
 
-    @Test(arguments: [true, false]) func whatAnotherLeaderCommitsIsNoLongerInDoubt(wasSigned: Bool) {
+    @Test(arguments: [true, false]) func aTransactionCommittedByAnotherLeaderIsNoLongerInDoubt(wasSigned: Bool) {
         #expect(decisions(.give(1), .answer, wasSigned ? .ask : .refuse, .finish(1), .give(2), .ask).last == "sign")
     }
 

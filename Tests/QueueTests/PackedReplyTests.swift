@@ -17,7 +17,7 @@ import Testing
     private let id = String(repeating: "ab", count: 32)
     private let digest = String(repeating: "cd", count: 32)
 
-    @Test func aTraceHasAllThatNodeosSays() {
+    @Test func aPackedTraceHasAllOfNodeossFields() {
         let json = """
             {"transaction_id": "\(id)", "processed": {"id": "\(id)", "block_num": 5, "receipt": {"status": "executed",
               "cpu_usage_us": 258, "net_usage_words": 200}, "elapsed": 258, "net_usage": 1600, "scheduled": false,
@@ -54,12 +54,12 @@ import Testing
         #expect(packed("nonsense").hasPrefix("000000000000000000"))
     }
 
-    @Test func aBlockIsToldWithItsUUID() {
+    @Test func aBlockMessageIsPackedWithItsUUID() {
         #expect(packed(#"{"block_uuid":"u","block_num":5,"block_id":"\#(id)"}"#) == "02" + "0175" + id)
     }
 
-    /// Of a transaction that an earlier leader had executed the block says no more.
-    @Test func whatABlockSaysIsATraceWithoutActions() {
+    /// For a transaction that an earlier leader executed, only the block's receipt is known.
+    @Test func aReceiptFromABlockIsPackedAsATraceWithoutActions() {
         let json = """
             {"transaction_id":"\(id)","processed":{"id":"\(id)","block_num":5,"block_time":"2026-11-24T20:00:59.000",
             "producer_block_id":"\(id)","receipt":{"status":"delayed","cpu_usage_us":1,"net_usage_words":2}},"block_num":5}

@@ -7,7 +7,7 @@ import Vocabulary
 @testable import Antelope
 @testable import Transactions
 
-/// A transaction without actions, told from others by its number.
+/// A transaction without actions, identified by its number.
 struct Sample {
     let number: UInt16
 
@@ -71,7 +71,7 @@ func receipt(_ sample: Sample) -> CommittedBlock.Receipt {
     .init(id: sample.id, status: .executed, cpuUsage: 100, netUsage: 12)
 }
 
-/// Drives a queue, keeps what was acknowledged and what was said, and knows what was committed.
+/// Drives a queue, and records its acknowledgements, its replies and the committed transactions.
 final class Stage {
     private(set) var queue: OrderedQueue
     /// Given to nodeos, in order.

@@ -65,7 +65,7 @@ import Vocabulary
         #expect(try body([1, 0, 3, 0] + segments + .counted(packed)).contains(Hex.encode(segments)))
     }
 
-    @Test func aCompressedOneStaysSo() throws {
+    @Test func aCompressedTransactionStaysCompressed() throws {
         let bytes = [0, 0, 1, 0, UInt8(compressed.count)] + compressed
         #expect(try body(bytes).contains(#""compression":"zlib""#))
         #expect(try body(bytes).contains(hex(compressed)))
@@ -73,7 +73,7 @@ import Vocabulary
     }
 
     /// nodeos has one mark for the transaction and for its context-free data, which are never compressed here.
-    @Test func aCompressedOneWithPlainSegmentsIsInflated() throws {
+    @Test func aCompressedTransactionWithPlainSegmentsIsInflated() throws {
         let bytes = [1, 1, 3, 0, 2, 1, 5, 2, 6, 7, UInt8(compressed.count)] + compressed
         #expect(
             try body(bytes) == """
@@ -85,7 +85,7 @@ import Vocabulary
         }
     }
 
-    @Test func everyOtherKindIsNamed() {
+    @Test func otherMessageKindsAreRejected() {
         #expect(throws: QueueMessage.Malformed.self) { try QueueMessage([1, 0, 1] + [UInt8](repeating: 0, count: 33)) }
         #expect(throws: QueueMessage.Malformed.self) { try QueueMessage([1, 0, 2, 0, 0, 0]) }
         #expect(throws: QueueMessage.Malformed.self) { try QueueMessage([1, 0, 4, 0, 0, 0]) }

@@ -17,7 +17,7 @@ import Testing
         index.prepend(block)
     }
 
-    @Test func blocksComeAtBothEnds() {
+    @Test func blocksCanBeAppendedAndPrepended() {
         var index = CommittedTransactions()
         #expect(index.first == nil && index.last == nil && index[id(1)] == nil)
         index.append(block(10, 1...2))
@@ -31,7 +31,7 @@ import Testing
         }
     }
 
-    @Test func theOldestBlocksMakeRoomAsAWhole() {
+    @Test func theOldestBlocksAreEvictedWhole() {
         var index = CommittedTransactions(limit: 5, blockLimit: 100)
         index.append(block(10, 1...2))
         index.append(block(11, 3...4))
@@ -52,7 +52,7 @@ import Testing
         #expect(!prepend(CommittedBlock(reference: stage.reference(7), receipts: []), to: &index))
     }
 
-    /// One that was put off has a receipt when it comes and one when it is carried out.
+    /// A deferred transaction has one receipt when it is scheduled, and one when it is executed.
     @Test func theLaterReceiptOfTwoCounts() {
         var index = CommittedTransactions(limit: 3, blockLimit: 100)
         index.append(block(10, 1...1))
@@ -68,7 +68,7 @@ import Testing
         #expect(index[id(1)] == nil)
     }
 
-    @Test func afterABlockThatCannotBeReadItBeginsAnew() {
+    @Test func theIndexRestartsAfterAnUnreadableBlock() {
         var index = CommittedTransactions()
         index.append(block(10, 1...1))
         index.append(CommittedBlock(reference: stage.reference(11), receipts: [], isWhole: false))
@@ -79,9 +79,9 @@ import Testing
     }
 }
 
-/// Random events; what must hold whatever happens. A failure names its seed.
+/// Invariants under random events. A failure names its seed.
 @Suite struct RandomTrackerTests {
-    @Test(arguments: 0..<200) func everyClientIsAnsweredOnceAndTruly(_ seed: UInt64) {
+    @Test(arguments: 0..<200) func everyClientIsAnsweredOnceAndCorrectly(_ seed: UInt64) {
         var random = SplitMix64(seed: seed)
         var bounds = TransactionTracker.Bounds()
         bounds.attempts = Int.random(in: 1...4, using: &random)
@@ -150,7 +150,7 @@ import Testing
                 case 1: outcome = .unknown("closed")
                 case 2 where committedAt[id(number)] == nil && !executedIDs.contains(id(number)):
                     outcome = .answered(refusal(500))
-                    // A real chain may hold it later; a client was told no by then.
+                    // A real chain might still include it, but the client has had a refusal by then.
                     committedAt[id(number)] = nil
                 case 3: outcome = .answered(duplicate)
                 default:
@@ -179,7 +179,7 @@ import Testing
                 waiting[gone] = nil
                 check(stage.step(.gone(gone)))
             default:
-                // As a driver does: on time.
+                // Wake the tracker on time, as the real driver does.
                 let goal = stage.now + .milliseconds(Int.random(in: 1...2000, using: &random))
                 while let wake = stage.tracker.nextWake, wake <= goal {
                     stage.now = max(wake, stage.now)

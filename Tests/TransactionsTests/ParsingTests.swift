@@ -21,7 +21,7 @@ private func read(_ text: String, _ call: TransactionCall = .pushTransaction) ->
     call.transaction(in: Array(text.utf8))
 }
 
-/// What the real nodeos said of this transaction, tried by hand: its id, and the same id with bytes behind it.
+/// A transaction submitted to a real nodeos, and the ID that nodeos reported, with or without trailing bytes.
 private let recorded = (
     packed: """
     36ed056b040031d0201900000000010000000000ea305500409e9a2264b89a010000000000ea305500000000a8ed3232660000000000ea3055\
@@ -44,7 +44,7 @@ private let recorded = (
         }
     }
 
-    @Test func aCompressedOneHasTheSameID() {
+    @Test func aCompressedTransactionHasTheSameID() {
         let bytes = unhex(recorded.packed)
         for word in [#""zlib""#, "1", #""1""#] {
             // nodeos passes over what follows the stream.
@@ -54,7 +54,7 @@ private let recorded = (
         }
     }
 
-    @Test func sendTransaction2HasItOneLevelDeeper() {
+    @Test func sendTransaction2NestsTheTransaction() {
         let text =
             #"{"return_failure_trace":true,"retry_trx":false,"transaction":\#(body(recorded.packed, #""none""#))}"#
         #expect(read(text, .sendTransaction2)?.id.description == recorded.id)
@@ -64,7 +64,7 @@ private let recorded = (
     }
 
     /// nodeos takes both, and makes one id of them.
-    @Test func bytesBehindItAndLongNumbersMakeNoOtherTransaction() {
+    @Test func trailingBytesAndPaddedNumbersDoNotChangeTheID() {
         let bytes = unhex(recorded.packed)
         #expect(UnpackedTransaction(unpacking: (bytes + [0, 1, 2])[...])?.id.description == recorded.id)
         // The three numbers of the header, and the count of context-free actions, in two to five bytes.
@@ -75,13 +75,13 @@ private let recorded = (
                 #expect(UnpackedTransaction(unpacking: long[...])?.id.description == recorded.id, "at \(position)")
             }
         }
-        // What goes beyond 32 bits is lost.
+        // Bits beyond the first 32 are dropped.
         var over = bytes
         over.replaceSubrange(10...10, with: [0x80, 0x80, 0x80, 0x80, 0x70])
         #expect(UnpackedTransaction(unpacking: over[...])?.id.description == recorded.id)
     }
 
-    @Test func whatIsCutShortIsNoTransaction() {
+    @Test func aTruncatedTransactionIsRejected() {
         let bytes = unhex(recorded.packed)
         let compressed = deflated(bytes)
         for length in 0..<bytes.count { #expect(UnpackedTransaction(unpacking: bytes[..<length]) == nil) }
@@ -90,7 +90,7 @@ private let recorded = (
         for length in 0..<whole.utf8.count { #expect(read(String(whole.prefix(length))) == nil) }
     }
 
-    @Test func whatHasAnotherFormIsNotRead() {
+    @Test func aBodyInAnotherFormIsRejected() {
         let good = recorded.packed
         for text in [
             "", "[]", "{}", "null", #"{"packed_trx":"\#(good)"}"#, #"{"compression":"none"}"#,
@@ -118,7 +118,7 @@ private let recorded = (
     }
 
     /// A list that claims a million elements, which the bytes do not have.
-    @Test func claimsAreNotBelieved() {
+    @Test func anElementCountBeyondTheDataIsRejected() {
         var bytes = unhex(recorded.packed)
         bytes.replaceSubrange(14...14, with: [0xff, 0xff, 0x3f])
         #expect(UnpackedTransaction(unpacking: bytes[...]) == nil)
@@ -171,7 +171,7 @@ private let recorded = (
         }
     }
 
-    @Test func theBlockIsAddedAndAllElseStays() {
+    @Test func addingTheBlockToAReplyKeepsItsOtherMembers() {
         let block = Stage().reference(77)
         let members = #""block_num":77,"block_id":"\#(block.id.hex)"}"#
         func added(_ text: String) -> String? {

@@ -27,7 +27,7 @@ import Transactions
     }
 
     /// Peers of the next version may meet this one: these bytes never change.
-    @Test func theBytesStayAsTheyAre() {
+    @Test func theEncodingStaysAsReleased() {
         #expect(PeerCall.transaction(.pushTransaction, body: [7]).encoded() == [1, 1, 7])
         #expect(PeerCall.transaction(.sendTransaction, body: [7]).encoded() == [1, 2, 7])
         #expect(PeerCall.transaction(.sendTransaction2, body: [7]).encoded() == [1, 3, 7])
@@ -40,11 +40,11 @@ import Transactions
             TransactionTracker.Outcome.answered(NodeosReply(status: 0x1f4, body: [7])).encoded() == [3, 0xf4, 1, 7])
     }
 
-    @Test func whatIsNotKnownIsNotGuessed() {
+    @Test func unknownEncodingsAreRejected() {
         for bytes in [[], [1], [1, 0], [1, 4, 7], [0, 1, 7], [2, 1, 7], [2, 0], [3]] as [[UInt8]] {
             #expect(PeerCall(encoded: bytes) == nil, "\(bytes)")
         }
-        // What a version without it answers to a call that it does not know.
+        // The answer of an older version that does not know the call.
         let unknown = TransactionTracker.Outcome.notTaken("update").encoded()
         for bytes in [[], [0], [4, 0], [3, 1], unknown] as [[UInt8]] {
             #expect(HandOverReply(encoded: bytes) == nil, "\(bytes)")

@@ -10,7 +10,7 @@ extension TransactionTracker.Answer {
     var unknown: TransactionTracker.Unknown? { if case .unknown(let facts) = self { facts } else { nil } }
 }
 
-/// A client that is told "refused" or "expired" signs a new transaction, so the old one must never be in a block.
+/// A client that gets "refused" or "expired" signs a new transaction, so the old one must never be in a block.
 @Suite struct RefusalTests {
     private let refused = TransactionTracker.Outcome.answered(refusal(500))
 

@@ -50,7 +50,7 @@ final class Stage {
         CommittedTransaction(block: reference(number), receipt: receipt(transaction))
     }
 
-    /// Of a block, in whole seconds since 1970. For even numbers.
+    /// The time of a block, in whole seconds since 1970. The number must be even.
     func time(_ number: UInt32) -> UInt32 { UInt32(BlockTimestamp(slot: number).unixMilliseconds / 1000) }
 
     func send(_ attempt: UInt64, to peer: Int, _ transaction: UnpackedTransaction) -> TransactionTracker.Action {

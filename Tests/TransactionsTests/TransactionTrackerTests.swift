@@ -8,7 +8,7 @@ import Testing
 @testable import Transactions
 
 @Suite struct HandOverTests {
-    @Test func oneIsGivenToTheLeaderAndToNobodyWhileThereIsNone() {
+    @Test func aTransactionIsSentOnlyOnceThereIsALeader() {
         let stage = Stage()
         #expect(stage.handIn(1, trx(1)) == [])
         #expect(stage.step(.leader(stage.leader(2))) == [stage.send(1, to: 2, trx(1))])
@@ -16,7 +16,7 @@ import Testing
         #expect(stage.handIn(2, trx(2)) == [stage.send(2, to: 2, trx(2))])
     }
 
-    @Test func whoWaitsForACommitIsNotAnsweredByAnExecution() {
+    @Test func aClientWaitingForACommitIsNotAnsweredByAnExecution() {
         let stage = Stage(leader: 2)
         stage.handIn(1, trx(1))
         #expect(stage.step(.outcome(1, executed(1))) == [])
@@ -31,7 +31,7 @@ import Testing
         #expect(found.blockID == place.block.id.hex && found.blockTime == place.block.slot.instant)
     }
 
-    @Test func whoWaitsForAnExecutionIsAnsweredAsNodeosAnsweredAndTheTransactionGoesOn() {
+    @Test func aClientWaitingForExecutionGetsNodeossAnswerAndTrackingContinues() {
         let stage = Stage(leader: 2)
         stage.handIn(1, trx(1), wait: .executed)
         #expect(stage.step(.outcome(1, executed(1))) == [.answer(1, .nodeos(executedReply(1)))])
@@ -48,7 +48,7 @@ import Testing
         #expect(stage.step(.outcome(1, executed(1))) == [])
     }
 
-    @Test func aRefusalGoesBackAtOnceAsItIs() {
+    @Test func aRefusalIsReturnedAtOnceAndUnchanged() {
         for status in [400, 500, 503, 202] {
             let stage = Stage(leader: 2)
             stage.handIn(1, trx(1))
@@ -75,7 +75,7 @@ import Testing
         #expect(stage.handIn(2, trx(1), wait: .executed) == [.answer(2, .committed(stage.place(10, 1), reply: nil))])
     }
 
-    @Test func twoClientsWithOneBodyShareAHandOverAndOthersDoNot() {
+    @Test func onlyClientsWithTheSameBodyShareAnAttempt() {
         let stage = Stage(leader: 2)
         #expect(stage.sends(stage.handIn(1, trx(1))) == [1])
         #expect(stage.sends(stage.handIn(2, trx(1))) == [])
@@ -110,7 +110,7 @@ import Testing
         #expect(facts?.refusal == duplicate && facts?.mayBeHandedIn == true && stage.tracker.waiting == 0)
     }
 
-    @Test func nodeossIDIsBelievedAgainstTheBodys() {
+    @Test func nodeossIDOverridesTheIDFromTheBody() {
         let stage = Stage(leader: 2)
         stage.handIn(1, trx(1))
         stage.step(.outcome(1, executed(2)))
@@ -118,7 +118,7 @@ import Testing
         #expect(stage.answers(stage.commit(11, [2])).keys.sorted() == [1])
     }
 
-    @Test func oneThatIsNotTakenIsTriedAgainAloneAndThenAllAre() {
+    @Test func afterARejectedAttemptOneTransactionIsRetriedBeforeTheRest() {
         let stage = Stage(leader: 2)
         for number in 1...4 { stage.handIn(UInt64(number), trx(UInt64(number))) }
         for attempt: UInt64 in 1...4 { #expect(stage.step(.outcome(attempt, .notTaken("not yet"))) == []) }
@@ -135,20 +135,20 @@ import Testing
         #expect(stage.sends(stage.step(.outcome(6, .answered(duplicate)))).count == 3)
     }
 
-    @Test func onlySoManyAreOnTheirWayAtOnce() {
+    @Test func concurrentAttemptsAreBounded() {
         var bounds = TransactionTracker.Bounds()
         bounds.attempts = 3
         let stage = Stage(leader: 2, bounds: bounds)
         let sent = (1...5).map { stage.sends(stage.handIn($0, trx($0))).count }
         #expect(sent == [1, 1, 1, 0, 0])
         #expect(stage.sends(stage.step(.outcome(2, executed(2)))) == [4])
-        // That a block was faster does not end a call.
+        // An attempt still counts when its block is committed before the answer.
         stage.commit(10, [1])
         #expect(stage.sends(stage.step(.tick)) == [])
         #expect(stage.sends(stage.step(.outcome(1, executed(1)))) == [5])
     }
 
-    @Test func oneThatNoBlockHoldsIsGivenToTheSameLeaderAgain() {
+    @Test func aTransactionInNoBlockIsResentToTheSameLeader() {
         let stage = Stage(leader: 2)
         stage.handIn(1, trx(1), timeout: .seconds(300))
         stage.step(.outcome(1, executed(1)))
@@ -165,7 +165,7 @@ import Testing
         #expect(stage.tracker.status.repeated == 5)
     }
 
-    @Test func oneOfWhichNobodyKnowsWhetherNodeosHasItIsGivenAgainSoon() {
+    @Test func aTransactionWithAnUnknownOutcomeIsResentSoon() {
         let stage = Stage(leader: 2)
         stage.handIn(1, trx(1))
         #expect(stage.step(.outcome(1, .unknown("closed"))) == [])
@@ -175,7 +175,7 @@ import Testing
 }
 
 @Suite struct LeaderChangeTests {
-    @Test func allThatWaitAreGivenToTheNewLeaderInTheirOrder() {
+    @Test func waitingTransactionsAreSentToTheNewLeaderInOrder() {
         let stage = Stage(leader: 2)
         for number: UInt64 in 1...4 { stage.handIn(number, trx(number)) }
         stage.step(.outcome(1, executed(1)))
@@ -194,7 +194,7 @@ import Testing
         #expect(stage.sends(stage.step(.leader(.init(peer: PeerID(2), term: 9)))) == [1])
     }
 
-    @Test func whatAnEarlierLeaderSaysLateIsNoRefusal() {
+    @Test func aLateRefusalByAnEarlierLeaderIsIgnored() {
         let stage = Stage(leader: 2)
         stage.handIn(1, trx(1))
         stage.step(.leader(stage.leader(3)))
@@ -214,7 +214,7 @@ import Testing
         #expect(stage.answers(stage.commit(10, [1])) == [1: answer])
     }
 
-    @Test func callsToAnEarlierLeaderThatHangTakeNoRoom() {
+    @Test func hangingCallsToAnEarlierLeaderDoNotCountAgainstTheLimit() {
         var bounds = TransactionTracker.Bounds()
         bounds.attempts = 2
         let stage = Stage(leader: 2, bounds: bounds)
@@ -223,7 +223,7 @@ import Testing
         #expect(stage.sends(stage.step(.leader(stage.leader(3)))) == [1, 2])
     }
 
-    @Test func aBlockThatHoldsItBeatsARefusal() {
+    @Test func aCommittedBlockOverridesARefusal() {
         for last: UInt32 in 10...11 {
             let stage = Stage(leader: 2)
             stage.handIn(1, trx(1))
@@ -249,13 +249,13 @@ import Testing
 }
 
 @Suite struct ExpiryTests {
-    @Test func oneThatIsTooOldWhenItComesIsNodeossBusiness() {
+    @Test func aTransactionThatArrivesExpiredGetsNodeossRefusal() {
         let stage = Stage(leader: 2)
         stage.handIn(1, trx(1))
         #expect(stage.answers(stage.step(.outcome(1, .answered(tooOld)))) == [1: .nodeos(tooOld)])
     }
 
-    @Test func itIsExpiredOnceABlockIsLaterAndNotBefore() {
+    @Test func aTransactionExpiresOnlyWithALaterBlock() {
         let stage = Stage(leader: 2)
         stage.commit(2, [])
         stage.handIn(1, trx(1, expires: stage.time(10)))
@@ -271,18 +271,18 @@ import Testing
         let found = stage.tracker.lookUp(id(1))
         #expect(found.state == .expired && found.expiration == UTCInstant(seconds: stage.time(10)))
         #expect(found.notInBlocks == BlockRange(from: 2, to: 11, toTime: stage.reference(11).slot.instant))
-        // Whoever comes with it again is told so.
+        // A client that resubmits it gets the same answer.
         #expect(stage.handIn(2, trx(1, expires: stage.time(10))) == [.answer(2, .expired(fate))])
     }
 
-    @Test func aBlockAtItsExpirationMayHoldIt() {
+    @Test func aBlockAtTheExpirationTimeMayHoldTheTransaction() {
         let stage = Stage(leader: 2)
         stage.commit(2, [])
         stage.handIn(1, trx(1, expires: stage.time(10)))
         #expect(stage.answers(stage.commit(10, [1])) == [1: .committed(stage.place(10, 1), reply: nil)])
     }
 
-    @Test func withoutALeaderItExpiresByTheFirstBlockOfTheNextOne() {
+    @Test func withoutALeaderATransactionExpiresWithTheNextLeadersFirstBlock() {
         let stage = Stage()
         stage.commit(2, [])
         stage.handIn(1, trx(1, expires: stage.time(10)), timeout: .seconds(300))
@@ -292,7 +292,7 @@ import Testing
         #expect(stage.tracker.lookUp(id(1)).state == .expired)
     }
 
-    @Test func blocksThatAreNotKnownMayHoldIt() {
+    @Test func theOutcomeIsUnknownIfEarlierBlocksMayHoldTheTransaction() {
         // The blocks that are known begin at 1000, and are no older than a transaction may be.
         let stage = Stage(leader: 2)
         stage.commit(1000, [])
@@ -311,7 +311,7 @@ import Testing
         #expect(found.state == .unknownHere && found.notInBlocks == facts.blocks)
     }
 
-    @Test func aNodeosThatExecutedItDidNotHaveItBefore() {
+    @Test func anExecutedTransactionCanExpireWithoutEarlierBlocks() {
         let stage = Stage(leader: 2)
         stage.commit(1000, [])
         stage.handIn(1, trx(1, expires: stage.time(1010)))
@@ -319,7 +319,7 @@ import Testing
         #expect(stage.answers(stage.commit(1011, [])).count == 1)
     }
 
-    @Test func afterAGapNobodyKnows() {
+    @Test func noTransactionExpiresAcrossAGap() {
         for isGap in [true, false] {
             let stage = Stage(leader: 2)
             stage.commit(2, [])
@@ -336,8 +336,9 @@ import Testing
         }
     }
 
-    /// Another region went on without the last blocks: what they hold, or let expire, may come in its blocks, or never.
-    @Test func ofWhatIsLeftBehindNothingIsKnown() {
+    /// Another region continued without the last blocks. The transactions that were committed or expired in them may
+    /// yet appear in its blocks.
+    @Test func outcomesInOrphanedBlocksBecomeUnknown() {
         for isOrphaned in [true, false] {
             let stage = Stage(leader: 2)
             stage.commit(2, [])
@@ -357,7 +358,7 @@ import Testing
         }
     }
 
-    @Test func blocksSinceBeforeTheLongestLifetimeSuffice() {
+    @Test func blocksCoveringTheLongestLifetimeSufficeForExpiry() {
         // 3600 s are 7200 blocks.
         for (first, ends) in [(UInt32(2810), true), (2812, false)] {
             let stage = Stage(leader: 2)
@@ -383,7 +384,7 @@ import Testing
 }
 
 @Suite struct WaitingTests {
-    @Test func afterItsDeadlineAClientIsToldThatNothingIsKnownAndTheTransactionGoesOn() {
+    @Test func aClientGetsUnknownAtItsDeadlineAndTrackingContinues() {
         let stage = Stage(leader: 2)
         stage.commit(2, [])
         stage.handIn(1, trx(1), timeout: .seconds(1))
@@ -435,7 +436,7 @@ import Testing
         #expect(stage.tracker.waiting == 0)
     }
 
-    @Test func moreThanTheBoundsIsTurnedAwayAndHadNoEffect() {
+    @Test func aTransactionBeyondTheBoundsIsRefusedWithoutEffect() {
         var bounds = TransactionTracker.Bounds()
         (bounds.waiting, bounds.bytes) = (2, 10)
         let stage = Stage(leader: 2, bounds: bounds)
@@ -448,7 +449,7 @@ import Testing
         #expect(stage.answers(stage.handIn(5, trx(5), body: [5])) == [:])
     }
 
-    @Test func answersThatAreTooManyAreNotKept() {
+    @Test func repliesBeyondTheByteLimitAreNotKept() {
         var bounds = TransactionTracker.Bounds()
         bounds.replyBytes = executedReply(1).body.count + 10
         let stage = Stage(leader: 2, bounds: bounds)
@@ -468,7 +469,7 @@ import Testing
             stage.answers(stage.commit(11, [3])) == [3: .committed(stage.place(11, 3), reply: executedReply(3))])
     }
 
-    @Test func everyoneIsAnsweredAtTheEnd() {
+    @Test func allClientsAreAnsweredAtShutdown() {
         let stage = Stage(leader: 2)
         stage.handIn(1, trx(1))
         stage.handIn(2, trx(2), wait: .executed)
@@ -487,7 +488,7 @@ import Testing
         }
     }
 
-    @Test func timersOfThoseWhoAreGoneAreNotKept() {
+    @Test func timersOfFinishedClientsAreNotKept() {
         var bounds = TransactionTracker.Bounds()
         bounds.waiting = 10
         let stage = Stage(leader: 2, bounds: bounds)

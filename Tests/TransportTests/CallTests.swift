@@ -150,7 +150,7 @@ private func text(of error: CallError?, isDelivered: Bool) -> String {
         try await two.stop()
     }
 
-    @Test func anAnswerThatComesTooLateIsNotThatOfAnother() async throws {
+    @Test func aLateAnswerIsNotMistakenForAnother() async throws {
         let (one, two) = try await pair()
         try await one.on { [eventLoop = one.eventLoop] peer in
             var late: EventLoopPromise<[UInt8]>?
@@ -209,7 +209,7 @@ private func text(of error: CallError?, isDelivered: Bool) -> String {
         try await two.stop()
     }
 
-    // MARK: - A peer without manners
+    // MARK: - A misbehaving peer
 
     private func linkedClient() async throws -> (PeerHandle, RawClient) {
         let one = try await PeerHandle.make(settings(1))
@@ -252,7 +252,7 @@ private func text(of error: CallError?, isDelivered: Bool) -> String {
         }
     }
 
-    @Test func anAnswerToNothingIsPassedOver() async throws {
+    @Test func anAnswerToNoCallIsIgnored() async throws {
         let (one, client) = try await linkedClient()
         try await client.send(part(77, .whole, isAnswer: true))
         try await client.send(.frame(.transferRequest(term: 1)))
@@ -261,7 +261,7 @@ private func text(of error: CallError?, isDelivered: Bool) -> String {
         try await one.stop()
     }
 
-    @Test func oneThatAsksWithoutEndIsBounded() async throws {
+    @Test func thePendingCallsOfAPeerAreBounded() async throws {
         let (one, client) = try await linkedClient()
         try await one.neverAnswer()
         for call in 1...UInt64(LinkLimits.maxCalls) + 1 { try await client.send(part(call, .whole)) }
@@ -278,7 +278,7 @@ private func text(of error: CallError?, isDelivered: Bool) -> String {
     }
 
     /// It does not read the answers either.
-    @Test func oneThatAsksAndDoesNotReadIsBounded() async throws {
+    @Test func theCallsOfAPeerThatReadsNoAnswersAreBounded() async throws {
         let one = try await PeerHandle.make(settings(1))
         let port = try await one.start()
         try await one.on { [eventLoop = one.eventLoop] in
@@ -324,7 +324,7 @@ private final class Queue {
 @Suite struct CallPartTests {
     private let size = CallPart.maxBytes + 5
 
-    @Test func whatWasNotBegunCanBeWithdrawn() {
+    @Test func aCallCanBeWithdrawnUntilItsFirstPartIsSent() {
         let calls = Queue(limit: 1 << 20)
         for number in 1...3 as ClosedRange<UInt64> { #expect(calls.append(number, size)) }
         #expect(calls.next()?.end == .more)

@@ -111,7 +111,7 @@ private func decodeAll(_ bytes: ByteBuffer, limit: Int = 24 << 20) throws(FrameE
         arguments: [
             (.zero, .zero, .zero), (.milliseconds(5), nil, .milliseconds(5)), (nil, nil, nil),
         ] as [(Duration?, Duration?, Duration?)])
-    func anEarlierLeaseIsToldSinceVersion4(sent: Duration?, inVersion3: Duration?, inVersion4: Duration?) throws {
+    func anEarlierLeaseIsSentFromVersion4On(sent: Duration?, inVersion3: Duration?, inVersion4: Duration?) throws {
         for (version, expected) in [(3, inVersion3), (4, inVersion4)] as [(UInt16, Duration?)] {
             var body = ByteBuffer()
             WireFormat.current.write(.timeoutNow(TimeoutNow(term: 30, earlierLease: sent)), version, &body)
@@ -185,7 +185,8 @@ private func decodeAll(_ bytes: ByteBuffer, limit: Int = 24 << 20) throws(FrameE
         }
     }
 
-    /// What passes says the same when it is sent on: no two encodings of one message, nothing read beyond the frame.
+    /// Any frame that decodes must encode to the same bytes: a message has one encoding, and nothing beyond the frame
+    /// is read.
     @Test(arguments: 1...20)
     func mutatedFramesNeverTrap(seed: Int) throws {
         var generator = SplitMix64(seed: UInt64(seed))
@@ -283,7 +284,7 @@ private func decodeAll(_ bytes: ByteBuffer, limit: Int = 24 << 20) throws(FrameE
 
     @Test func privateAndUnassignedCharactersAreMasked() { #expect("a\u{e000}\u{ffff}".printable == "a??") }
 
-    @Test func warningsPassOnceInAnIntervalAndTellHowManyWereHeldBack() {
+    @Test func warningsAreRateLimitedAndCountTheSuppressedOnes() {
         var warnings = WarningLimiter(interval: .seconds(60))
         let start = ContinuousClock.now
         #expect(warnings.pass("a", at: start) == 0)

@@ -90,7 +90,7 @@ private final class NextVersion: Sendable {
         try await two.stop()
     }
 
-    @Test func twoPeersLinkUpAndSayEverything() async throws {
+    @Test func twoPeersLinkUpAndExchangeEveryKindOfMessage() async throws {
         let (one, two) = try await pair()
         var generator = SplitMix64(seed: 7)
         let messages = generator.messages()
@@ -166,7 +166,7 @@ private final class NextVersion: Sendable {
         try await two.stop()
     }
 
-    @Test func aNameThatDoesNotResolveIsTriedAgainAndTold() async throws {
+    @Test func aNameThatDoesNotResolveIsRetriedAndReported() async throws {
         let two = try await PeerHandle.make(settings(2, host: "no-such-host.invalid"))
         _ = try await two.start()
         try await eventually("the failure is told") { try await two.status(of: 1).lastFailure != nil }
@@ -322,7 +322,7 @@ private final class NextVersion: Sendable {
         _ = try await two.start()
         try await linked(one, two)
         let since = ContinuousClock.now
-        // Twice the time that silence is borne, with nothing but pings.
+        // Wait for twice the silence timeout, with nothing but pings.
         try await eventually("time passes") { ContinuousClock.now - since > .seconds(2) }
         #expect(try await two.events() == ["up 1"])
         try await one.stop()
@@ -361,7 +361,7 @@ private final class NextVersion: Sendable {
         try await eventually("the slow reader is linked") { try await one.isLinked(to: 2) }
         let payload = Array(repeating: UInt8(7), count: 100_000)
         var sent = 0
-        // What the system's own buffers take is not known, so: until far more was sent than all buffers hold.
+        // The size of the system's buffers is unknown, so send far more than any could hold.
         while sent < 1000 {
             let first = sent
             let queued = try await one.with { links in
@@ -379,7 +379,7 @@ private final class NextVersion: Sendable {
         #expect(status.dropped > 500 && status.dropped < 1000)
         #expect(one.log.all(with: "are dropped").count == 1)
 
-        // It reads again: what was queued comes whole and in order, and the link serves as before.
+        // The client reads again. The queued messages arrive whole and in order, and the link works as before.
         try await eventually("the queue drains") {
             slow.read()
             return try await one.status(of: 2).queuedBytes == 0

@@ -28,7 +28,7 @@ import Vocabulary
         }
     }
 
-    @Test func aNewPeerIsLetInOnceItIsAMemberAndOutAfterwards() async throws {
+    @Test func aNewPeerIsAdmittedOnlyWhileItIsAMember() async throws {
         let one = try await make(settings(1))
         let port = try await one.start()
         // The file of the new one names other peers than those of the group.
@@ -77,7 +77,7 @@ import Vocabulary
 
     /// Peer 3 connects to peer 2 anyway; peer 1 has to ask.
     @Test(arguments: [1, 3], [true, false])
-    func onlyARemovedPeerOfThisGroupIsToldToStop(id: Int, isOfThisGroup: Bool) async throws {
+    func onlyARemovedPeerOfThisGroupLearnsThatItWasRemoved(id: Int, isOfThisGroup: Bool) async throws {
         let member = try await make(settings(2, of: 3))
         let port = try await member.start()
         try await take(member, [2: port], at: 9)
@@ -96,7 +96,7 @@ import Vocabulary
     }
 
     /// It would not understand the entry that changed them.
-    @Test func onceTheyHaveChangedAnOlderVersionIsRefused() async throws {
+    @Test func anOlderVersionIsRefusedOnceTheMembersHaveChanged() async throws {
         var changed = settings(1)
         changed.membersAt = 9
         var old = settings(2)

@@ -74,7 +74,7 @@ private func attempts(_ peer: PeerHandle) async throws -> Int { try await peer.o
             greetsFirst: { $0.with { $0.group = groups[0] } }, greetsSecond: { $0.with { $0.group = groups[1] } })
     }
 
-    @Test func aGroupThatOnlyOneSideKnowsIsNoReason() async throws {
+    @Test func aPeerWithoutAGroupIDIsAccepted() async throws {
         let group = GroupID(bytes: Array(repeating: 5, count: 16))
         let one = try await PeerHandle.make(settings(1)) { $0.with { $0.group = group } }
         let port = try await one.start()
@@ -98,7 +98,7 @@ private func attempts(_ peer: PeerHandle) async throws -> Int { try await peer.o
             })
     }
 
-    /// As the version before regions, which would not apply the entries of a switch.
+    /// Version 2 predates regions, and would not apply the entries of a switch.
     @Test func anOlderWireVersionIsRefused() async throws {
         try await expectRefusal(
             "peer 2 speaks wire version 2 and peer 1 3 to 6: update the older one", settings(1),
@@ -111,7 +111,7 @@ private func attempts(_ peer: PeerHandle) async throws -> Int { try await peer.o
             })
     }
 
-    /// The dialled side saw nothing wrong and has its link up already; it is told all the same.
+    /// The dialled side already has its link up, and must still learn the reason.
     @Test func aRefusalByTheDiallingSideEndsTheLink() async throws {
         let reason = "peer 1 speaks wire version 9 and peer 2 3 to 6: update the older one"
         let one = try await PeerHandle.make(settings(1)) {

@@ -94,7 +94,7 @@ private func stop(_ peers: PeerHandle...) async throws { for peer in peers { try
         try await stop(one, two)
     }
 
-    @Test func aPeerWithTLSTellsThatTheOtherHasNone() async throws {
+    @Test func aPeerWithoutTLSReportsThatTheOtherUsesIt() async throws {
         let one = try await PeerHandle.make(settings(1))
         let port = try await one.start()
         let files = try Certificates.files(
@@ -105,7 +105,7 @@ private func stop(_ peers: PeerHandle...) async throws { for peer in peers { try
         try await stop(one, two)
     }
 
-    /// Whoever has passed the old list and not greeted yet does not get in by the new one.
+    /// A client that passed the old list but has not greeted yet must also pass the new one.
     @Test func aConnectionThatHasNotGreetedIsCheckedAgain() async throws {
         let files = try Certificates.files(
             certificate: Certificates.bp01, key: Certificates.bp01Key, allowed: ["bp02"])
@@ -132,7 +132,7 @@ private func stop(_ peers: PeerHandle...) async throws { for peer in peers { try
         try await one.stop()
     }
 
-    @Test func filesThatDoNotServeAreNamed() async throws {
+    @Test func unusableTLSFilesAreNamed() async throws {
         let files = [
             PeerTLS(
                 certificateFile: "/nonexistent.pem", keyFile: "/k.pem", rootFile: "/r.pem", allowedSubjectNames: ["a"]),

@@ -185,7 +185,7 @@ func settings(
         quorum: quorum ?? count / 2 + 1, listenHost: nil, limits: limits, tls: tls)
 }
 
-/// A client without manners: sends what a test wants and reads only when told to.
+/// A raw client that sends whatever a test wants, and reads only on request.
 final class RawClient: Sendable {
     private final class Recorder: ChannelInboundHandler {
         typealias InboundIn = ByteBuffer
