@@ -225,7 +225,7 @@ private final class Leftovers: Sendable {
     }
 }
 
-/// What RabbitMQ calls an x-argument of a queue.
+/// An x-argument of a RabbitMQ queue.
 enum QueueArgument: Hashable, Sendable {
     case text(String)
     case number(Int64)
@@ -233,6 +233,6 @@ enum QueueArgument: Hashable, Sendable {
 
     /// The replicated kind.
     static let quorum = ["x-queue-type": text("quorum")]
-    /// As Documentation/message-queue.md wants it.
+    /// The arguments that Documentation/message-queue.md recommends.
     static let orderedQuorum = ["x-queue-type": text("quorum"), "x-single-active-consumer": isSet]
 }

@@ -75,7 +75,7 @@ final class ConsoleSession: Sendable {
             environment: environment, rows: rows, columns: columns)
     }
 
-    // MARK: What is seen
+    // MARK: Output
 
     /// The prompt in the cursor's line, if any, and the cursor's offset in the typed text.
     static func edited(_ screen: TerminalScreen) -> (prompt: ConsolePrompt, place: Int)? {
@@ -119,7 +119,7 @@ final class ConsoleSession: Sendable {
             let isQuestion = screen.bracketsPastes && ConsolePrompt(line.text) == nil && line.text.contains(text)
             return isQuestion && column == line.text.count + 1 ? line.text : nil
         }
-        // What comes before the program reads again is dropped, too.
+        // The console also drops input that arrives before it reads again.
         try await eventually("the program waits for the answer") { terminal.process.sleeps }
         return question
     }
@@ -135,7 +135,7 @@ final class ConsoleSession: Sendable {
         return lines.filter { $0.row > echo.row && $0.row < end }.map(\.text)
     }
 
-    // MARK: What is done
+    // MARK: Input
 
     /// Runs `command` and returns its output.
     @discardableResult

@@ -31,7 +31,7 @@ enum JSON: Hashable, Sendable {
         }
     }
 
-    /// As text, keys in order, on several lines.
+    /// The value as multi-line text with sorted keys.
     var text: String { encoded([.prettyPrinted]) }
     /// The same on one line.
     var line: String { encoded([]) }

@@ -89,7 +89,7 @@ final class LeaseWatch: Sendable {
             received: ContinuousClock.now, remaining: document[remaining]?.double ?? 0)
     }
 
-    /// What may have ended a lease.
+    /// The ways in which a lease may end.
     enum Ending {
         /// Only expiry.
         case time

@@ -111,11 +111,11 @@ final class PseudoTerminal: Sendable {
         }
     }
 
-    // MARK: What is seen
+    // MARK: Output
 
     var screen: TerminalScreen { state.withLock { $0.screen } }
 
-    /// What the program has written, byte for byte.
+    /// The program's raw output.
     var log: String { String(decoding: state.withLock { $0.log }, as: UTF8.self) }
 
     /// All has been read, and nobody writes any more.
@@ -169,9 +169,9 @@ final class PseudoTerminal: Sendable {
         }
     }
 
-    // MARK: What is done
+    // MARK: Input
 
-    /// As if typed at once.
+    /// Types the text all at once.
     func type(_ text: String) async throws { try await write(Array(text.utf8)) }
 
     func press(_ keys: Key...) async throws {

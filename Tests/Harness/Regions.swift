@@ -52,7 +52,7 @@ final class Regions: Sendable {
     }
 }
 
-/// As `withCluster`, for several regions.
+/// Like `withCluster`, for several regions.
 func withRegions(
     _ names: [String] = ["east", "west"], active: [String] = ["east"], keys: [String: JSON] = [:],
     _ test: (Regions) async throws -> Void
@@ -75,7 +75,7 @@ func withRegions(
 final class RegionLoad: Sendable {
     private let regions: Regions
     private let isStopped = Guarded(false)
-    /// What was acknowledged, in order.
+    /// The acknowledged blocks, in order.
     let acknowledged = Guarded<[Block]>([])
 
     init(_ regions: Regions) { self.regions = regions }

@@ -2,7 +2,7 @@
 
 import Foundation
 
-/// What happens to the bytes that travel one way.
+/// The treatment of the bytes that travel in one direction.
 enum RelayRule: Hashable, Sendable {
     case pass
     /// Bytes arrive in order after this delay. Bytes in flight keep their original delay.

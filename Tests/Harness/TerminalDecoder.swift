@@ -20,7 +20,7 @@ struct TerminalDecoder: Sendable {
     enum Item: Hashable, Sendable {
         case character(Unicode.Scalar)
         case control(UInt8)
-        /// What follows ESC: one character, or two where the first names a set of characters.
+        /// The text after ESC: one character, or two if the first selects a character set.
         case escape(String)
         case sequence(Sequence)
     }

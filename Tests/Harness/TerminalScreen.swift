@@ -50,7 +50,7 @@ struct TerminalScreen: Sendable {
         grid = Array(repeating: Row(columns: columns), count: rows)
     }
 
-    // MARK: What is seen
+    // MARK: Reading the screen
 
     /// All rows of the screen, without the blanks at their ends.
     var visible: [String] { grid.map { Self.trimmed($0.cells) } }
@@ -92,7 +92,7 @@ struct TerminalScreen: Sendable {
         String(cells.prefix((cells.lastIndex { $0 != " " } ?? -1) + 1))
     }
 
-    // MARK: What is written
+    // MARK: Writing to the screen
 
     mutating func receive(_ bytes: some Sequence<UInt8>) {
         for byte in bytes {

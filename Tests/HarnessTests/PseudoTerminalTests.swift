@@ -41,7 +41,7 @@ import Testing
             try await prompt(shell)
             // Line feeds: the shell takes the return key for one only while it edits a line.
             try await shell.type("echo ready; cat\n")
-            // What is typed while the shell hands the terminal over may reach neither of them.
+            // Input typed while the shell hands the terminal over may reach neither process.
             try await shell.shows("the shell has handed over") { $0.lines().contains { $0.text == "ready" } }
             try await shell.type("echoed\n")
             // Once by the terminal, once by cat.
@@ -96,7 +96,7 @@ import Testing
         }
     }
 
-    @Test func whatIsPastedComesInBracketsWhereTheyAreAskedFor() async throws {
+    @Test func aPasteIsBracketedOnlyIfTheProgramAsksForIt() async throws {
         try await withShell(["/bin/sh", "-c", "stty raw -echo; printf '\\033[?2004h>'; head -c 13 | od -An -c"]) {
             shell in
             try await shell.shows(text: ">")
@@ -120,7 +120,7 @@ import Testing
         }
     }
 
-    @Test func aFailureTellsWhatIsSeen() async throws {
+    @Test func aFailedWaitShowsTheScreen() async throws {
         try await withShell(["/bin/sh", "-c", "printf 'only \\033[1mthis'; read line"]) { shell in
             try await shell.shows(text: "only this")
             let failure = await #expect(throws: Violation.self) {

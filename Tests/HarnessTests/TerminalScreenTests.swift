@@ -4,7 +4,7 @@ import Testing
 
 @testable import Harness
 
-/// What a terminal shows, by ECMA-48 and by what xterm does where that is silent.
+/// The emulated screen follows ECMA-48, and xterm where the standard is silent.
 @Suite struct TerminalScreenTests {
     private func screen(_ written: String, rows: Int = 4, columns: Int = 10) -> TerminalScreen {
         var screen = TerminalScreen(rows: rows, columns: columns)
@@ -53,12 +53,12 @@ import Testing
         #expect(full.current.column == 10)
         // Two lines, though the first one fills its row.
         #expect(screen("0123456789\r\nabc").lines().map(\.text) == ["0123456789", "abc"])
-        // What follows was erased with the end of the row, and is another line.
+        // Erasing the end of a row makes the next row a separate line.
         #expect(screen("0123456789abc\u{1b}[A\r\u{1b}[K\r\nX").lines().map(\.text) == ["", "Xbc"])
         #expect(wrapped.lines(from: 1).map(\.text) == ["> 0123456789abcdef"])
     }
 
-    @Test func whatLeavesTheScreenIsKept() {
+    @Test func rowsThatScrollOffTheScreenAreKept() {
         let screen = screen("1\r\n2\r\n3\r\n4\r\n5\r\n6")
         #expect(screen.text == "3\n4\n5\n6" && screen.scrolled == 2 && screen.cursorRow == 5)
         #expect(screen.lines().map(\.text) == ["1", "2", "3", "4", "5", "6"])

@@ -4,7 +4,7 @@ import Antelope
 import CSecp256k1
 import Keys
 
-/// What the chain does with the keys and signatures that prodha writes.
+/// Reads keys and recovers them from signatures, as the chain does.
 extension PublicKey {
     /// Reads a key from a producer schedule: the curve's number, then 33 bytes.
     public init(packed: some Collection<UInt8>) throws(InvalidKey) {

@@ -34,7 +34,7 @@ private struct Layer {
     }
 }
 
-/// What the pure layers may use beside their packages: nothing that does I/O, knows a clock or starts a thread.
+/// The extra imports allowed in the pure layers: nothing that does I/O, reads a clock or starts a thread.
 private let pure: [String: Set<String>] = [
     "Vocabulary": [], "Raft": [], "Antelope": [], "ProducerHA": [], "Transactions": [], "Queue": [],
     "API": ["FoundationEssentials"], "Failover": [], "Leadership": [], "Checks": [],

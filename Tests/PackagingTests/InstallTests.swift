@@ -53,7 +53,7 @@ private func files(under folder: URL) throws -> Set<String> {
             for folder in ["Man", "Completions", "Config", "Documentation"] {
                 let names = try files(under: project.appending(path: folder))
                 #expect(!names.isEmpty, "is \(folder) read?")
-                // What the manual is made of stays here.
+                // The sources of the manual pages are not installed.
                 let made = folder == "Man" ? names.filter { !$0.contains("/") && $0 != "generate" } : names
                 sources += made.map { "\(folder)/\($0)" }
             }

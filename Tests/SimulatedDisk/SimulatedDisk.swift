@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-// A disk in memory for SQLite that loses power, fills up, fails and lies. What it promises and what it forgets is told
-// in Tests/CSimulatedDisk/include/simulated_disk.h.
+// An in-memory disk for SQLite that can lose power, fill up, fail, and skip syncs. Its guarantees are described in
+// Tests/CSimulatedDisk/include/simulated_disk.h.
 
 import CSimulatedDisk
 
@@ -10,7 +10,7 @@ import CSimulatedDisk
 /// A run of a process on it: `Store(path: "prodha.db", vfs: disk.vfs, shape: shape)`. Its end: let the store go while the
 /// power is off, then `restorePower`. A store that is let go with power on is closed in order, as at an orderly end.
 public final class SimulatedDisk {
-    /// What remains of all that no sync covered.
+    /// Which unsynced writes survive a crash.
     public enum Survival: CaseIterable, Sendable {
         /// The process alone was killed: the system still has everything, no more durable than before.
         case cache
@@ -76,7 +76,7 @@ public final class SimulatedDisk {
     /// Syncs that do nothing, and say they did.
     public func setLying(_ lies: Bool) { simulated_disk_set_lying(disk, lies) }
 
-    // MARK: - What it did and holds
+    // MARK: - Counters and contents
 
     public struct Counters: Hashable, Sendable {
         /// All that count for a cut of the power.

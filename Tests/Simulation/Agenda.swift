@@ -6,7 +6,7 @@ import Raft
 /// True time: nanoseconds since the run began. Only the simulator knows it.
 typealias TrueTime = Int64
 
-/// What is going to happen.
+/// A scheduled event of the simulation.
 enum Happening {
     case wake(host: Int, token: Int)
     /// Something reaches a process: at once, or when it goes on if it is stopped.
@@ -32,7 +32,7 @@ enum Happening {
     case flag(from: Int, to: Int, connection: Int, FlagRecord.Edit?)
 }
 
-/// What a peer says first.
+/// The first message of a peer on a new connection.
 struct Greeting {
     var emptyDisk: Bool
     var hasGroup: Bool
@@ -62,7 +62,7 @@ enum Act {
     case plot(tries: Int)
 }
 
-/// What awaits the winner of an election, before anybody hears of it.
+/// A fault that hits the winner of an election before any peer hears of the result.
 enum Ambush {
     case cutOff(length: Int64)
     /// It dies when it commits something, and tells nobody.
@@ -70,7 +70,7 @@ enum Ambush {
     case stall(length: Int64)
 }
 
-/// What is to happen, by time; in order of entry where times are equal.
+/// Scheduled events, ordered by time, and by insertion where times are equal.
 struct Agenda<Happening> {
     private var heap: [(time: TrueTime, order: Int, slot: Int)] = []
     private var slots: [Happening?] = []

@@ -3,16 +3,16 @@
 import ProducerHA
 import Raft
 
-// What the regions' peers tell each other, as `RegionBeacon` and the peers' reports in the daemon do it.
+// The exchange of reports between regions, as `RegionBeacon` and the peer reports do it in the daemon.
 
-/// A process that asked, and whom.
+/// A process that asked for a report, and the peer that it asked.
 struct Asker {
     var region: Int
     var host: Int
     var life: Int
     /// The peer of the other region.
     var asks: Int
-    /// No answer is taken after that.
+    /// The time after which an answer is ignored.
     var patience: TrueTime
 }
 
@@ -59,7 +59,7 @@ extension TwoRegions {
         let host = world.hosts[asker.host]
         guard host.life == asker.life, host.replica != nil, time <= asker.patience else { return }
         if host.isStopped {
-            // It lies there until the process goes on.
+            // The answer waits until the stopped process resumes.
             return agenda.add(
                 asker.patience == .max ? .hearsay(report, to: asker) : .report(report, to: asker),
                 at: time + 20_000_000)

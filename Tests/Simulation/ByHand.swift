@@ -6,7 +6,7 @@ import ProducerHA
 import Raft
 import Vocabulary
 
-// What operators do without a switch: pauses, their word that no other region is active, and another block as the head.
+// Operators' changes outside a switch: pause, confirm and rebase.
 
 extension TwoRegions {
     func actByHand() {
@@ -18,28 +18,28 @@ extension TwoRegions {
             }
         }
         if let waiting = worlds.indices.first(where: { isUnconfirmed($0) }), random.chance(3, in: 4) {
-            return random.chance(1, in: 2) ? giveWord(to: waiting) : rebase(waiting)
+            return random.chance(1, in: 2) ? confirmRegion(to: waiting) : rebase(waiting)
         }
-        if random.chance(1, in: 5) { giveWord(to: random.pick([0, 1])) }
+        if random.chance(1, in: 5) { confirmRegion(to: random.pick([0, 1])) }
         if random.chance(1, in: 5) { rebase(random.pick([0, 1])) }
     }
 
-    /// As `prodha confirm` does. Where nobody forces a switch the word is true: a region is active only once the other one
-    /// has stopped, and then its epoch is another. Elsewhere it may be false.
-    private func giveWord(to region: Int) {
+    /// Does what `prodha confirm` does. Without forced switches the confirmation is true, because a region becomes
+    /// active only after the other one has stopped and changed its epoch. With forced switches it may be false.
+    private func confirmRegion(to region: Int) {
         guard let epoch = facts(region)?.epoch else { return }
         send(.record(.confirm(expects: epoch, act("word-\(time)", worlds[region]))), to: region)
     }
 
-    /// Its leader only waits for the other region, or for somebody's word.
+    /// Whether its leader waits only for the other region or for a confirmation.
     private func isUnconfirmed(_ region: Int) -> Bool {
         let world = enter(region)
         guard let leader = world.newestLeader, let replica = world.hosts[leader].replica else { return false }
         return replica.obstacle(at: world.hosts[leader].clock.reading(at: time)) == .regionUnconfirmed
     }
 
-    /// Gives a region a block of the chain, above or below its own: where nobody forces anything only one that is standby,
-    /// since one that is active has the last block.
+    /// Rebases a region on a block of the chain above or below its head. Without forced switches only a standby region
+    /// is rebased, because an active one has the last block.
     private func rebase(_ region: Int) {
         guard let facts = facts(region), plan.kind != .planned || facts.activity == .standby else { return }
         let chain = checkers.chain.suffix(40)
@@ -62,7 +62,7 @@ extension TwoRegions {
         }
     }
 
-    /// As `RegionAPI` does it.
+    /// Handles the change as `RegionAPI` does.
     func receive(byHand change: ProducerHA.Change, _ region: Int) {
         let world = enter(region)
         guard let leader = world.newestLeader, !world.hosts[leader].isStopped,

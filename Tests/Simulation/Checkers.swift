@@ -5,34 +5,34 @@ import ProducerHA
 import Raft
 import Vocabulary
 
-/// What must hold after every step, whatever went wrong. The checkers know all peers, the true time, and nothing of the
-/// faults. The first broken promise ends the run.
+/// The invariants that must hold after every step. The checkers see all peers and the true time, but not the faults.
+/// The first violation ends the run.
 final class Checkers {
     private let plan: Plan
     private(set) var broken: (checker: String, facts: String)?
 
-    /// Who led which term.
+    /// The leader of each term.
     private var leaders: [Term: Int] = [:]
-    /// What stands at a place of the log, and the term before it: two logs with one entry in common are equal up to it
-    /// if every entry has but one term before it.
+    /// The entry at each place of the log, and the term of its predecessor. If each entry has only one preceding term,
+    /// two logs with an entry in common are equal up to it.
     private var written: [Place: (entry: Int, previousTerm: Term)] = [:]
     /// Every applied entry, from index 1 on.
     private(set) var applied: [Entry] = []
     private var appliedHashes: [Int] = []
-    /// The terms of those who applied them first.
+    /// For each entry, the term of the peer that applied it first.
     private var committedIn: [Term] = []
     /// The state that the log makes, computed here a second time.
     private var model = RegionModel()
     private var models: [RegionModel] = [RegionModel()]
     private var blocks: [UInt32: BlockID] = [:]
-    /// Who belonged to the group after each change, the latest last.
+    /// The members after each change, oldest first.
     private(set) var members: [Members]
     /// The entries of those changes.
     private(set) var membersAt: [LogIndex] = []
-    /// What the accepted entries made the head.
+    /// The head block that each accepted entry set.
     private var made: [LogIndex: BlockID] = [:]
     private var head: BlockRef?
-    /// Blocks that somebody was told are committed.
+    /// The blocks that were reported as committed.
     private var answered: [UInt32: LogIndex] = [:]
 
     private struct Place: Hashable {
@@ -61,7 +61,7 @@ final class Checkers {
             fail("election safety", "peers \(other + 1) and \(peer + 1) both lead term \(term)")
         }
         leaders[term] = peer
-        // What an earlier term committed. A candidate may win when the others have moved on already.
+        // Only entries committed in an earlier term: a candidate may win after the others have moved on.
         let last = LogIndex((committedIn.lastIndex { $0 < term }).map { $0 + 1 } ?? 0)
         check(
             raft.lastIndex >= last, "leader completeness",
@@ -168,7 +168,7 @@ final class Checkers {
         agrees(peer, state)
     }
 
-    /// A state is what the log makes of it, however a peer came by it.
+    /// A peer's state must equal the result of applying the log, however the peer obtained it.
     func agrees(_ peer: Int, _ state: GroupState) {
         guard state.index <= LogIndex(applied.count) else { return }
         let expected = models[Int(state.index)]
@@ -207,8 +207,9 @@ final class Checkers {
 
     // MARK: - The promises
 
-    /// Promise 3: on the disks of a quorum of voters at the moment when it is said, and never something else at that
-    /// height. A disk that was taken away since counts as one: a quorum is what may lose some.
+    /// Promise 3: a block reported as committed is on the disks of a quorum of voters at that moment, and no other
+    /// block is ever reported at its height. A disk that has since been replaced still counts, because a quorum may
+    /// lose some.
     func answers(_ peer: Int, _ block: BlockRef, index: LogIndex, term: Term, hosts: [Host]) {
         isDurable("block \(block.number)", peer, index: index, term: term, hosts: hosts)
         guard index > 0, index <= LogIndex(applied.count), applied[Int(index) - 1].blockNumber == block.number,
@@ -243,7 +244,7 @@ final class Checkers {
         }
     }
 
-    /// Promise 3, at any time: what was reported committed is still on enough disks to survive.
+    /// Promise 3, at any time: every block reported as committed is still on enough disks to survive.
     func keeps(disks: [Image]) {
         guard let last = answered.values.max() else { return }
         let entry = applied[Int(last) - 1]
@@ -283,7 +284,7 @@ final class Checkers {
     }
 }
 
-/// The region's state as the log makes it, in as few words as possible.
+/// A minimal model of the region's state, computed from the log.
 struct RegionModel {
     var epoch: UInt64 = 0
     var activity = RegionActivity.standby
@@ -294,7 +295,7 @@ struct RegionModel {
     var superseder: RegionReport?
     var headIndex: LogIndex = 0
     var head: BlockID?
-    /// Where it went on when it became active last, or what it was given since.
+    /// The base block of the last activation or rebase.
     var base: BlockID?
     var maintenance: Set<PeerID> = []
     var members: GroupMembers?
@@ -341,6 +342,6 @@ struct RegionModel {
 }
 
 extension Entry {
-    /// Of the block that it holds; nil when it holds none.
+    /// The ID of the entry's block; nil if it has none.
     fileprivate var blockID: BlockID? { block.flatMap { try? BlockHeader(parsingPrefixOf: $0).id } }
 }

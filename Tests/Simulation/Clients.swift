@@ -4,7 +4,7 @@ import Antelope
 import ProducerHA
 import Raft
 
-// Who asks for what: producers with blocks, good and bad, and operators.
+// The clients: producers that submit valid and invalid blocks, and operators.
 
 extension World {
     func nextClient() {
@@ -13,7 +13,7 @@ extension World {
         let running = hosts.indices.filter { hosts[$0].replica != nil && !hosts[$0].isStopped }
         guard !running.isEmpty else { return }
         guard time >= quietUntil else { return }
-        // Those who believe that they lead are asked; now and then somebody else is.
+        // Blocks go to the peers that believe they lead, and sometimes to another one.
         for host in leading where running.contains(host) { proposeBlock(at: host) }
         if random.chance(1, in: 10) { proposeBlock(at: random.pick(running)) }
         if plan.spares > 0, !isCalm, random.chance(1, in: 20), let leader = newestLeader, running.contains(leader) {
@@ -94,7 +94,7 @@ extension World {
         checkers.answersChange(host, index: index, term: term, hosts: hosts)
     }
 
-    /// A chain of so many blocks, each before the one below is committed.
+    /// Proposes `count` blocks, each before its parent is committed.
     func proposeChain(of count: Int, at host: Int) {
         guard var head = hosts[host].replica?.state.head?.block else { return }
         for _ in 0..<count {
@@ -109,7 +109,7 @@ extension World {
         }
     }
 
-    /// Beside other regions slots are as old as they say, as far as may be.
+    /// With several regions, slots follow the time of day as closely as possible.
     private func nextSlot(after head: BlockTimestamp?) {
         slot += 1
         guard plan.region != nil else { return }
@@ -135,7 +135,7 @@ extension World {
             if let head, let latest = hosts[host].latestBlock, latest.number > head.block.number,
                 random.chance(2, in: 3)
             {
-                // On top of what is on its way still.
+                // Build on a block that is not committed yet.
                 builder = BlockBuilder(
                     previous: latest.id, timestamp: BlockTimestamp(slot: slot), producer: latest.producer)
             } else if let head {

@@ -6,7 +6,7 @@ import Raft
 /// One machine's clocks. The monotonic one runs at a rate of its own from an origin of its own. It stands still only while a
 /// hypervisor stops the machine.
 struct Clock {
-    /// Its seconds in a true second.
+    /// Clock seconds per true second.
     var rate: Double
     var origin: Int64
     /// By how much the time of day is wrong, in nanoseconds.
@@ -36,6 +36,6 @@ struct Clock {
         return time
     }
 
-    /// It did not run for so long, and the time of day has been put right.
+    /// Accounts for a pause of this length, after which the time of day was corrected.
     mutating func stoodStill(for length: Int64) { origin -= Int64(Double(length) * rate) }
 }

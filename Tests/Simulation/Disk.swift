@@ -5,7 +5,7 @@ import Raft
 import SimulatedDisk
 import Storage
 
-/// What must be on a disk for good, in as few words as possible.
+/// A minimal model of a disk's durable contents.
 struct Image {
     var hardState = HardState()
     var snapshot: Snapshot?
@@ -49,7 +49,7 @@ struct Image {
         }
     }
 
-    /// A store holds just this.
+    /// Whether a store has exactly these contents.
     func equals(_ contents: Store.Contents) -> Bool {
         contents.hardState == hardState && contents.base == (baseIndex, baseTerm) && contents.lastIndex == lastIndex
             && contents.snapshot == snapshot
@@ -63,17 +63,17 @@ struct Disk {
     /// Open while the process runs.
     private var store: Store?
     private(set) var image = Image()
-    /// What was being written when the power went: it is there as a whole, or not at all.
+    /// The writes in progress when the power failed. They are either all present or all absent.
     private var undecided: [StoreWrite] = []
     private(set) var waiting: [StoreWrite] = []
     private var underWay = 0
-    /// Counts crashes and replacements: what was under way before is gone.
+    /// Counts crashes and replacements, which cancel the writes in progress.
     private(set) var number = 0
-    /// No sync ends before.
+    /// No sync ends before this time.
     var stalledUntil: TrueTime = 0
     /// The process knows that there is no room.
     var isKnownFull = false
-    /// As it was some time ago.
+    /// An earlier copy of the disk.
     private(set) var copy: Copy?
 
     struct Copy {
@@ -93,7 +93,7 @@ struct Disk {
 
     // MARK: - The process
 
-    /// What the process finds when it starts.
+    /// Opens the store, as the process does at start.
     mutating func open(
         _ settings: Settings, _ options: Replica.Options, seed: UInt64, at now: Instant
     ) throws -> Replica {
@@ -179,7 +179,7 @@ struct Disk {
     /// Fails a sync, 1 for the next one; 0 for none.
     mutating func failSync(_ number: Int) { device.failSync(number) }
 
-    /// While a process runs: before its start it may not be decided what is there.
+    /// Call only while the process runs: before it starts, the disk's contents may be undecided.
     mutating func makeCopy() {
         guard store != nil else { return }
         var files: [String: [UInt8]] = [:]
@@ -206,7 +206,7 @@ struct Disk {
 }
 
 extension StoreError {
-    /// What a disk that is full, or fails, may do to an honest store.
+    /// Whether a full or failing disk can cause this error in a correct store.
     var isOfTheDisk: Bool {
         switch self {
         case .full, .failed, .cannotOpen: true

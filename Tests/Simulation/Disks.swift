@@ -4,7 +4,7 @@ import ProducerHA
 import Raft
 import Storage
 
-// What the disks do with writes.
+// How the simulated disks handle writes.
 
 extension World {
     func submit(_ write: StoreWrite, _ host: Int) {
@@ -58,7 +58,7 @@ extension World {
         }
     }
 
-    /// A peer with an old copy of its disk has met the one that knows better.
+    /// A peer with an old copy of its disk has met the peer that remembers more.
     func hasMetWitness(_ host: Int) {
         let writes = hosts[host].disk.waiting.count
         hosts[host].firstContact?.writesLeft = writes
@@ -71,7 +71,7 @@ extension World {
         for other in hosts.indices where other != host { agenda.add(.connect(host, other), at: time + 1_000_000) }
     }
 
-    /// Tries what a full disk did not take once more.
+    /// Retries the writes that a full disk refused.
     func retry(_ host: Int, _ disk: Int) {
         if hosts[host].disk.number == disk { beginSync(host) }
     }
@@ -126,7 +126,7 @@ extension World {
         hosts[host].firstContact = Host.FirstContact(host: leader, life: hosts[leader].life)
     }
 
-    /// Whoever could have told these that their disks are old ones is gone: somebody notices, and takes empty ones.
+    /// The peer that could have detected these old disks is gone, so an operator replaces them with empty ones.
     func nobodyKnowsBetter(than contact: Int) {
         for host in hosts.indices {
             guard hosts[host].firstContact?.host == contact else { continue }

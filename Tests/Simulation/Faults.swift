@@ -2,8 +2,8 @@
 
 import Raft
 
-// What goes wrong. A run alternates between bad times, in which one fault follows the other, and calm, in which all is
-// healed and the group has to commit a block again within a bound.
+// Fault injection. A run alternates between phases of continuous faults and calm phases, in which everything is healed
+// and the group must commit a block within a bound.
 
 extension World {
     /// How long a healed group may take: every lease that was ever granted, some elections, and syncs and hand-overs. Two
@@ -13,7 +13,7 @@ extension World {
             + .seconds(3)
     }
 
-    /// Bad times, until `calmDown`.
+    /// Injects faults until `calmDown`.
     func disturb() {
         isCalm = false
         phaseEnd = .max
@@ -98,7 +98,7 @@ extension World {
         guard time >= undisturbedUntil else { return scheduleFault(in: undisturbedUntil - time) }
         let interval = plan.faultInterval.inNanoseconds
         scheduleFault(in: Int64.random(in: interval / 3...interval * 2, using: &random))
-        // The leader suffers most.
+        // Most faults hit the leader.
         let any = random.pick(inService)
         let victim = leading.last.map { random.chance(1, in: 2) ? $0 : any } ?? any
         switch Int.random(in: 0..<(plan.sites > 1 ? 34 : 31), using: &random) {
@@ -132,7 +132,7 @@ extension World {
         }
     }
 
-    /// Its power is cut, or its line.
+    /// The site loses its power or its network.
     private func loseSite(of victim: Int) {
         report.sitesLost += 1
         let there = hosts.indices.filter { plan.site(of: $0) == plan.site(of: victim) }
@@ -233,7 +233,7 @@ extension World {
 
     // MARK: - Settings
 
-    /// What a peer starts with this time.
+    /// The settings for the peer's next start.
     func settings(for host: Int) -> Settings {
         var lease = plan.leaseLength
         var heartbeat = plan.heartbeatInterval
@@ -252,7 +252,7 @@ extension World {
             hosts[host].longLease = false
             lease = plan.leaseLength * 2 + .nanoseconds(random.milliseconds(3000...5000))
         }
-        // As short as answers allow, or not even that: then the leader must notice.
+        // The shortest lease may be shorter than a round trip, which the leader must notice.
         let shortest = random.pick([nil, lease * 0.2, lease * 0.5])
         longestLease = max(longestLease, lease)
         longestElection = max(longestElection, election * 2)
@@ -270,6 +270,6 @@ extension World {
 }
 
 extension Image {
-    /// Whoever has this has no vote that counts: a new disk, or one that its group has not filled again yet.
+    /// Whether the disk's peer has no vote: the disk is new, or the group has not refilled it yet.
     var hasNoSay: Bool { hardState.voterSince == nil || (hardState.term == 0 && entries.isEmpty && baseIndex == 0) }
 }

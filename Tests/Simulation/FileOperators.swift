@@ -27,8 +27,8 @@ struct FileOperators {
 }
 
 extension TwoRegions {
-    /// A peer whose disk was replaced does not know that its file was edited. When nothing has come of it for so long, the
-    /// operator writes the old value and then the new one, as the documentation says.
+    /// A peer whose disk was replaced does not know that its file was edited. If an edit has had no effect for this
+    /// long, the operator writes the old value and then the new one, as the documentation says.
     private static let choreTime: Int64 = 12_000_000_000
 
     func nextChore() {
@@ -121,7 +121,7 @@ extension TwoRegions {
                 + " \(RegionsPlan.names[checkers.chosen]): \(checkers.standings(worlds))")
     }
 
-    /// With all well, what was begun is done, and the chosen region produces.
+    /// After the faults, the operator finishes the edits, and the chosen region must produce.
     func finishFiles() {
         guard files.chores.isEmpty, let facts = facts(checkers.chosen), facts.activity == .active,
             let (_, at) = checkers.latest[checkers.chosen], at > calmSince

@@ -3,12 +3,12 @@
 import ProducerHA
 import Raft
 
-// What a configuration file says of its region, and what peers tell each other of that, as `FlagFollowing` in the daemon does it.
+// The region flag in the configuration files, and its exchange between peers, as `FlagFollowing` does it in the daemon.
 
 extension World {
     private static let reportInterval: Int64 = 1_000_000_000
 
-    /// The process reads its file: at its start, and when it is told to.
+    /// The process reads its file, at start and on a reload.
     func readFile(_ host: Int) {
         hosts[host].isFileUnread = hosts[host].isStopped
         guard let isActive = hosts[host].file, !hosts[host].isStopped else { return }

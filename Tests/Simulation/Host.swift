@@ -4,26 +4,26 @@ import Antelope
 import ProducerHA
 import Raft
 
-/// A machine: clock, disk, and the process that runs on it or does not. A class, since a copy of it is dear.
+/// A machine: its clock, its disk and its process. It is a class because copies are expensive.
 final class Host {
     var clock: Clock
     var disk: Disk
-    /// What was on the disks that were replaced.
+    /// The contents of the disks that were replaced.
     var lostDisks: [Image] = []
     /// nil while the process is down.
     var replica: Replica?
-    /// Counts the starts of the process: what belongs to an earlier life reaches nobody.
+    /// Counts the starts of the process. Events for an earlier start are dropped.
     var life = 0
     /// Stopped by SIGSTOP: its clock goes on, all else waits in `inbox`.
     var isStopped = false
-    /// Its process is meant to run: it was there at first or was told to join, and was not removed.
+    /// Whether its process should run: it is an initial or added member, and was not removed.
     var isInService = true
     /// The marks in its data directory.
     var supersededBy: GroupID?
     var mustJoin = false
     /// What the configuration file says of the region; nil: there is none.
     var file: Bool?
-    /// The process was told to read it, and has not done so.
+    /// A reload was requested and has not happened yet.
     var isFileUnread = false
     /// When it started or went on last.
     var upSince: TrueTime = 0
@@ -33,11 +33,11 @@ final class Host {
     var inbox: [Event] = []
     /// The settings of its next start have a short lease.
     var shortLease = false
-    /// So often its disk fails once more, when it has failed.
+    /// How many more times its disk fails after a failure.
     var failuresToCome = 0
     /// The settings of its next start have a longer lease than any before.
     var longLease = false
-    /// It dies when it next commits something as a leader, for so long.
+    /// If set, it crashes at its next commit as leader, and stays down this long.
     var diesAtCommit: Int64?
     /// Its disk is an old copy. It meets this process before any other one.
     var firstContact: FirstContact?
@@ -45,10 +45,10 @@ final class Host {
     struct FirstContact {
         var host: Int
         var life: Int
-        /// They have met; so many writes later this peer has written down what it made of that.
+        /// After they have met, the number of writes until this peer has stored the result.
         var writesLeft: Int?
     }
-    /// What it was handed last, to build on.
+    /// The last block submitted to it, on which the next one is built.
     var latestBlock: BlockRef?
     /// When the process looks at its timers next, and which of the agenda's wakes that is.
     var wakeAt: TrueTime = .max

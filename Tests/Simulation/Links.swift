@@ -2,7 +2,7 @@
 
 import Raft
 
-// What the network does with messages and connections.
+// How the simulated network handles messages and connections.
 
 extension World {
     func send(_ message: Message, from: Int, to: Int) {
@@ -58,7 +58,7 @@ extension World {
         }
     }
 
-    /// A peer with an old copy of its disk meets one that knows better, before all others.
+    /// A peer with an old copy of its disk first meets a peer that remembers more.
     private func mayMeet(_ host: Int, _ other: Int) -> Bool {
         guard let contact = hosts[host].firstContact else { return true }
         return contact.host == other && hosts[other].life == contact.life

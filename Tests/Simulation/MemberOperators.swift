@@ -32,7 +32,7 @@ extension World {
         hand(.member(request, act), to: host, at: hosts[host].clock.reading(at: time))
     }
 
-    /// What every peer does that applies a change of the members.
+    /// Updates the machines when a peer applies a change of the members.
     func followMembers(_ host: Int) {
         guard let members = hosts[host].replica?.state.members else { return }
         if members.wasRemoved(PeerID(host + 1)) {

@@ -2,7 +2,7 @@
 
 import Raft
 
-// How a trace writes things: as short as can be read.
+// Short descriptions of messages for the trace.
 
 extension Entry {
     var short: String { "\(index).\(term)/\(kind.rawValue)" }

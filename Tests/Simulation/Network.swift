@@ -11,7 +11,7 @@ struct Network {
         /// Added to each delay.
         var slowness: Int64 = 0
         var lastArrival: TrueTime = 0
-        /// What a stream keeps for the end of the partition.
+        /// The messages that a stream holds until the partition ends.
         var heldUp: [(connection: Int, Message)] = []
         /// The connection as the receiver sees it; nil: none.
         var established: Int?
@@ -39,7 +39,7 @@ struct Network {
     }
 }
 
-/// What a partition cuts.
+/// The directions that a partition cuts.
 struct Partition {
     var ways: [(from: Int, to: Int)]
     var name: String

@@ -10,10 +10,10 @@ import Vocabulary
 /// A command that runs somewhere: it asks both regions, sends what its engine wants, and begins anew.
 struct Command {
     var engine: RegionSwitch
-    /// What belongs to an earlier turn is not waited for any more.
+    /// Answers that belong to an earlier turn are ignored.
     var turn = 0
     var readings: [Side: Reading] = [:]
-    /// Whose answer it waits for.
+    /// The request whose answer it waits for.
     var sent: SwitchRequest?
     /// It is killed when it has sent this many requests.
     var lives: Int
@@ -126,7 +126,7 @@ extension TwoRegions {
         carry(.request(command: id, turn: turn, request), from: Self.operators, to: region)
     }
 
-    // MARK: - How a region stands
+    // MARK: - Reading a region's state
 
     /// From its leader, while that holds the lease.
     func facts(_ region: Int) -> RegionFacts? {
@@ -151,7 +151,7 @@ extension TwoRegions {
         return facts
     }
 
-    /// The nodeos of a region have what the other one committed a while ago.
+    /// A region's nodeos receive the other region's blocks after a delay.
     private func chain(_ region: Int) -> Chain {
         guard let lag = plan.nodeosLag else { return .none }
         guard let (head, at) = checkers.latest[1 - region] else { return .none }
@@ -159,7 +159,7 @@ extension TwoRegions {
         return .nodeos(behind: has ? 0 : 1, holders: has ? 2 : 1, of: BlockReference(head.id), needed: 2)
     }
 
-    // MARK: - Who begins what
+    // MARK: - Starting commands
 
     func nextOperator() {
         guard !isCalm, plan.kind != .files else { return }
@@ -203,7 +203,7 @@ extension TwoRegions {
 
     // MARK: - Afterwards
 
-    /// With all well, whatever was left open is seen through, until one region is active and produces.
+    /// After the faults, open switches are finished until one region is active and produces.
     func finish() {
         guard isCalm else { return }
         agenda.add(.finish, at: time + 300_000_000)
@@ -250,13 +250,13 @@ extension TwoRegions {
         disturb()
     }
 
-    /// What an operator does who sees both regions: the one that is right goes on.
+    /// Acts as an operator who sees both regions, and lets the right one continue.
     private func rescue(_ both: [RegionFacts]) {
         let active = both.indices.filter { both[$0].activity == .active }
         checkers.check(
             plan.kind != .planned || active.count == 1, "one region",
             "nobody forced anything, and no switch is open: \(checkers.standings(worlds))")
-        // Two of them: what hears of the other one stops.
+        // Of two active regions, the superseded one stops by itself.
         if active.count == 2, both[0].activatedEpoch != both[1].activatedEpoch { return }
         let right = active.first ?? (both[0].activatedEpoch >= both[1].activatedEpoch ? 0 : 1)
         let epoch = (both.map(\.epoch).max() ?? 0) + 1

@@ -18,9 +18,9 @@ public struct Plan: Sendable {
     public var quorum: Int
     /// Simulated time of a run.
     public var duration: Duration = .seconds(60)
-    /// The bound on clock rates that the peers are told.
+    /// The bound on clock drift that the peers are configured with.
     public var maxClockDrift: Double
-    /// What the clocks really do: the fastest runs this much faster than the slowest.
+    /// The real drift: the fastest clock runs this much faster than the slowest.
     public var clockSpread: Double
     public var leaseLength: Duration
     /// Peers choose other timings at each start.
@@ -76,7 +76,8 @@ public struct Plan: Sendable {
 
     public struct NetworkPlan: Sendable {
         public enum Kind: Sendable {
-            /// As TCP: in order, nothing lost while the connection stands; what a partition holds up comes later.
+            /// Like TCP: messages arrive in order, none is lost while the connection lasts, and a partition only delays
+            /// them.
             case streams
             /// Messages are lost, doubled and overtake each other.
             case datagrams
@@ -94,7 +95,7 @@ public struct Plan: Sendable {
         peers = random.pick([3, 3, 3, 4, 5, 5, 7])
         quorum = Int.random(in: peers / 2 + 1..<peers, using: &random)
         maxClockDrift = random.pick([0.002, 0.01, 0.05])
-        // A hair less than permitted: readings are cut off to nanoseconds.
+        // Slightly less than permitted, because readings are truncated to nanoseconds.
         clockSpread = maxClockDrift * 0.999
         heartbeatInterval = .milliseconds(random.pick([50, 80, 120]))
         electionTimeout = heartbeatInterval * random.pick([4, 5, 6])

@@ -30,8 +30,7 @@ extension World {
         }
     }
 
-    /// Most plots come to nothing when something else happens meanwhile: this one begins when all is well, and nothing is
-    /// added to it.
+    /// Other faults spoil most plots, so this one starts in a healthy group and runs undisturbed.
     func stagePlot() {
         healEverything()
         undisturbedUntil = time + 500_000_000
@@ -73,8 +72,8 @@ extension World {
         after(1_000_000, .crash(host: host, down: down))
     }
 
-    /// Some are behind, one of those that are not loses its disk, and while that is filled again the leader goes: what
-    /// only these two had must not be forgotten.
+    /// Some peers lag. An up-to-date follower loses its disk, and the leader fails while that disk is refilled. The
+    /// entries that only these two had must not be lost.
     private func lateQuorum(_ leader: Int, _ others: [Int]) {
         let late = random.milliseconds(100...1500)
         trace.add(time, leader) { "plot: a late quorum" }
@@ -91,7 +90,7 @@ extension World {
         after(late + random.milliseconds(1...800), .stopLeader(length: random.milliseconds(1000...4000)))
     }
 
-    /// A leader that nobody hears holds a lease; one who granted it loses its disk; the next leader goes, too.
+    /// An isolated leader holds a lease, a peer that granted it loses its disk, and the next leader fails too.
     private func lostPromise(_ leader: Int, _ others: [Int]) {
         trace.add(time, leader) { "plot: a lost promise" }
         act(.cutOff(host: leader, length: random.milliseconds(1000...5000)))
@@ -99,8 +98,8 @@ extension World {
         after(random.milliseconds(300...1500), .crashLeader(down: random.milliseconds(500...3000)))
     }
 
-    /// No more than a quorum stands behind the lease. Then the leader is not heard any more, and those who promised it
-    /// something may restart, or one of them is the next candidate.
+    /// Exactly a quorum grants the lease. The leader is then isolated, and the granting peers restart, or one of them
+    /// becomes the next candidate.
     private func fewPromises(_ leader: Int, _ others: [Int]) {
         trace.add(time, leader) { "plot: few promises" }
         let grant = hosts[others[0]].replica?.raft.hardState.grant ?? longestLease
@@ -127,7 +126,7 @@ extension World {
         trace.add(time, leader) { "plot: a late hand-over" }
         let target = others[0]
         let late = longestElection.inNanoseconds + random.milliseconds(-200...400)
-        // Nothing is proposed, so that the target is told at once.
+        // No blocks are proposed, so that the target gets the hand-over at once.
         quietUntil = time + late + 1_000_000_000
         act(.transfer(from: leader, to: target))
         after(random.milliseconds(0...10), .stop(host: target, length: late))
@@ -149,7 +148,8 @@ extension World {
         after(length - 1_000_000, .cutOffLeader(length: random.milliseconds(500...3000)))
     }
 
-    /// What a leader wrote alone is replaced, on a disk that is slow then, and every answer counts.
+    /// Entries that only a leader had are overwritten while its disk is slow, and every acknowledgement is needed for
+    /// the quorum.
     private func overwrittenLog(_ leader: Int, _ others: [Int]) {
         trace.add(time, leader) { "plot: an overwritten log" }
         let length = longestElection.inNanoseconds + random.milliseconds(0...1000)
@@ -183,8 +183,8 @@ extension World {
         }
     }
 
-    /// Some are behind, one of those that are not gets an old copy of its disk, and the leader goes: what only these two
-    /// had must not be forgotten.
+    /// Some peers lag. An up-to-date follower gets an old copy of its disk, and the leader fails. The entries that only
+    /// these two had must not be lost.
     private func oldCopy(_ leader: Int, _ others: [Int]) {
         trace.add(time, leader) { "plot: an old copy" }
         let (victim, late) = (others[0], random.milliseconds(100...2000))
@@ -201,8 +201,8 @@ extension World {
         after(late + random.milliseconds(1...600), .cutOff(host: leader, length: random.milliseconds(1000...4000)))
     }
 
-    /// What a leader wrote alone is replaced by less, it leads again, and its disk is slow then: what it writes now lies
-    /// where it had written before.
+    /// Entries that only a leader had are replaced by fewer. It leads again with a slow disk, and writes new entries at
+    /// the old indices.
     private func cutLog(_ leader: Int, _ others: [Int]) {
         trace.add(time, leader) { "plot: a cut log" }
         let length = longestElection.inNanoseconds + random.milliseconds(0...800)
@@ -214,8 +214,8 @@ extension World {
         ambushes = [nil, .stall(length: random.milliseconds(500...3000))]
     }
 
-    /// Figure 8 of the Raft paper: what one leader wrote alone, a second one does not know of, who writes alone, too. The
-    /// first one leads again, spreads some of what it had, and goes; the second one comes back.
+    /// Figure 8 of the Raft paper. Two leaders in turn write entries that nobody else gets. The first leads again,
+    /// replicates some of its entries, and fails. The second then returns.
     private func olderTerm(_ leader: Int, _ others: [Int]) {
         trace.add(time, leader) { "plot: entries of an older term" }
         let election = longestElection.inNanoseconds
@@ -231,8 +231,8 @@ extension World {
         lastAct = time + length + 3 * election / 2
     }
 
-    /// A follower's disk fails again and again, while nothing new is written: what remains of one write lies where the
-    /// next one goes.
+    /// A follower's disk fails repeatedly while no new entries come, so each write lands on the remains of the previous
+    /// one.
     private func failingDisk(_ others: [Int]) {
         trace.add(time, others[0]) { "plot: a failing disk" }
         hosts[others[0]].failuresToCome = Int.random(in: 2...6, using: &random)
@@ -251,9 +251,9 @@ extension World {
         }
     }
 
-    /// A leader holds a longer lease than any before, and stands still. Those who promised it that restart with
-    /// shorter ones; or they are gone, or have lost their disks, when the second leader after it is elected by those who
-    /// know of the wait alone.
+    /// A leader holds a longer lease than any before, and is stopped. The peers that granted it restart with shorter
+    /// leases. Alternatively they are gone or have lost their disks, and the second leader after it is elected by peers
+    /// that know only of the wait.
     private func longPromise(_ leader: Int, _ others: [Int]) {
         let host = others[0]
         trace.add(time, host) { "plot: a long promise" }

@@ -6,7 +6,7 @@ import Raft
 import SimulatedDisk
 import Storage
 
-// Processes: how they start, die, stand still and take their steps, and what they want done.
+// Processes: how they start, crash, stop and step, and how their actions are performed.
 
 extension World {
     func start(_ host: Int) {
@@ -155,7 +155,7 @@ extension World {
         }
     }
 
-    // MARK: - What a replica wants done
+    // MARK: - A replica's actions
 
     func perform(_ actions: [Action], _ host: Int) {
         trace.mix(UInt64(actions.count))

@@ -6,7 +6,7 @@ import ProducerHA
 import Raft
 import Vocabulary
 
-/// What must hold of two regions. Each group's own promises are held by its `Checkers`.
+/// The invariants of two regions. Each group's `Checkers` check its own.
 final class RegionCheckers {
     /// Where an operator forced a switch both regions may produce, until they have heard each other for this long: a
     /// question each second, two ways, and one that was lost.
@@ -20,8 +20,8 @@ final class RegionCheckers {
     private(set) var chain: [BlockID] = []
     /// The entry of each region's last own block.
     private var lastMade: [LogIndex] = [0, 0]
-    /// The entries of each region that are somebody's word that no other one is active.
-    private var words: [Set<LogIndex>] = [[], []]
+    /// The indices of each region's confirmation entries.
+    private var confirmations: [Set<LogIndex>] = [[], []]
     /// The last block that each region made, and when that was known to be committed.
     private(set) var latest: [(BlockRef, at: TrueTime)?] = [nil, nil]
 
@@ -44,22 +44,22 @@ final class RegionCheckers {
     /// Switches whose new region was activated, and those whose old one was activated again.
     private var activated: Set<String> = []
     private var restarted: Set<String> = []
-    /// Switches of which an engine said that nothing more comes.
+    /// The switches that an engine has reported as finished.
     private var settled: Set<String> = []
     private var ends: [String: Bool] = [:]
     private var commands: [String: SwitchRecord] = [:]
-    /// Of each region's peers: when it began to lead, and when it was told last how the other region stands.
+    /// For each region's peers: when each began to lead, and when it last got a report of the other region.
     private var leadsSince: [[Int: TrueTime]] = [[:], [:]]
     private var answeredAt: [[Int: TrueTime]] = [[:], [:]]
     /// The latest leader that was seen to produce.
     private var lastProducer: [(host: Int, term: Term)?] = [nil, nil]
     /// The latest one whose index of blocks was looked at.
     private var lastIndex: [(host: Int, term: Term, epoch: UInt64)?] = [nil, nil]
-    /// Each block that was made, and the one it stands on.
+    /// The parent of each block.
     private var previous: [BlockID: BlockID] = [:]
     /// The last block of each region's log.
     private var heads: [BlockID?] = [nil, nil]
-    /// Another region went on without this one, and this one has written that down.
+    /// Whether each region has recorded that the other one continued without it.
     private var isOvertaken = [false, false]
     /// Below this height either region may have blocks that an operator took back by hand.
     private var takenBack: UInt32 = 0
@@ -102,7 +102,7 @@ final class RegionCheckers {
             bytes[block.id.hex] = entry.payload
             previous[block.id] = block.previous
             heads[region] = block.id
-            // Of an earlier term: it was on its way when the region was lost.
+            // The block is from an earlier term, and was in flight when the region was lost.
             if followFiles, region != chosen { return count("blocks left over") }
             chain.append(block.id)
             lastMade[region] = entry.index
@@ -111,7 +111,7 @@ final class RegionCheckers {
         case .region:
             guard let change = RegionChange(encoded: entry.payload) else { return }
             if change.activity == .active, change.switchID != nil || change.isForced {
-                words[region].insert(entry.index)
+                confirmations[region].insert(entry.index)
             }
             applied(region, change, worlds, at: time)
         case .operation:
@@ -125,7 +125,7 @@ final class RegionCheckers {
         }
     }
 
-    /// Another region did go on without blocks of this one.
+    /// Checks that another region really continued without blocks of this one.
     private func leftBehind(_ region: Int, _ report: RegionReport, _ worlds: [World]) {
         count("regions left behind")
         let wasOvertaken = isOvertaken[region]
@@ -146,14 +146,14 @@ final class RegionCheckers {
             "\(name) says that \(report) went on without its block \(own), and the other one's head \(other) is on it")
     }
 
-    /// A word is about the state that its operator saw.
+    /// A confirmation applies only to the epoch that its operator saw.
     private func confirmed(_ region: Int, _ expects: UInt64, _ index: LogIndex) {
         count("words")
         let stands = epochs[region].last?.epoch ?? 0
         check(
             expects == stands, "a word for one state",
             "\(RegionsPlan.names[region]) takes a word for epoch \(expects), and \(stands) stands")
-        words[region].insert(index)
+        confirmations[region].insert(index)
     }
 
     /// In both logs together there is one chain.
@@ -245,14 +245,14 @@ final class RegionCheckers {
         }
     }
 
-    /// The one is the other, or a block on the way from there to the chain's beginning.
+    /// Whether `one` is `other` or one of its ancestors.
     private func isBelow(_ one: BlockID, _ other: BlockID) -> Bool {
         var block: BlockID? = other
         while let next = block, next.blockNumber > one.blockNumber { block = previous[next] }
         return block == one
     }
 
-    /// The two logs say the same, and it is so.
+    /// Checks that both logs record the same outcome, and that it is true.
     private func ended(_ end: SwitchEnd, _ region: Int) {
         guard isPlanned else { return }
         check(
@@ -281,7 +281,7 @@ final class RegionCheckers {
         lastIndex[region].map { $0 == (host, replica.raft.term, replica.state.region.epoch) } ?? false
     }
 
-    /// The blocks that a region has by their heights, as one of its leaders may produce, are those below its head.
+    /// Checks that a producing leader's block index holds only ancestors of its head.
     func showsIndex(_ region: Int, _ host: Int, _ world: World) {
         guard producers == .sole, let replica = world.hosts[host].replica, !hasShownIndex(region, host, replica) else {
             return
@@ -321,7 +321,7 @@ final class RegionCheckers {
         lastProducer[region].map { $0 == (host, term) } ?? false
     }
 
-    /// What a new leader needs to know before it produces: that no other region has gone on while it was silent.
+    /// Before a new leader produces, it must know that no other region has taken over while its own was silent.
     func produces(_ region: Int, _ host: Int, _ world: World, at time: TrueTime) {
         guard let replica = world.hosts[host].replica, !replica.regions.others.isEmpty else { return }
         let term = replica.raft.term
@@ -330,10 +330,10 @@ final class RegionCheckers {
         count("gates passed")
         let since = leadsSince[region][host] ?? 0
         if let answered = answeredAt[region][host], answered >= since { return }
-        // A block that it was given says nothing: it may have begun to lead before that.
-        let word = replica.state.region.confirmedAt
-        if words[region].contains(word), word >= lastMade[region] {
-            if word > replica.state.region.activatedAt { count("gates passed by a word") }
+        // A base block proves nothing: the peer may have begun to lead before it was set.
+        let confirmation = replica.state.region.confirmedAt
+        if confirmations[region].contains(confirmation), confirmation >= lastMade[region] {
+            if confirmation > replica.state.region.activatedAt { count("gates passed by a word") }
             return
         }
         let own = latest[region]?.0

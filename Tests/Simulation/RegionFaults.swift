@@ -2,7 +2,7 @@
 
 import Raft
 
-// What goes wrong outside of the groups, and with whole groups.
+// Faults between the groups, and faults of whole groups.
 
 extension TwoRegions {
     func disturb() {
@@ -32,7 +32,7 @@ extension TwoRegions {
         for from in cuts.indices { for to in cuts.indices { cuts[from][to] = 0 } }
         linkedSince = max(linkedSince, time)
         for region in worlds.indices { enter(region).calmDown() }
-        // What is at work may go on, or not.
+        // Each running command may be killed.
         for id in commands.keys.sorted() where random.chance(1, in: 2) { commands[id] = nil }
         agenda.add(.finish, at: time + 300_000_000)
     }

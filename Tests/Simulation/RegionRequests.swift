@@ -6,7 +6,7 @@ import ProducerHA
 import Raft
 import Vocabulary
 
-// What a daemon makes of a request, as in `RegionAPI` of the layer Node.
+// Handles requests as `RegionAPI` in the Node module does.
 
 enum Reply {
     case done
@@ -75,7 +75,7 @@ extension TwoRegions {
         guard replica.hasCaughtUp else { return .refused("term_not_applied") }
         let state = replica.state.region
         let act = act(request.operation, world)
-        // What the daemon looks at first the group has to look at, too: another leader may have come between.
+        // The group must repeat the daemon's checks, because the leader may have changed in between.
         let isHasty = random.chance(1, in: 4)
         let isEarlier = !isHasty && replica.state.history.item(of: act.operation) != nil
         let change: ProducerHA.Change

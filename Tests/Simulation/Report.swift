@@ -2,7 +2,7 @@
 
 import Raft
 
-/// What a run, or many, went through.
+/// The statistics of one or more runs.
 public struct Report: Sendable {
     public var runs = 0
     /// How many runs there were of each size of group and quorum.
@@ -87,7 +87,8 @@ public struct Report: Sendable {
 }
 
 extension Report {
-    /// What must happen in a run, on average, for many runs to prove anything: well below what does, so that a few runs pass.
+    /// The minimum average counts per run, without which the runs prove nothing. They are well below the usual counts,
+    /// so that a few runs pass.
     private static let minima: [(name: String, count: KeyPath<Report, Int> & Sendable, perRun: Double)] = [
         ("elections", \.elections, 5), ("leases", \.leases, 3), ("commits", \.commits, 100),
         ("blocks answered", \.blocksAnswered, 100), ("crashes", \.crashes, 8), ("pauses", \.pauses, 2),
@@ -105,7 +106,7 @@ extension Report {
         ("recoveries", \.recoveries, 1),
     ]
 
-    /// What happened less often than it must; empty when all is well.
+    /// The counts that are below their minimum.
     public func shortfalls() -> [String] {
         let events = Self.minima.compactMap { name, count, perRun in
             let needed = Int(perRun * Double(runs))

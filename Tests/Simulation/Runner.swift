@@ -30,7 +30,7 @@ public struct Runner: Sendable {
     /// Runs all seeds, or up to the first broken promise, which comes with the trace of a second run of its seed.
     public func run() -> (Report, Violation?) { runEach(Report(), +) { Self.run($0, change) } }
 
-    /// The same of two regions.
+    /// Like `run`, for two regions.
     public func runRegions(
         _ change: @escaping @Sendable (inout RegionsPlan) -> Void = { _ in }
     ) -> (RegionsReport, Violation?) {

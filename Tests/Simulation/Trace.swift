@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-/// What happened, line by line. A run keeps only a number made of all lines; since a seed replays to the letter, the
-/// lines themselves are written when a failed run is run again.
+/// The trace of a run. A run keeps only a hash of the lines. A seed replays exactly, so the lines are written when a
+/// failed run is repeated.
 struct Trace {
     static let linesKept = 400
 
@@ -10,7 +10,7 @@ struct Trace {
     private var oldest = 0
     let isWritten: Bool
     let isPrinted: Bool
-    /// Whose trace it is, where there are several.
+    /// Identifies the trace when there are several.
     var label = ""
 
     init(isWritten: Bool, isPrinted: Bool) {

@@ -19,7 +19,7 @@ public struct RegionsPlan: Sendable {
         case forced
         /// The files of both regions say that they start active.
         case bothActive
-        /// Operators have nothing but the files. With `regions` in them or without.
+        /// Operators only edit the files, which may or may not list `regions`.
         case files
     }
 
@@ -32,7 +32,7 @@ public struct RegionsPlan: Sendable {
     var delay: Range<Int64>
     var lossPerMille: Int
     var doublesPerMille: Int
-    /// So long after a block was committed the nodeos of the other region have it; nil: there are none.
+    /// The delay until a committed block reaches the other region's nodeos; nil if there are none.
     var nodeosLag: Int64?
     /// Between two faults outside of the groups.
     var faultInterval: Int64
@@ -74,14 +74,14 @@ public struct RegionsPlan: Sendable {
 }
 
 public final class TwoRegions {
-    /// What is going to happen outside of the groups.
+    /// A scheduled event outside the groups.
     enum Occurrence {
         // The beacon.
         case ask(region: Int, host: Int)
         case question(by: Asker)
         case report(RegionReport, to: Asker)
         case hearsay(RegionReport, to: Asker)
-        // What goes wrong.
+        // Injected faults.
         case fault
         case heal(from: Int, to: Int)
         case crashLeader(region: Int)
@@ -108,8 +108,7 @@ public final class TwoRegions {
     var random: SplitMix64
     var trace: Trace
 
-    // What RegionFaults keeps.
-    /// How often the way between two places is cut: the regions, and `operators`.
+    // The state of RegionFaults. The number of cuts between any two of the regions and `operators`.
     var cuts = Array(repeating: Array(repeating: 0, count: 3), count: 3)
     static let operators = 2
     var isCalm = true
@@ -117,12 +116,12 @@ public final class TwoRegions {
     /// Since when regions hear each other.
     var linkedSince: TrueTime = 0
 
-    // What Operators keeps.
+    // The state of Operators.
     var commands: [Int: Command] = [:]
     var started = 0
     var tries = 0
     var mayGoThere = true
-    /// Who waits for which answer of which region.
+    /// For each region, the command that waits for each answer.
     var waiting: [[Ticket: (command: Int, turn: Int)]] = [[:], [:]]
     var files = FileOperators()
 
@@ -234,7 +233,7 @@ public final class TwoRegions {
         return worlds[region]
     }
 
-    /// What is sent from one place to another is lost, late, doubled, or arrives.
+    /// Sends a message from one place to another. It may be lost, delayed or duplicated.
     func carry(_ occurrence: Occurrence, from: Int, to: Int) {
         guard cuts[from][to] == 0 else { return }
         if !isCalm, random.chance(plan.lossPerMille, in: 1000) { return }
@@ -244,7 +243,7 @@ public final class TwoRegions {
         }
     }
 
-    // MARK: - What must hold at every moment
+    // MARK: - Invariants at every moment
 
     /// Between two events nothing changes but the time: both produce from the last event on, or from the end of a wait.
     private func checkMoments(until next: TrueTime) {
@@ -276,7 +275,7 @@ public final class TwoRegions {
         checkers.standAlone([east, west], worlds, contact: contact([east, west]), at: moment)
     }
 
-    /// Of one active region, only the first moment of a leader matters, and that after a change.
+    /// With one active region, only a leader's first moment after a change needs checking.
     private func mayBeNew(_ isActive: [Bool]) -> Bool {
         guard let region = isActive.firstIndex(of: true) else { return false }
         let world = worlds[region]
@@ -310,7 +309,7 @@ public final class TwoRegions {
     }
 }
 
-/// What many runs of two regions went through.
+/// The statistics of runs of two regions.
 public struct RegionsReport: Sendable {
     public var runs = 0
     public var simulatedSeconds = 0.0
@@ -342,7 +341,7 @@ public struct RegionsReport: Sendable {
         return sum
     }
 
-    /// What must happen in a run, on average, for many runs to prove anything.
+    /// The minimum average counts per run, without which the runs prove nothing.
     private static let minima: [(String, perRun: Double)] = [
         ("blocks", 20), ("elections", 5), ("crashes", 3), ("commands", 5), ("commands killed", 0.5),
         ("done", 1), ("rolledBack", 0.3), ("refused", 0.1), ("activations", 2), ("fences", 0.1),
@@ -350,7 +349,7 @@ public struct RegionsReport: Sendable {
         ("words", 0.5), ("gates passed by a word", 0.02), ("rebases", 0.5), ("far bases", 0.1),
     ]
 
-    /// What happened less often than it must; empty when all is well.
+    /// The counts that are below their minimum.
     public func shortfalls() -> [String] {
         Self.minima.compactMap { name, perRun in
             let (count, needed) = (counts[name] ?? 0, Int(perRun * Double(runs)))

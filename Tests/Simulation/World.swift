@@ -21,16 +21,16 @@ public final class World {
     /// Those that lead some term, in ascending order; more than one for moments only.
     var leading: [Int] = []
 
-    // What Faults keeps.
+    // The state of Faults.
     var partitions: [Partition?] = []
     var isCalm = true
     var phaseEnd: TrueTime = 0
     var faultAt: TrueTime = 0
-    /// No fault but those of a plot comes before.
+    /// Until this time, only a plot injects faults.
     var undisturbedUntil: TrueTime = 0
     /// When the last act of the latest plot comes.
     var lastAct: TrueTime = 0
-    /// What awaits the winners of the next elections.
+    /// The faults that will hit the winners of the next elections.
     var ambushes: [Ambush?] = []
     var phaseToken = 0
     var calmSince: TrueTime = 0
@@ -38,15 +38,13 @@ public final class World {
     var longestLease: Duration
     var longestElection: Duration
 
-    // What Clients keeps.
-    /// Counts what was handed in.
+    // The state of Clients. The number of submissions so far.
     var tickets: Ticket = 0
     var slot: UInt32 = 1000
-    /// No block is made before.
+    /// No block is produced before this time.
     var quietUntil: TrueTime = 0
 
-    // For whoever runs it together with others.
-    /// An entry was applied, for the first time by anybody.
+    // Hooks for running several worlds together. This one is called when any peer first applies an entry.
     var onApplied: (Entry, Applied) -> Void = { _, _ in }
     var onChanged: (Ticket, ChangeAnswer) -> Void = { _, _ in }
     var onLeader: (Int) -> Void = { _ in }
@@ -77,7 +75,7 @@ public final class World {
     /// An earlier one may not know yet that it leads no more.
     var newestLeader: Int? { leading.max { hosts[$0].replica?.raft.term ?? 0 < hosts[$1].replica?.raft.term ?? 0 } }
 
-    /// As far as this peer knows. Others never produce; that is checked elsewhere.
+    /// Whether this peer considers its region active. Another checker ensures that other peers never produce.
     func isOfActiveRegion(_ host: Int) -> Bool { hosts[host].replica?.state.region.activity == .active }
 
     /// Runs to the end of the plan, or to the first broken promise.

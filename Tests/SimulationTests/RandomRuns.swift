@@ -29,7 +29,7 @@ import Testing
         #expect(violation?.checker == "one lease")
     }
 
-    @Test(arguments: [1, 2, 3, 4] as [UInt64]) func oneSeedIsOneRun(seed: UInt64) {
+    @Test(arguments: [1, 2, 3, 4] as [UInt64]) func aSeedAlwaysGivesTheSameRun(seed: UInt64) {
         let hashes = (0..<2).map { _ in
             var plan = Plan(seed: seed)
             plan.duration = .seconds(20)

@@ -16,7 +16,7 @@ import Testing
         if runner.seeds >= 100 { #expect(report.shortfalls() == []) }
     }
 
-    @Test(arguments: [1, 2, 3, 4] as [UInt64]) func oneSeedIsOneRun(seed: UInt64) {
+    @Test(arguments: [1, 2, 3, 4] as [UInt64]) func aSeedAlwaysGivesTheSameRun(seed: UInt64) {
         let hashes = (0..<2).map { _ in
             var plan = RegionsPlan(seed: seed)
             plan.duration = .seconds(20)

@@ -4,7 +4,7 @@ import Configuration
 import Operations
 import Vocabulary
 
-/// What one peer says, with the values of a well follower of peer 2 in east where nothing else is given.
+/// A peer's status. The defaults describe a healthy follower of peer 2 in east.
 struct PeerFixture {
     var id: Int
     var region = "east"
@@ -42,7 +42,7 @@ struct PeerFixture {
     var nodeos: StatusDocument.Nodeos?
     /// Why the message queue cannot be consumed.
     var queueTrouble: String?
-    /// What it knows of others.
+    /// The last known status of the other peers.
     var knows: [KnownStatus] = []
     /// When the answer came, after the first.
     var later: Int64 = 0

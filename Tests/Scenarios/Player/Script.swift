@@ -17,7 +17,7 @@ public struct Script {
     struct Peer {
         var settings: Settings
         var core: RaftCore?
-        /// What the disk holds for good.
+        /// The durable contents of the disk.
         var disk = Disk()
         var copy: Disk?
         /// Submitted and not synced.
