@@ -123,10 +123,11 @@ extension Acceptance {
                 _ = try await cluster.leader()
                 // Without a nodeos there is no chain, and no block.
                 for peer in cluster.peers { try await peer.says("calls https://pager") }
-                let paused = try await Program.run(
-                    ["pause", "--reason", "with \(Self.operating) at http://bp:\(Self.password)@h", "--config"]
+                let transfer = try await Program.run(
+                    ["transfer", "--reason", "with \(Self.operating) at http://bp:\(Self.password)@h", "--config"]
                         + [cluster.peers[0].configurationFile.path], in: cluster.directory,
                     environment: ["PRODHA_TOKEN": Self.operating])
+                try #require(transfer.ending == .exit(0), "\(transfer)")
                 let cwd = try cwd(cluster)
                 let done = try await bundle(
                     cluster, in: cwd, ["-o", "json"], environment: ["PRODHA_TOKEN": Self.operating])
@@ -173,10 +174,8 @@ extension Acceptance {
                     try #require(try part("metrics.txt").contains("prodha_can_produce{"))
                     try #require(try JSON(parsing: Array(try part("status.json").utf8))["peer.id"]?.int == peer.id)
                 }
-                if paused.ending == .exit(0) {
-                    let history = String(decoding: try #require(contents["default/peer-1/history.json"]), as: UTF8.self)
-                    try #require(history.contains("with *** at http://bp:***@h"), "\(history)")
-                }
+                let history = String(decoding: try #require(contents["default/peer-1/history.json"]), as: UTF8.self)
+                try #require(history.contains("with *** at http://bp:***@h"), "\(history)")
             }
         }
 

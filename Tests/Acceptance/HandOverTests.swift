@@ -104,10 +104,9 @@ extension Acceptance {
                     // A request to a peer that is not the leader.
                     let details = try await others[0].post(target, ["to": .int(others[1].id)]).error(409, "not_leader")
                     #expect(details["leader_id"]?.int == leader.id)
-                    // A transfer to the leader itself succeeds or is refused. Either way it stays leader.
+                    // A transfer to the leader itself succeeds, and it stays the leader.
                     let own = try await leader.post(target, ["to": .int(leader.id)])
-                    try #require([200, 409].contains(own.status), "\(own)")
-                    if own.status == 409 { try own.error(409, nil) }
+                    try #require(own.status == 200, "\(own)")
                     try await load.advances()
                     try #require(try await cluster.leader() === leader)
 

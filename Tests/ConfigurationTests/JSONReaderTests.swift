@@ -144,7 +144,10 @@ private func failure(_ bytes: [UInt8]) -> SyntaxError? {
     }
 
     @Test func duplicateKeysAreKeptInOrder() throws {
-        guard case .object(let members) = try read("{\"a\": 1, \"b\": 2, \"\\u0061\": 3}").value else { return }
+        guard case .object(let members) = try read("{\"a\": 1, \"b\": 2, \"\\u0061\": 3}").value else {
+            Issue.record("the value is not an object")
+            return
+        }
         #expect(members.map(\.key) == ["a", "b", "a"])
         #expect(members.map(\.keyPosition.column) == [2, 10, 18])
         #expect(members.map(\.value.position.column) == [7, 15, 28])

@@ -73,8 +73,11 @@ struct InterruptedTests {
         var late: [(SwitchRequest, after: Int)] = []
         var engine = Self.engine(world.newRecord("s", from: "east", to: "west", kind: kind), .forward)
         let ending = Self.run(&engine, "first", in: &world, late: &late)
-        guard case .done(witnessed: true, _, _)? = ending else { return check(world, "\(String(describing: ending))") }
-        #expect(world.west.activity == .active && world.openPapers == nil)
+        guard case .done(witnessed: true, _, _)? = ending else {
+            Issue.record("the switch ended as \(String(describing: ending)):\n\(world.story)")
+            return
+        }
+        #expect(world.west.activity == .active && world.openRecord == nil)
         #expect(kind == .forced || world.east.activity == .standby)
         #expect(kind == .planned || world.west.epoch == 1_000_000)
         check(world, "quiet")
@@ -131,12 +134,12 @@ struct InterruptedTests {
         guard Self.run(&engine, "first", in: &world, late: &late, until: one) == nil else { return nil }
         if let two {
             world.pass(20)
-            guard let open = world.openPapers else { return nil }
+            guard let open = world.openRecord else { return nil }
             var engine = Self.engine(open, goal)
             if Self.run(&engine, "second", in: &world, late: &late, until: two) != nil { return nil }
         }
         world.pass(20)
-        guard let open = world.openPapers else {
+        guard let open = world.openRecord else {
             // The switch never began, or it had already been closed.
             for (request, _) in late { _ = world.deliver(request, by: "late") }
             if kind == .planned, world.active.count != 1 { world.breaks("active: \(world.active)") }
@@ -158,7 +161,7 @@ struct InterruptedTests {
         if word == "rolledBack", goal == .forward || wasActive { world.breaks("rolled back") }
         if word == "done", goal == .back, !wasActive, !couldCome, !wentBack { world.breaks("not rolled back") }
         if kind == .planned, world.active.count != 1 { world.breaks("active: \(world.active)") }
-        if world.openPapers != nil { world.breaks("the switch is open") }
+        if world.openRecord != nil { world.breaks("the switch is open") }
         check(world, "\(kind) \(one), \(goal), \(two?.description ?? "")")
         return word
     }

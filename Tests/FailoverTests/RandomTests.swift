@@ -76,7 +76,7 @@ struct RandomRun {
         finishOpenSwitches()
         if !faults.contains(.pauses) { thereAndBack() }
         while !flights.isEmpty, world.broken == nil { step(by: 5_000) }
-        if world.openPapers != nil, !faults.contains(.pauses) { finishOpenSwitches() }
+        if world.openRecord != nil, !faults.contains(.pauses) { finishOpenSwitches() }
     }
 
     private mutating func start(_ record: SwitchRecord, _ goal: Goal, lost: Bool = false) {
@@ -167,7 +167,7 @@ struct RandomRun {
         guard started < 5, mayStart else { return }
         let goal: Goal = dice.percent(50) ? .forward : .back
         let isForced = faults.contains(.force) && dice.percent(50)
-        if let open = world.openPapers, dice.percent(80) {
+        if let open = world.openRecord, dice.percent(80) {
             start(open, goal, lost: isForced)
         } else {
             let from = world.active.last ?? "east"
@@ -181,12 +181,12 @@ struct RandomRun {
     /// Runs one command to end each open switch. Both regions are reachable, and late requests still arrive.
     private mutating func finishOpenSwitches() {
         for _ in 0..<6 {
-            guard let open = world.openPapers else { break }
+            guard let open = world.openRecord else { break }
             start(open, dice.percent(50) ? .forward : .back)
             for _ in 0..<3_000 where !commands.isEmpty && world.broken == nil { step() }
         }
         if faults.contains(.pauses) { return }
-        if world.openPapers != nil { world.breaks("a switch stays open") }
+        if world.openRecord != nil { world.breaks("a switch stays open") }
         if faults.contains(.force) { for _ in 0..<3 { step() } }
         if world.active.count != 1 { world.breaks("in the end active: \(world.active)") }
     }
@@ -203,7 +203,7 @@ struct RandomRun {
                 for _ in 0..<3_000 where !commands.isEmpty && world.broken == nil { step() }
                 if isAhead { return }
                 // The first request of a killed command may arrive only now, and begin its switch.
-                guard world.active == [from], let open = world.openPapers, !open.id.hasPrefix("new") else { break }
+                guard world.active == [from], let open = world.openRecord, !open.id.hasPrefix("new") else { break }
                 finishOpenSwitches()
             }
             if world.active != [to] { world.breaks("a switch in a quiet world did not get through") }

@@ -176,7 +176,7 @@ struct World {
         if !engine.fromIsLost || record.kind == .forced { settled.insert(record.id) }
     }
 
-    var openPapers: SwitchRecord? { east.openSwitch ?? west.openSwitch }
+    var openRecord: SwitchRecord? { east.openSwitch ?? west.openSwitch }
     var active: [String] { [east, west].filter { $0.activity == .active }.map(\.name) }
 
     /// Creates a switch record from the regions' current epochs.

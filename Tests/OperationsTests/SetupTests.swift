@@ -83,7 +83,7 @@ import Testing
                 #expect(file.peers.map(\.isWitness) == [false, false, true])
                 #expect((file.nodeos.http == nil) == machine.isWitness)
                 // The other gate and the seed: a witness has none.
-                #expect(file.nodeos.p2p?.peers.count ?? 2 == 2, "\(text)")
+                #expect(file.nodeos.p2p?.peers.count == (machine.isWitness ? nil : 2), "\(text)")
             }
         }
         let error = #expect(throws: CommandError.self) { try GroupPlan(["bp=a,b,c"], witnesses: ["d"]) }

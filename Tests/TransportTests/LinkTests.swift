@@ -145,9 +145,11 @@ private final class NextVersion: Sendable {
             var first = settings(1)
             first.listenHost = listening
             let one = try await PeerHandle.make(first)
-            guard let port = try? await one.start(),
-                try HostPort(host: "localhost", port: 1).lookUp().contains(where: { $0.ipAddress == listening })
-            else { continue }
+            let started = try? await one.start()
+            let isKnown = try HostPort(host: "localhost", port: 1).lookUp().contains { $0.ipAddress == listening }
+            // Not every machine has IPv6.
+            if listening == "::1", started == nil || !isKnown { continue }
+            let port = try #require(started)
             let two = try await PeerHandle.make(settings(2, ports: [1: port], host: "localhost"))
             _ = try await two.start()
             try await linked(one, two)
