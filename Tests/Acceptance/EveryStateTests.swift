@@ -201,15 +201,15 @@ extension Acceptance {
                 try await look(runner, .exit(2), "paused", "paused", "disk swap")
                 let refused = try await next.commit(rest[0])
                 try #require(refused.status == 409 && refused.reason == "region_paused", "\(refused)")
-                try await act(desk, ["pause"], [0], says: "already", "disk swap")
-                try await act(desk, ["transfer", "--to", "\(leader.id)"], [0], says: "peer \(leader.id) leads")
-                try await look(desk, .exit(2), "paused", "peer \(leader.id) leads")
-                try await act(desk, ["maintenance", "on", "\(next.id)"], [0])
-                try await act(desk, ["transfer", "--to", "\(next.id)"], [3], says: "maintenance")
-                try await act(desk, ["resume"], [0])
-                try await look(desk, .exit(2), "producing", "peer \(leader.id) leads", "in maintenance")
-                try await act(desk, ["maintenance", "off", "\(next.id)"], [0])
-                try await look(desk, .exit(0), "producing", "peer \(leader.id) leads")
+                try await act(runner, ["pause"], [0], says: "already", "disk swap")
+                try await act(runner, ["transfer", "--to", "\(leader.id)"], [0], says: "peer \(leader.id) leads")
+                try await look(runner, .exit(2), "paused", "peer \(leader.id) leads")
+                try await act(runner, ["maintenance", "on", "\(next.id)"], [0])
+                try await act(runner, ["transfer", "--to", "\(next.id)"], [3], says: "maintenance")
+                try await act(runner, ["resume"], [0])
+                try await look(runner, .exit(2), "producing", "peer \(leader.id) leads", "in maintenance")
+                try await act(runner, ["maintenance", "off", "\(next.id)"], [0])
+                try await look(runner, .exit(0), "producing", "peer \(leader.id) leads")
                 try await cluster.commit(rest)
             }
         }
@@ -221,9 +221,9 @@ extension Acceptance {
                 try await cluster.start()
                 let runner = CommandRunner(cluster)
                 let leader = try await cluster.leader()
-                try await look(desk, .exit(2), "standby", "nothing produces", "standby", "peer \(leader.id) leads")
-                try await act(desk, ["transfer"], [0], says: "leads")
-                try await act(desk, ["pause"], [0, 3])
+                try await look(runner, .exit(2), "standby", "nothing produces", "standby", "peer \(leader.id) leads")
+                try await act(runner, ["transfer"], [0], says: "leads")
+                try await act(runner, ["pause"], [0, 3])
                 for peer in cluster.peers { try #require(try await peer.canProduce()["can_produce"]?.bool == false) }
             }
         }

@@ -165,7 +165,7 @@ import Vocabulary
             raft: old.raft, state: old.state, blocks: old.blocks, lastSnapshot: 0, options: old.options)
         for id in 1...2 {
             _ = trio.replicas[id].readFlag(false)
-            tell(trio, from: id)
+            reportFlag(trio, from: id)
         }
         return trio
     }
@@ -181,7 +181,7 @@ import Vocabulary
         for id in 1...2 {
             trio.replicas[id].hearThatFilesPermit(from: PeerID(0))
             #expect(trio.replicas[id].readFlag() != nil && !trio.replicas[id].isForbidden())
-            tell(trio, from: id)
+            reportFlag(trio, from: id)
         }
         trio.now = trio.now + .seconds(60)
         trio.step(0, .tick)
@@ -189,7 +189,7 @@ import Vocabulary
         #expect(trio.obstacle(0) == nil)
         edit(trio, 0, to: false)
         #expect(try follow(trio) == .standby)
-        for id in 0..<3 { tell(trio, from: id) }
+        for id in 0..<3 { reportFlag(trio, from: id) }
         #expect(try follow(trio) == nil)
     }
 
