@@ -58,6 +58,7 @@ extension Acceptance {
             (.operating, "POST", own("commit_block maintenance transfer member/add member/remove")),
             (.operating, "POST", own("region/pause region/resume region/deactivate region/activate region/rebase")),
             (.operating, "POST", own("region/confirm region/switch/begin region/switch/end")),
+            (.operating, "POST", own("member/set survive rejoin")),
         ]
 
         private func giveTokens(to peers: [Peer]) throws {

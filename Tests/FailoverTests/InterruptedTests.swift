@@ -73,10 +73,12 @@ struct InterruptedTests {
         var late: [(SwitchRequest, after: Int)] = []
         var engine = Self.engine(world.newRecord("s", from: "east", to: "west", kind: kind), .forward)
         let ending = Self.run(&engine, "first", in: &world, late: &late)
-        guard case .done(witnessed: true, _, _)? = ending else {
+        guard case .done(let witnessed, _, _)? = ending else {
             Issue.record("the switch ended as \(String(describing: ending)):\n\(world.story)")
             return
         }
+        // The model witnesses only blocks above a base, and a forced switch gives the region none.
+        #expect(witnessed == (kind == .planned))
         #expect(world.west.activity == .active && world.openRecord == nil)
         #expect(kind == .forced || world.east.activity == .standby)
         #expect(kind == .planned || world.west.epoch == 1_000_000)
