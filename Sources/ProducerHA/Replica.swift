@@ -281,8 +281,10 @@ public struct Replica: Sendable {
         actions.append(.applied(entry, applied, block))
         if entry.kind == .operation || entry.kind == .members { setPriority() }
         if entry.kind == .region { flags.follow(state) }
-        // Blocks of earlier terms may be from before the region was away.
-        if block != nil, entry.term == raft.term { producesSince = state.region.activatedEpoch }
+        // Blocks of earlier terms may be from before the region was away. So may those that a pre-vote shows to be
+        // committed, while the term is still the old one.
+        let isFromPresentLeader = entry.term == raft.term && raft.leader != nil
+        if block != nil, isFromPresentLeader { producesSince = state.region.activatedEpoch }
         guard let callers = waiting.removeValue(forKey: entry.index) else { return }
         invariant(applied == .accepted, "entry \(entry.index) was proposed as fitting and then refused")
         for caller in callers { actions.append(.answer { caller(entry.term) }) }

@@ -101,6 +101,23 @@ import Vocabulary
         #expect(trio.obstacle(0) == nil)
     }
 
+    @Test func aBlockThatAPreVoteCommitsAfterARestartDoesNotShowThatTheGroupProduces() throws {
+        let trio = try Trio.serving()
+        let old = trio.replicas[2]
+        let (end, term) = (old.state.index, old.raft.term)
+        let entry = Entry(index: end + 1, term: term, kind: .block, payload: try Chain.block(on: nil, slot: 1))
+        let log = RecoveredLog(
+            hardState: old.raft.hardState, baseIndex: end, baseTerm: term, terms: [TermRun(first: end + 1, term: term)],
+            lastIndex: end + 1, applied: end, tail: [entry])
+        var restarted = Replica(
+            raft: RaftCore(settings: old.raft.settings, recovered: log, randomSeed: 1, at: trio.now), state: old.state,
+            blocks: BlockIndex(), lastSnapshot: end, options: old.options)
+        var request = VoteRequest(term: term + 1, lastIndex: end + 1, lastTerm: term)
+        request.committed = CommitHint(index: end + 1, term: term)
+        _ = restarted.step(.received(.preVoteRequest(request), from: PeerID(1)), at: trio.now)
+        #expect(restarted.state.head != nil && restarted.producesSince == nil)
+    }
+
     @Test func aLeaderRenewsItsTermWithoutWaitingForItsOwnLease() throws {
         let trio = try Trio.serving()
         let term = trio.replicas[0].raft.term

@@ -28,7 +28,7 @@ extension Node {
         var facts = HandOverPolicy.Facts(wallClock: Clock.unixMilliseconds())
         facts.isHandingOver = isHandingOver
         facts.hasNodeos = attachment != nil
-        facts.hasNodeosFault = isOverdue || attachment?.isHealthy == false
+        facts.hasNodeosFault = (isOverdue || attachment?.isHealthy == false) && !survivors.holdsProof
         facts.isInTurn = handOverPolicy.preferredSite != nil && turnEndsIn ?? .zero != .zero
         switch handOverPolicy.decide(replica, facts, at: now) {
         case nil: break

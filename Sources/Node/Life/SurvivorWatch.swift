@@ -101,6 +101,12 @@ final class SurvivorWatch {
         listening.isListening && node.replica.obstacle(at: Clock.now()) == .askingMembers
     }
 
+    /// nodeos has accepted a survivor's block, and the region is about to become standby. That is no fault of nodeos.
+    var holdsProof: Bool {
+        guard let attachment = node.attachment, admitsUncommittedBlocks else { return false }
+        return survivorsBlock(attachment, isListening: true) != nil
+    }
+
     private func listenToChain(_ now: Instant) {
         let replica = node.replica
         guard let attachment = node.attachment, node.isLeader, replica.isCurrent(at: now),
