@@ -23,4 +23,24 @@ import Vocabulary
         }
         for fake in [node, former, kept, new] { await fake.stop() }
     }
+
+    @Test func aSilentLinkStaysOpenButDoesNotCountAsWorking() async throws {
+        let node = try await FakeNode.start()
+        try await TestGate.run(node: node.port) { gate in
+            let link = try await gate.link(node)
+            try await eventually("it works") {
+                try await link.outside.send(Frames.time(1))
+                return try await gate.on { $0.outsideNodes.withBlocks.count } == 1
+            }
+        }
+        let other = try await FakeNode.start()
+        try await TestGate.run(node: other.port, limits: quick { $0.doubtAfter = .milliseconds(50) }) { gate in
+            let link = try await gate.link(other)
+            try await eventually("it is in doubt") {
+                try await gate.on { $0.outsideNodes.withBlocks.isEmpty && $0.links.map(\.isUp) == [true] }
+            }
+            try await link.outside.send(Frames.time(1))
+        }
+        for fake in [node, other] { await fake.stop() }
+    }
 }

@@ -34,6 +34,8 @@ public struct P2PLimits: Sendable {
     var stallTimeout: Duration = .seconds(30)
     /// How long a side may be silent. nodeos sends something every 10 s, older versions every 32 s.
     var silenceTimeout: Duration = .seconds(120)
+    /// After this silence, the checks no longer count a link as working.
+    var doubtAfter: Duration = .seconds(15)
     /// How long a closing link waits until earlier bytes are sent.
     var lingerTimeout: Duration = .seconds(1)
     /// The pause before the next connection to a peer: from the first to the last value, doubling.

@@ -128,6 +128,18 @@ final class P2PLinkEnd: ChannelInboundHandler {
 
     // MARK: - Bounds
 
+    /// The other side seems to be gone: it has been silent for too long, or TCP has sent the same data three more times,
+    /// which takes at least 1.4 s.
+    var isUnresponsive: Bool {
+        let silence = NIODeadline.now() - lastRead
+        if isReading, silence > TimeAmount(limits.doubtAfter) { return true }
+        guard silence > .seconds(1), let socket = context?.channel as? any SocketOptionProvider else { return false }
+        var retransmissions = 0
+        // On the event loop, the answer comes at once.
+        socket.getTCPInfo().assumeIsolated().whenSuccess { retransmissions = Int($0.tcpi_retransmits) }
+        return retransmissions >= 3
+    }
+
     /// Describes the time limit that this side has exceeded, if any.
     func overdue(at now: NIODeadline) -> String? {
         let queued = queuedBytes

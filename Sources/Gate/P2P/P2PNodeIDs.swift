@@ -10,9 +10,11 @@ extension P2PGate {
     /// Nil until the local nodeos has sent a handshake.
     public var localNode: String? { localNodeID.map(Self.shortID) }
 
-    /// The nodes at the other end of all links, and of the established ones that carry blocks.
+    /// The nodes at the other end of all links, and of the working ones that carry blocks.
     public var outsideNodes: (all: [String], withBlocks: [String]) {
-        let working = links.filter { $0.isUp && $0.traffic.carries(.signedBlock) }
+        let working = links.filter {
+            $0.isUp && $0.traffic.carries(.signedBlock) && $0.outside?.isUnresponsive == false
+        }
         return (
             links.compactMap(\.outsideNodeID).map(Self.shortID), working.compactMap(\.outsideNodeID).map(Self.shortID)
         )
