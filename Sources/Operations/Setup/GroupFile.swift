@@ -46,6 +46,21 @@ public struct GroupFile {
         self["api"] = [api[0]] + own.lines.map { "  \($0)" }
     }
 
+    /// Makes `nodeos.p2p.peers` follow a change of members, if it has one entry on each line, as `setup` writes it.
+    mutating func takeGates(from new: GroupFile, leaving: Set<String>, joining: Set<String>) {
+        func isGate(_ line: String, on hosts: Set<String>) -> Bool {
+            hosts.contains { line.hasPrefix("      - \"\($0):") || line.hasPrefix("      - \"[\($0)]:") }
+        }
+        guard var section = self["nodeos"], let list = section.firstIndex(of: "    peers:"),
+            section[(list + 1)...].first?.hasPrefix("      - ") == true
+        else { return }
+        let added = new["nodeos"]?.filter { isGate($0, on: joining) && !section.contains($0) } ?? []
+        section.insert(contentsOf: added, at: list + 1)
+        section.removeAll { isGate($0, on: leaving) }
+        if section[(list + 1)...].first?.hasPrefix("      - ") != true { section[list] = "    peers: []" }
+        self["nodeos"] = section
+    }
+
     /// Updates this machine's file from its archive, and returns what to do next.
     /// - Parameter root: the folder in which the archive was unpacked.
     public static func update(from path: String, in root: String = UsualFile.folder) throws(CommandError) -> String {
@@ -61,8 +76,14 @@ public struct GroupFile {
             throw .badConfiguration("\(file) would not be valid, and stays as it is", findings: result.diagnostics)
         }
         var text = GroupFile(String(decoding: data, as: UTF8.self))
-        text.takeMembers(from: GroupFile(archive.text(of: MachineArchive.groupFile) ?? ""))
-        let (old, new) = (try load(Array(data)), try load(Array(text.text.utf8)))
+        let archived = GroupFile(archive.text(of: MachineArchive.groupFile) ?? "")
+        text.takeMembers(from: archived)
+        let old = try load(Array(data))
+        let hostsBefore = Set(old.peers.map(\.address.host))
+        let hostsAfter = Set(try load(Array(text.text.utf8)).peers.map(\.address.host))
+        text.takeGates(
+            from: archived, leaving: hostsBefore.subtracting(hostsAfter), joining: hostsAfter.subtracting(hostsBefore))
+        let new = try load(Array(text.text.utf8))
         guard old.regionName == archive.machine.region, old.selfID == archive.machine.id else {
             throw .usage("\(path) is for \(archive.machine.name), and this machine is \(old.regionName)-\(old.selfID)")
         }
