@@ -205,7 +205,8 @@ package final class Nodeos: Sendable {
 
     /// Creates a snapshot of the irreversible state. The file is in the data directory.
     func snapshot() async throws -> URL {
-        let answer = try await ask("/v1/producer/create_snapshot")
+        // nodeos answers when the block is irreversible and the file is written.
+        let answer = try await ask("/v1/producer/create_snapshot", within: .seconds(120))
         return URL(fileURLWithPath: try #require(answer["snapshot_name"]?.string))
     }
 
