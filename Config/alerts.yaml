@@ -303,7 +303,7 @@ groups:
         annotations:
           summary: "peer {{ $labels.region }}/{{ $labels.peer }}: no p2p link"
           description: "prodha doctor has the finding. Expected: nodeos has p2p links that need no other peer."
-          action: "list nodes outside the group in nodeos.p2p.peers, then: systemctl restart prodha@{{ $labels.peer }}"
+          action: "list nodes outside the group in nodeos.p2p.peers, then: systemctl reload prodha@{{ $labels.peer }}"
       - alert: ProdhaP2PPeerDown
         expr: prodha_check_failed{check="p2p_peers"} == 1
         for: 10m

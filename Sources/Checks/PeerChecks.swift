@@ -132,7 +132,10 @@ extension Check {
             remedy: "if this lasts, restore nodeos from a snapshot of the chain", alert: Alert("ProdhaNodeosDiverged")
         ) { facts in
             facts.withChain { nodeos, chain in
-                nodeos.condition == .diverged && !chain.steady ? .failed("its nodeos is on another branch") : .passed
+                guard nodeos.condition == .diverged, !chain.steady else { return .passed }
+                // Its last block may only be waiting for a commit.
+                if facts.status.evidence?.inQuorum == false { return .skipped("the peer has no quorum") }
+                return .failed("its nodeos is on another branch")
             }
         },
         Check(
@@ -149,7 +152,7 @@ extension Check {
         },
         Check(
             "p2p_links", .fault, label: "no p2p link", promise: "nodeos has p2p links that need no other peer",
-            remedy: "list nodes outside the group in nodeos.p2p.peers, then: systemctl restart {service}",
+            remedy: "list nodes outside the group in nodeos.p2p.peers, then: systemctl reload {service}",
             alert: Alert("ProdhaNoP2PLinks")
         ) { facts in
             facts.withChain { nodeos, chain in

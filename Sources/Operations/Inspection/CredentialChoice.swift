@@ -24,7 +24,7 @@ public struct Credentials: Sendable {
 /// The options `--cacert`, `--cert` and `--key`.
 public struct CredentialChoice: Hashable, Sendable {
     /// A hint for an operator whose request was rejected.
-    static let hint = "the credentials come from PRODHA_TOKEN or --cert"
+    static let hint = "the credentials come from PRODHA_TOKEN, PRODHA_TOKEN_FILE or --cert"
 
     public var authorityFile: String?
     public var certificateFile: String?

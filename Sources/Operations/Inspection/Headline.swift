@@ -13,7 +13,7 @@ extension RegionView {
                 ? "\(label) refuses the token, \(caveat)"
                 : name == nil ? "nothing is known" : "\(label) is unreachable, \(caveat)"
             guard let localPeerConcern else { return ([summary] + missing).joined(separator: ", ") }
-            let state = upText == nil ? "whether \(label) produces is unknown here" : summary
+            let state = hasUnaskedPeer ? "whether \(label) produces is unknown here" : summary
             return ([state, localPeerConcern] + missing).joined(separator: ", ")
         }
         let (first, namesLeader) = clause
@@ -77,12 +77,13 @@ extension RegionView {
 
     /// Distinguishes permission to produce from actual production.
     private var producingClause: String {
-        if isSeenProducing { return "\(label) is producing" }
         if leaderStatus?.nodeos?.scheduled == false {
             return "\(label) may produce, but is not in the chain's schedule"
         }
+        if isSeenProducing { return "\(label) is producing" }
+        let hasFault = findings.contains { $0.peer == leader?.id && $0.check.severity >= .fault }
         // Between two turns no block is due.
-        if nextTurnIn != nil, quiet.map({ $0 <= Margin.quiet }) == true, lastTurns.last?.made != 0 {
+        if nextTurnIn != nil, !hasFault, quiet.map({ $0 <= Margin.quiet }) == true, lastTurns.last?.made != 0 {
             return "\(label) \(lastTurns.isEmpty ? "waits for its turn" : "is producing")"
         }
         return answers.allSatisfy { $0.status.production.head == nil }
@@ -94,7 +95,9 @@ extension RegionView {
     var missing: [String] {
         func reason(_ peer: PeerView) -> String? {
             let heard = peer.heardBy.isEmpty ? "" : ", though other peers hear it"
-            return peer.report.failure.map { "\($0.adjective) (\(printable($0.message, limit: 80))\(heard))" }
+            // This text is the program's own, and says what to do.
+            let limit = if case .cannotBeCalled = peer.report.failure { 200 } else { 80 }
+            return peer.report.failure.map { "\($0.adjective) (\(printable($0.message, limit: limit))\(heard))" }
         }
         return peers.grouped(by: reason).compactMap { reason, peers in
             let ids = peers.compactMap(\.id)

@@ -112,7 +112,7 @@ public final class Inspector: Sendable {
     }
 
     /// Asks one peer for its status directly, and also through a relay if that fails or is slow. The first status wins;
-    /// if both routes fail, the report has the direct route's failure. Must be called on the event loop.
+    /// if both routes fail, the report has the direct route's failure, unless the relay refused the token. Must be called on the event loop.
     func ask(_ target: PeerTarget, timeoutMS: Int64? = nil) -> EventLoopFuture<PeerReport> {
         let timeoutMS = timeoutMS ?? self.timeoutMS
         let router = router.value
@@ -139,7 +139,8 @@ public final class Inspector: Sendable {
             guard !isAnswered else { return }
             self.status(of: target, timeoutMS, via: router.sendRelayed).assumeIsolated().whenSuccess { report in
                 accept(report, isRelayed: true)
-                direct.cascade(to: result)
+                let isDenied = report.failure?.isDenial == true
+                direct.map { $0.answer == nil && isDenied ? report : $0 }.cascade(to: result)
             }
         }
         return result.futureResult

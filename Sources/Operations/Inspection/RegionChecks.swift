@@ -26,6 +26,7 @@ extension RegionView {
         }
         survey.localPeer = [localPeerConcern].compactMap { $0 }
         if !hasQuorum, let quorum { survey.quorum = ["fewer than the quorum of \(quorum) answer"] }
+        if lacksVotes { survey.quorum = ["too few peers have kept their data and their vote"] }
         survey.silentPeers = missing
         survey.agreement = disagreements.map(\.sentence) + comparisons
         survey.regions = [openSwitch?.unended, readiness.flatMap { $0.isReady ? nil : $0.text }].compactMap { $0 }

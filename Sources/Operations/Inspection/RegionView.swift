@@ -85,10 +85,17 @@ public struct RegionView: Hashable, Sendable {
     public var quorum: Int? { answers.map(\.status.raft.quorumSize).mostFrequent ?? quorumInFile }
     /// No peer returned a status, and at least one rejected the token.
     var isDenied: Bool { up == 0 && peers.contains { $0.report.failure?.isDenial == true } }
-    /// "2 of 3 up". Nil if a peer could not be asked, because it may well be up.
-    var upText: String? {
+    var hasUnaskedPeer: Bool {
         peers.contains { if case .cannotBeCalled = $0.report.failure { true } else { false } }
-            ? nil : "\(up) of \(total) up"
+    }
+    /// "2 of 3 up". Nil if a peer could not be asked, or if the fault may be this machine's, because the others may well
+    /// be up.
+    var upText: String? { hasUnaskedPeer || up == 0 && localPeerConcern != nil ? nil : "\(up) of \(total) up" }
+    /// Enough peers answer, but too many of them came without data to elect a leader.
+    var lacksVotes: Bool {
+        let voters = answers.filter { $0.status.evidence?.voter ?? true }
+        let hasData = voters.contains { $0.status.production.epoch > 0 }
+        return leader == nil && hasQuorum && hasData && voters.count < quorum ?? 0
     }
     var hasQuorum: Bool { quorum.map { up >= $0 } ?? false }
     public var leaseHolders: [Int] { answers.filter(\.status.raft.lease.held).map(\.id) }
