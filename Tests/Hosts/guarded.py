@@ -106,7 +106,7 @@ def configure(machine, identity, sites, settings, has_nodeos, members, has_rival
         configuration['nodeos'] = {
             'http': 'http://127.0.0.1:8888',
             'p2p': {'node': '127.0.0.1:9877', 'listen': '0.0.0.0:9876',
-                    'peers': [address(i, 9876) for i, site in enumerate(sites, 1) if i != identity and site != WITNESS]},
+                    'peers': [address(i, 9876) for i in peers if i != identity and sites[i - 1] != WITNESS]},
             'signer': {'public_key': antelope.PUBLIC, 'key_file': key}}
         if has_rival:
             configuration['nodeos']['producers'] = ['eosio']
