@@ -44,7 +44,7 @@ def watch():
             connection.request('POST', '/v1/chain/get_info', '{}')
             head = json.loads(connection.getresponse().read())
             number = head['head_block_num']
-            for height in range(max(seen, default=number - 1), number + 1):
+            for height in range(max(seen, default=2), number + 1):
                 connection.request('POST', '/v1/chain/get_block', json.dumps({'block_num_or_id': height}))
                 block = json.loads(connection.getresponse().read())
                 if seen.get(height) != block['id']:
