@@ -81,7 +81,9 @@ extension RegionView {
             return "\(label) may produce, but is not in the chain's schedule"
         }
         if isSeenProducing { return "\(label) is producing" }
-        let hasFault = findings.contains { $0.peer == leader?.id && $0.check.severity >= .fault }
+        // The group's findings quote this clause, so only the leader's own can be used here.
+        let leadersFindings = peers.filter { $0.id == leader?.id }.flatMap { results(of: $0).findings }
+        let hasFault = leadersFindings.contains { $0.check.severity >= .fault }
         // Between two turns no block is due.
         if nextTurnIn != nil, !hasFault, quiet.map({ $0 <= Margin.quiet }) == true, lastTurns.last?.made != 0 {
             return "\(label) \(lastTurns.isEmpty ? "waits for its turn" : "is producing")"
