@@ -172,8 +172,8 @@ final class FakeNode: Sendable {
             .childChannelOption(.autoRead, value: autoRead)
             .childChannelInitializer { channel in
                 let wire = Wire()
-                wires.withLockedValue { $0.append(wire) }
-                return channel.pipeline.addHandler(wire)
+                // A test may use the wire as soon as it is listed.
+                return channel.pipeline.addHandler(wire).map { wires.withLockedValue { $0.append(wire) } }
             }
             .bind(host: "127.0.0.1", port: port).get()
         return FakeNode(server, wires)

@@ -212,9 +212,11 @@ import Testing
             gate.owner.state.withLockedValue { $0.isNodeosReady = false }
             await node.stop()
             try await eventually("it is missed") { try await gate.on(\.nodeos.isReachable) == false }
-            let before = peer.count
             let again = try await FakeNode.start(port: node.port)
-            try await eventually("it is looked for again and again") { again.count > 3 }
+            // The gate may have dialled the peer just before it missed nodeos.
+            try await eventually("it is looked for") { again.count > 3 }
+            let (before, probes) = (peer.count, again.count)
+            try await eventually("it is looked for again and again") { again.count > probes + 3 }
             #expect(try await gate.on(\.nodeos.isReachable) == false && peer.count == before)
             gate.owner.state.withLockedValue { $0.isNodeosReady = true }
             _ = try await peer.wire(before)
