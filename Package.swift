@@ -32,6 +32,11 @@ let layers: [Target] = [
     .target(name: "Configuration", dependencies: ["API", "Antelope", "CYAML", "Keys", "POSIX", "Vocabulary"]),
     .target(name: "ProducerHA", dependencies: ["Antelope", "Raft", "Vocabulary"]),
     .target(name: "Leadership", dependencies: ["ProducerHA", "Raft", "Vocabulary"]),
+    .target(
+        name: "GateRules",
+        dependencies: [
+            "Antelope", "Keys", "ProducerHA", "Raft", "Vocabulary", product("DequeModule", "swift-collections"),
+        ]),
     .systemLibrary(name: "CSQLite", providers: [.apt(["libsqlite3-dev"])]),
     .target(
         name: "Storage",
@@ -55,7 +60,8 @@ let layers: [Target] = [
     .target(
         name: "Gate",
         dependencies: [
-            "API", "Antelope", "Configuration", "HTTP", "Keys", "ProducerHA", "Raft", "Transport", "Vocabulary",
+            "API", "Antelope", "Configuration", "GateRules", "HTTP", "Keys", "ProducerHA", "Raft", "Transport",
+            "Vocabulary",
             product("DequeModule", "swift-collections"),
             product("Logging", "swift-log"), product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"),
             product("NIOHTTP1", "swift-nio"), product("NIOConcurrencyHelpers", "swift-nio"),
@@ -165,8 +171,8 @@ let tests: [Target] = [
     .testTarget(
         name: "GateTests",
         dependencies: [
-            "API", "Antelope", "Configuration", "Gate", "HTTP", "Harness", "KeyRecovery", "Keys", "ProducerHA", "Raft",
-            "Vocabulary", product("Logging", "swift-log"),
+            "API", "Antelope", "Configuration", "Gate", "GateRules", "HTTP", "Harness", "KeyRecovery", "Keys",
+            "ProducerHA", "Raft", "Vocabulary", product("Logging", "swift-log"),
             product("NIOConcurrencyHelpers", "swift-nio"), product("NIOCore", "swift-nio"),
             product("NIOHTTP1", "swift-nio"), product("NIOPosix", "swift-nio"),
         ]),
@@ -175,8 +181,8 @@ let tests: [Target] = [
     .testTarget(
         name: "NodeTests",
         dependencies: [
-            "API", "Antelope", "Configuration", "HTTP", "Leadership", "Node", "ProducerHA", "Raft", "Storage",
-            "Transactions",
+            "API", "Antelope", "Configuration", "GateRules", "HTTP", "Leadership", "Node", "ProducerHA", "Raft",
+            "Storage", "Transactions",
             "Transport", "Vocabulary", product("Logging", "swift-log"), product("NIOCore", "swift-nio"),
             product("NIOEmbedded", "swift-nio"),
         ]),

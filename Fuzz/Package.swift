@@ -42,9 +42,13 @@ let package = Package(
                 "RemotePeer.swift",
             ]),
         layer("HTTP", ["POSIX", "Vocabulary"]),
+        layer("GateRules", ["Antelope", "Keys", "ProducerHA", "Raft", "Vocabulary"]),
         layer(
             "Gate",
-            ["API", "Antelope", "Configuration", "HTTP", "Keys", "ProducerHA", "Raft", "Transport", "Vocabulary"]),
+            [
+                "API", "Antelope", "Configuration", "GateRules", "HTTP", "Keys", "ProducerHA", "Raft", "Transport",
+                "Vocabulary",
+            ]),
         .systemLibrary(name: "CZlib", path: "Layers/CZlib", providers: [.apt(["zlib1g-dev"])]),
         layer("Transactions", ["API", "Antelope", "CZlib", "Raft"]),
         layer("Queue", ["API", "Antelope", "Keys", "Raft", "Transactions", "Vocabulary"]),

@@ -22,7 +22,9 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 PLACE = os.path.join(ROOT, ".build-planted")
 PREBUILT = os.path.join(ROOT, "Tests/prebuilt.py")
 # Tests of a layer that take a minute with a bug that others find in seconds, and those that need a real nodeos.
-SLOW = {"Gate": "NodeosControl"}
+SLOW = {"Gate": "NodeosControl", "GateRules": "NodeosControl"}
+# Layers that the tests of other layers cover, too.
+TESTED_IN = {"Raft": ["Raft", "ProducerHA"], "GateRules": ["Gate", "Node"]}
 NEVER = "NodeosAcceptance|P2PNodeos"
 # Of one run of the tests or the simulator, in seconds.
 LONGEST = 3600
@@ -212,7 +214,7 @@ def simulate(bugs, tree, options):
 def test(bugs, tree, options):
     """The same, by unit tests; what they need of a real nodeos is left to others."""
     layers = sorted({bug.file.split("/")[1] for bug in bugs})
-    targets = sorted({f"{layer}Tests" for layer in layers} | ({"ProducerHATests"} if "Raft" in layers else set()))
+    targets = sorted({f"{name}Tests" for layer in layers for name in TESTED_IN.get(layer, [layer])})
     build(options.swift, tree, ["--product", "prodhaPackageTests"], {"PRODHA_TEST_TARGETS": ",".join(targets)})
     bundle = os.path.join(PLACE, "build/debug/prodhaPackageTests.xctest")
 
@@ -226,7 +228,7 @@ def test(bugs, tree, options):
 
     def find(bug):
         layer = bug.file.split("/")[1]
-        names = "^(Raft|ProducerHA)Tests[.]" if layer == "Raft" else f"^{layer}Tests[.]"
+        names = f"^({'|'.join(TESTED_IN.get(layer, [layer]))})Tests[.]"
         attempts = [(names, NEVER)]
         if layer in SLOW:
             attempts = [(names, f"{NEVER}|{SLOW[layer]}"), (f"{names}.*{SLOW[layer]}", NEVER)]

@@ -5,6 +5,7 @@ import Raft
 import Testing
 
 @testable import Gate
+@testable import GateRules
 
 @Suite struct NodeosControlTests {
     static let seeds = UInt64(300)

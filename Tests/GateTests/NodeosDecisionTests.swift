@@ -5,6 +5,7 @@ import Raft
 import Testing
 
 @testable import Gate
+@testable import GateRules
 
 /// Drives `NodeosControl` with single answers that the test supplies.
 private struct ManualDriver {

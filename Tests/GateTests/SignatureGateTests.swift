@@ -9,6 +9,7 @@ import Testing
 import Vocabulary
 
 @testable import Gate
+@testable import GateRules
 @testable import HTTP
 
 /// Keys that the chain's own tools use for development, and that guard nothing.
@@ -421,7 +422,7 @@ private struct Stage {
     @Test func aRequestWaitsLongerOnlyWhileACommitIsInProgress() async throws {
         let stage = try await Stage(wait: .zero)
         try await stage.turn { bench in
-            bench.gate.commitWait = CommitWait(longest: .hours(1))
+            bench.gate.commitWait = CommitWait(longest: .seconds(3600))
             bench.gate.isCommitting = { true }
             #expect(bench.ask("0").text.contains("unconfirmed_head"))
             bench.gate.confirmedPaused()
@@ -430,7 +431,7 @@ private struct Stage {
             bench.gate.committed(try bench.given())
         }
         try await stage.turn { bench in
-            #expect(bench.asked["b"]?.isSigned == true && bench.gate.commitWait?.limit == .hours(1))
+            #expect(bench.asked["b"]?.isSigned == true && bench.gate.commitWait?.limit == .seconds(3600))
             bench.gate.isCommitting = { false }
             #expect(bench.ask("c").text.contains("uncommitted_block"))
         }
@@ -439,7 +440,7 @@ private struct Stage {
     @Test func afterATimeOutOfNodeosRequestsAreRefusedBeforeItUntilNodeosRestarts() async throws {
         let stage = try await Stage(wait: .zero)
         try await stage.turn { bench in
-            bench.gate.commitWait = CommitWait(longest: .hours(1))
+            bench.gate.commitWait = CommitWait(longest: .seconds(3600))
             bench.gate.isCommitting = { true }
             bench.gate.confirmedPaused()
             #expect(bench.ask("a").isSigned)
@@ -450,7 +451,7 @@ private struct Stage {
         try await stage.turn { bench in
             #expect(bench.text("c").contains("uncommitted_block"))
             bench.gate.nodeosMayHaveRestarted()
-            #expect(bench.gate.commitWait?.limit == .hours(1))
+            #expect(bench.gate.commitWait?.limit == .seconds(3600))
         }
     }
 

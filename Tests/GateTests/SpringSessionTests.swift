@@ -87,8 +87,8 @@ import Testing
             let two = try await gate.link(node, 20)
             let three = try await gate.link(node, 30)
             func keys() async throws -> [UInt8: Bool] {
-                Dictionary(
-                    uniqueKeysWithValues: try await gate.on(\.votes.own).map { ($0.key.bytes[0], $0.status.shared) })
+                let (keys, finalizers) = (try await gate.on(\.ownFinalizerKeys), try await gate.on(\.finalizers))
+                return Dictionary(uniqueKeysWithValues: zip(keys, finalizers).map { ($0.bytes[0], $1.shared) })
             }
             // Its own, and the echo of it.
             let own = Frames.vote(block, key: 1)

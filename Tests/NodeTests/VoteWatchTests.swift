@@ -1,21 +1,20 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import Gate
-import NIOCore
+import Raft
 import Testing
 
-@testable import Node
+@testable import GateRules
 
 @Suite struct VoteWatchTests {
-    private func at(_ milliseconds: Int64) -> NIODeadline { .uptimeNanoseconds(0) + .milliseconds(milliseconds) }
-    private func vote(_ time: NIODeadline?) -> LatestVotes { LatestVotes(ofOthers: time) }
+    private func at(_ milliseconds: Int64) -> Instant { Instant(nanoseconds: 0) + .milliseconds(milliseconds) }
+    private func vote(_ time: Instant?) -> LatestVotes { LatestVotes(ofOthers: time) }
 
     @Test func votesThatStopAreMissedAfterTheFirstBlockWithoutOne() {
         var watch = VoteWatch()
         for slot in 0..<20 {
             let now = at(Int64(slot) * 500)
-            watch.sawBlock(votes: vote(slot == 0 ? nil : now - .milliseconds(400)), now: now)
-            #expect(!watch.isSilent(votes: vote(now - .milliseconds(400)), now: now))
+            watch.sawBlock(votes: vote(slot == 0 ? nil : now + .milliseconds(-400)), now: now)
+            #expect(!watch.isSilent(votes: vote(now + .milliseconds(-400)), now: now))
         }
         let last = vote(at(9600))
         for slot in 20..<40 { watch.sawBlock(votes: last, now: at(Int64(slot) * 500)) }

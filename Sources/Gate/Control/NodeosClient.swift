@@ -6,68 +6,6 @@ import Keys
 import NIOCore
 import Vocabulary
 
-/// A block of the group that nodeos is to receive.
-public struct FeedBlock: Hashable, Sendable {
-    public let id: BlockID
-    public let previous: BlockID
-    public let bytes: [UInt8]
-    let headerSize: Int
-    public var number: UInt32 { id.blockNumber }
-
-    /// The producer's signature; nil if the bytes end before it.
-    public var signature: Signature? { Signature(parsingPrefixOf: bytes.dropFirst(headerSize)) }
-}
-
-extension FeedBlock {
-    public init(_ bytes: [UInt8]) throws(MalformedBlock) {
-        let header = try BlockHeader(parsingPrefixOf: bytes)
-        self.init(id: header.id, previous: header.previous, bytes: bytes, headerSize: header.packedSize)
-    }
-}
-
-/// A call that `NodeosClient` can make.
-public enum NodeosRequest: Hashable, Sendable {
-    case info
-    /// Whether production is paused. True immediately after a pause, even while nodeos still finishes a block.
-    case isPaused
-    case pause
-    case resume
-    /// Sends a block over p2p. The response does not say whether nodeos accepted it.
-    case push(FeedBlock)
-    case blockID(UInt32)
-    /// The id of the block before this one, if nodeos has this one in its chain.
-    case previous(BlockID)
-    case rawBlock(BlockID)
-
-    var name: String {
-        switch self {
-        case .info: "get_info"
-        case .isPaused: "paused"
-        case .pause: "pause"
-        case .resume: "resume"
-        case .push(let block): "block \(block.number) over p2p"
-        case .blockID(let number): "block \(number)"
-        case .previous(let id): "block \(id.blockNumber)"
-        case .rawBlock(let id): "get_raw_block \(id.blockNumber)"
-        }
-    }
-
-    /// nodeos's main thread answers these calls. Since Spring 1.1, other threads answer the rest.
-    var isForProducerAPI: Bool { [.isPaused, .pause, .resume].contains(self) }
-}
-
-public enum NodeosAnswer: Hashable, Sendable {
-    case info(NodeosInfo)
-    case isPaused(Bool)
-    /// pause, resume and push: see `NodeosRequest.push`.
-    case done
-    /// Nil: nodeos has no block there.
-    case blockID(BlockID?)
-    /// Nil: nodeos does not have that block, or has another one in its chain.
-    case previous(BlockID?)
-    case rawBlock(FeedBlock)
-}
-
 /// Calls the local nodeos over HTTP, and sends it blocks over p2p. Each call completes by its deadline. Calls whose
 /// order matters must be made one after the other; they then share one connection. Confined to one event loop.
 public final class NodeosClient {

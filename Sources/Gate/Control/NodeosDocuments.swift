@@ -5,54 +5,7 @@ import Antelope
 import Keys
 import Vocabulary
 
-/// nodeos's report about itself (`/v1/chain/get_info`), as far as it is needed.
-public struct NodeosInfo: Hashable, Sendable {
-    public var chainID: Checksum256
-    public var head: BlockID
-    /// The slot and producer of the head. The first block of a chain has no producer.
-    public var headTime: BlockTimestamp
-    public var headProducer: Name?
-    /// The last irreversible block, which nodeos never undoes.
-    public var irreversible: BlockID
-    /// Why this version of nodeos cannot be guarded, and which to use instead; nil if it can.
-    public var unsupported: String?
-}
-
-/// The chain's active producer schedule.
-public struct ActiveSchedule: Hashable, Sendable {
-    public var turns: ProducerSchedule
-    /// The block signing keys of each producer, as nodeos writes them. This includes the pending and the proposed
-    /// schedule: with Savanna, the next block may already follow one of those.
-    public var keys: [Name: Set<String>]
-    /// Another schedule is proposed or pending.
-    public var isAboutToChange = false
-
-    public init(turns: ProducerSchedule, keys: [Name: Set<String>]) {
-        self.turns = turns
-        self.keys = keys
-    }
-}
-
-/// Why a call to nodeos has no result.
-public enum NodeosFailure: Error, Hashable, Sendable, CustomStringConvertible {
-    /// Nothing was sent: nodeos is not running, or not at this address.
-    case unreachable(String)
-    /// The call was sent, but there was no response in time. nodeos may still carry it out.
-    case late(String)
-    /// The call was sent, but the connection broke. nodeos may still carry it out, or have ended.
-    case noAnswer(String)
-    case refused(status: Int, message: String)
-    /// The response is not one of nodeos. Whether the call was carried out is unknown.
-    case garbage(String)
-
-    public var description: String {
-        switch self {
-        case .unreachable(let why), .late(let why), .noAnswer(let why): why
-        case .refused(let status, let message): "nodeos answers \(status): \(message)"
-        case .garbage(let what): "the answer is not one of nodeos: \(what); is this the right port?"
-        }
-    }
-
+extension NodeosFailure {
     /// The message in one of nodeos's error responses.
     public static func text(of body: [UInt8]) -> String {
         NodeosDocuments.error(body)?.message ?? onOneLine(String(decoding: body, as: UTF8.self))

@@ -7,6 +7,7 @@ import Keys
 import Logging
 import NIOCore
 import NIOPosix
+import Raft
 
 /// The gate between the local nodeos and other nodes: listeners, links and the release of blocks. Confined to one event
 /// loop.
@@ -27,6 +28,8 @@ public final class P2PGate {
     let eventLoop: any EventLoop
     /// Milliseconds since 1970.
     let wallClock: () -> Int64
+    /// The clock of `latestVotes`.
+    package var now: () -> Instant = { Instant(.now()) }
     private(set) weak var owner: (any P2PGateOwner)?
     let logger: Logger
 
@@ -274,7 +277,7 @@ public final class P2PGate {
     func wasHeld(_ id: BlockID) -> Bool { heldIDs.contains(id) }
 
     func sentVote(_ vote: FinalizerVote, signatureEnd: UInt64, link: UInt64) {
-        guard let key = votes.sent(vote, signatureEnd: signatureEnd, link: link) else { return }
+        guard let key = votes.sent(vote, signatureEnd: signatureEnd, link: link, at: now()) else { return }
         logger.error(
             """
             another nodeos votes with a finalizer key of this one: two nodes with one key can vote against each other. Give \
@@ -311,7 +314,7 @@ public final class P2PGate {
     public var nodeosClockOffset: Int64? { nodeosClock.flatMap { .now() - $0.at < .minutes(1) ? $0.ahead : nil } }
 
     /// The finalizer keys with which the local nodeos has voted since the gate started.
-    public var finalizers: [StatusDocument.Finalizer] { votes.own.map(\.status) }
+    public var finalizers: [StatusDocument.Finalizer] { votes.own.map { $0.status(at: now()) } }
     public var ownFinalizerKeys: [FinalizerKey] { votes.own.map(\.key) }
     public var latestVotes: LatestVotes { votes.latest }
 

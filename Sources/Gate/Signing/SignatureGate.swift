@@ -5,6 +5,7 @@ import Antelope
 import HTTP
 import Keys
 import NIOCore
+import Raft
 
 /// Makes signatures with one key, from a key file or through a keosd.
 public protocol BlockSigner {
@@ -43,19 +44,10 @@ public final class SignatureGate {
         let call: SignaturePermit.Call
         let signer: any BlockSigner
         let answer: EventLoopPromise<Response>
-        let startedAt: NIODeadline
-        /// The end of its waiting time.
-        let until: NIODeadline
+        let wait: SigningWait.Request
         /// Nil unless the request has had to wait.
         var timer: Scheduled<Void>?
     }
-
-    /// If a request waits and is then refused, later requests do not wait until this long after its start. Some
-    /// versions of nodeos repeat a refused request at once and answer other calls only in between, and the gate may be
-    /// waiting for such an answer. Shorter than a slot, because Spring asks once in a slot.
-    private let waitCooldown: TimeAmount
-    /// How often a waiting request is checked again, apart from known changes.
-    static let recheckInterval = TimeAmount.milliseconds(10)
 
     public private(set) var counters: StatusDocument.Signer
     public private(set) var trouble: Trouble?
@@ -63,7 +55,10 @@ public final class SignatureGate {
     /// Called with the digest of each signature that appeared in no block of the local nodeos.
     public var onUnusedSignature: (Checksum256) -> Void = { _ in }
     /// Nil: every request waits for `longestWait` at most.
-    public var commitWait: CommitWait?
+    public var commitWait: CommitWait? {
+        get { waits.commitWait }
+        set { waits.commitWait = newValue }
+    }
     /// Whether the group is committing a block of this peer.
     public var isCommitting: () -> Bool = { false }
     private var audit = SignatureAudit()
@@ -72,12 +67,11 @@ public final class SignatureGate {
     private var signers: [any BlockSigner]
     /// Every key since the start. The permit knows a key by its place here, which a reload must not change.
     private var numberedKeys: [PublicKey]
-    private let longestWait: TimeAmount
+    private var waits: SigningWait
     private unowned let owner: any SignatureGateOwner
     private var calls: UInt64 = 0
     /// The waiting request. There is at most one, because nodeos makes one call at a time.
     private var waiting: Pending?
-    private var waitsAgainAt: NIODeadline
     private var isRecheckScheduled = false
 
     /// - Parameters:
@@ -85,20 +79,20 @@ public final class SignatureGate {
     ///   - longestWait: how long a request may wait for the permit. Must be shorter than nodeos's
     ///     `keosd-provider-timeout`.
     ///   - owner: must outlive the gate.
-    public init(
+    package init(
         eventLoop: any EventLoop, signers: [any BlockSigner], longestWait: TimeAmount,
-        waitCooldown: TimeAmount = .milliseconds(400), owner: any SignatureGateOwner
+        waitCooldown: TimeAmount = TimeAmount(SigningWait.usualCooldown), owner: any SignatureGateOwner
     ) {
-        self.waitCooldown = waitCooldown
         self.eventLoop = eventLoop
         self.signers = signers
         numberedKeys = signers.map(\.publicKey)
         counters = .init(publicKeys: signers.map(\.publicKey.description))
         counters.unused = 0
-        self.longestWait = longestWait
         self.owner = owner
-        waitsAgainAt = eventLoop.now
+        waits = SigningWait(limit: Duration(longestWait), cooldown: Duration(waitCooldown))
     }
+
+    private var now: Instant { Instant(eventLoop.now) }
 
     /// Signs with these keys from the next request on. The permit is not affected.
     public func setSigners(_ signers: [any BlockSigner]) {
@@ -130,14 +124,12 @@ public final class SignatureGate {
                         + " nodeos's signature-provider with nodeos.signer"))
         }
         calls += 1
-        let now = eventLoop.now
         let pending = Pending(
             call: SignaturePermit.Call(number: calls, digest: asked.digest, key: key, connection: request.connection),
-            signer: signer, answer: eventLoop.makePromise(), startedAt: now,
-            until: now < waitsAgainAt ? now : now + longestWait)
+            signer: signer, answer: eventLoop.makePromise(), wait: waits.begin(at: now))
         request.over?.assumeIsolated().whenComplete { [weak self] _ in
-            if self?.waiting?.call == pending.call, let now = self?.eventLoop.now {
-                self?.commitWait?.nodeosGaveUp(after: now - pending.startedAt)
+            if self?.waiting?.call == pending.call, let now = self?.now {
+                self?.commitWait?.nodeosGaveUp(after: now - pending.wait.startedAt)
             }
             self?.permit.ended(pending.call)
             self?.scheduleRecheck()
@@ -163,25 +155,18 @@ public final class SignatureGate {
     }
 
     private func waitOrRefuse(_ pending: Pending, _ refusal: SignaturePermit.Refusal) {
-        let until = endOfWait(for: pending, refusal)
-        guard refusal.isTransient, eventLoop.now < until else {
+        guard let next = waits.nextCheck(of: pending.wait, after: refusal, isCommitting: isCommitting(), at: now) else {
             var answer = self.refusal(500, name: refusal.name, "prodha does not sign: \(refusal.name)")
             // nodeos notices that a connection was closed only if a response says so; otherwise its next request is
             // lost. On the next connection it first has to confirm its head, which it does by being paused.
             if case .mayNotProduce(let obstacle) = refusal { answer.closesConnection = obstacle.outlook == .standingBy }
             return end(pending, answer, isRefused: true)
         }
-        // No event reports that a lease is valid again.
-        let next = min(eventLoop.now + Self.recheckInterval, until)
         var pending = pending
-        pending.timer = eventLoop.assumeIsolated().scheduleTask(deadline: next) { [weak self] in self?.decideWaiting() }
+        pending.timer = eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(next - now)) { [weak self] in
+            self?.decideWaiting()
+        }
         waiting = pending
-    }
-
-    private func endOfWait(for pending: Pending, _ refusal: SignaturePermit.Refusal) -> NIODeadline {
-        // Leap cannot confirm its head while it waits.
-        guard let commitWait, refusal != .unconfirmedHead, isCommitting() else { return pending.until }
-        return max(pending.until, pending.startedAt + commitWait.limit)
     }
 
     /// Checks the waiting request again at the end of this turn of the loop.
@@ -241,7 +226,7 @@ public final class SignatureGate {
     }
 
     private func end(_ pending: Pending, _ answer: Response, isRefused: Bool) {
-        if pending.timer != nil, isRefused { waitsAgainAt = pending.startedAt + waitCooldown }
+        if pending.timer != nil, isRefused { waits.refusedAfterWaiting(pending.wait) }
         permit.ended(pending.call)
         owner.sawRequest(isRefused: isRefused)
         pending.answer.succeed(answer)

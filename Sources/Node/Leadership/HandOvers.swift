@@ -24,7 +24,7 @@ extension Node {
     /// Must be called after anything that may have given a leader a reason to hand over.
     func considerHandOver(at now: Instant) {
         guard isLeader else { return }
-        let isOverdue = attachment?.isBlockOverdue(now) ?? false
+        let isOverdue = attachment?.isBlockOverdue ?? false
         var facts = HandOverPolicy.Facts(wallClock: Clock.unixMilliseconds())
         facts.isHandingOver = isHandingOver
         facts.hasNodeos = attachment != nil
@@ -62,14 +62,6 @@ extension Node {
 }
 
 extension NodeosAttachment {
-    fileprivate func isBlockOverdue(_ now: Instant) -> Bool {
-        guard node.replica.raft.commitIndex == node.replica.raft.lastIndex, node.replica.obstacle(at: now) == nil,
-            let own = node.replica.state.head?.block.slot
-        else { return false }
-        let head = settings.producers == .all ? own : max(own, driver.status.headTime ?? own)
-        return overdue.isOverdue(after: head, schedule: turns.schedule, at: now, wallClock: Clock.unixMilliseconds())
-    }
-
     fileprivate func faultText(isOverdue: Bool) -> String {
         if let obstacle { return obstacle.rawValue }
         if let lag { return "the local nodeos lacks \(lag) blocks of the chain" }

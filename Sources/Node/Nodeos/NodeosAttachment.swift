@@ -35,11 +35,10 @@ final class NodeosAttachment: NodeosDriverOwner {
     let nextBlockWaiters = Waiters<Void>()
     var overdue: OverdueBlockWatch
     var lastSigningConnection: UInt64 = 0
-    /// Ids of committed blocks by height, as far as the log has them.
     var committedIDs = CommittedIDs()
     /// The latest blocks that nodeos reported as its head or as irreversible.
     private(set) var recentBlocks = RecentIDs<BlockID>(limit: PeerReport.mostBlocks)
-    private(set) lazy var publicBlocks = PublicBlockSearch(self)
+    var publicBlocks = PublicBlockSearch()
     var bootstrap = BootstrapProgress()
     /// The region is to become active, but its first block is not known yet.
     var activation: Activation?
@@ -62,17 +61,9 @@ final class NodeosAttachment: NodeosDriverOwner {
     var lastSignedAt = Clock.unixMilliseconds()
     /// Nil unless `nodeos.finalizer` is configured.
     private(set) var finalizerActivation: FinalizerActivation?
-    /// nodeos's block that was not proposed because of its time stamp.
-    private(set) var stampedAhead: BlockID?
+    var stampedAhead: BlockID?
     /// The block that the group refused last. It is logged only once, however often it is proposed.
     private var lastRefused: BlockID?
-
-    /// How long a signing request may wait for permission. nodeos waits for `keosd-provider-timeout`, which
-    /// should be at least 300 ms.
-    static let signatureWait = TimeAmount.milliseconds(200)
-    /// The same during a commit: less than the timeout that `setup` writes, and than that of the calls to nodeos, which
-    /// answers none meanwhile.
-    static let signatureWaitForCommit = TimeAmount.milliseconds(800)
 
     /// Fails if another process on this machine uses the same nodeos.
     init(_ settings: AttachmentSettings, node: Node, halt: DebugHalt?) throws {
@@ -91,15 +82,17 @@ final class NodeosAttachment: NodeosDriverOwner {
         soleCheck = SoleProducerCheck(ownKeys: Set(signers.flatMap { [$0.publicKey.text, "\($0.publicKey)"] }))
         if settings.signer != nil {
             signatures = SignatureGate(
-                eventLoop: node.eventLoop, signers: signers, longestWait: Self.signatureWait, owner: self)
-            signatures?.commitWait = CommitWait(longest: Self.signatureWaitForCommit)
-            signatures?.isCommitting = { [unowned node] in node.replica.raft.commitIndex < node.replica.raft.lastIndex }
+                eventLoop: node.eventLoop, signers: signers, longestWait: TimeAmount(SigningWait.usualLimit),
+                owner: self)
+            signatures?.commitWait = CommitWait(longest: SigningWait.usualCommitLimit)
+            signatures?.isCommitting = { [unowned self] in isCommitting }
         }
         if let settings = settings.p2p {
             p2p = P2PGate(
                 eventLoop: node.eventLoop, settings: settings, key: self.settings.p2pKey, owner: self,
                 logger: node.logger,
                 wallClock: Clock.unixMilliseconds)
+            p2p?.now = Clock.now
         }
         finalizerActivation = settings.finalizer.map { FinalizerActivation($0, node: node) }
     }
@@ -141,30 +134,12 @@ final class NodeosAttachment: NodeosDriverOwner {
 
     /// Must be called after anything that may have changed what the group wants.
     func follow(_ now: Instant) {
-        let obstacle = isDraining ? .draining : node.replica.obstacle(at: now)
-        let state = node.replica.state
-        var new = NodeosOrders()
-        switch obstacle {
-        case nil: new.mayProduce = !isClockOff && unexpectedProducers.isEmpty
-        // The lease is some milliseconds late: refusing signatures is enough. If it does not return, another reason
-        // takes its place.
-        case .leaseExpired: new.mayProduce = orders.mayProduce
-        default: break
-        }
-        // The last blocks of a superseded region are not part of the chain.
-        if state.region.superseded == nil, let head = state.head?.block {
-            (new.committed, new.committedSlot) = (head.id, head.slot)
-        }
-        new.chainID = state.chainID
-        new.isStandby = state.region.epoch > 0 && state.region.activity == .standby
-        new.lacksVotes = lacksVotes
-        new.lacksOnlyOwnVotes = lacksOnlyOwnVotes
-        if !new.mayProduce || new.lacksVotes { overdue.stop() }
+        let new = reviseOrders(orders)
         if new != orders {
             orders = new
             driver.handle(.orders(new))
         }
-        publicBlocks.follow()
+        searchPublicBlocks()
         checkWhenLeaseEnds(now)
         finalizerActivation?.follow()
     }
@@ -175,7 +150,7 @@ final class NodeosAttachment: NodeosDriverOwner {
         bootstrapGroup(now)
         readSchedule()
         widenLogIfAllAgree()
-        lookForBlocksSignedElsewhere(now)
+        lookForBlocksSignedElsewhere()
         finalizerActivation?.check(now)
         if let unexpectedProducersText, unexpectedProducerErrors.isDue(now) {
             node.announce(.nodeos, unexpectedProducersText, level: .error)
@@ -195,8 +170,7 @@ final class NodeosAttachment: NodeosDriverOwner {
     /// A block was committed and applied. Must be called in the order of the log.
     func applied(_ bytes: [UInt8], _ block: BlockRef) {
         halt?.at(.committed)
-        committedIDs.insert(block.id)
-        votes.sawBlock(votes: latestVotes, now: .now())
+        noteCommitted(block.id)
         node.handOverPolicy.sawBlock()
         do {
             try p2p?.release(bytes)
@@ -219,16 +193,8 @@ final class NodeosAttachment: NodeosDriverOwner {
 
     /// The state, whose head is `head`, was restored from a snapshot.
     func restored(_ head: Head?) {
-        committedIDs.removeAll()
-        signedElsewhere.logJumped(to: head?.block.number ?? 0)
-        prepareCommittedIDs()
+        noteRestored()
         if let head, let signature = (try? FeedBlock(head.bytes))?.signature { signatures?.committed(signature) }
-    }
-
-    /// Records the committed ids that the state shows without the log.
-    func prepareCommittedIDs() {
-        committedIDs.branch.lostFrom = node.replica.state.region.superseded?.lostFrom
-        if let head = node.replica.state.head { committedIDs.insert(head.block.id) }
     }
 
     func loadBlock(_ number: UInt32) -> EventLoopFuture<[UInt8]?> { node.committedBlock(number).map { $0?.bytes } }
@@ -282,47 +248,19 @@ final class NodeosAttachment: NodeosDriverOwner {
 
     // MARK: - Status
 
-    /// By how many seconds a slot is ahead of this machine's clock, if that is too much. No other nodeos could build on
-    /// such a block before that time.
-    func secondsAhead(_ slot: BlockTimestamp) -> Int64? {
-        // This machine's clock may just have jumped.
-        let wall = min(Clock.unixMilliseconds(), agreedClock.time(at: Clock.now()) ?? .max)
-        let ahead = slot.unixMilliseconds - wall
-        return ahead >= NodeosTiming.maxBlockLead ? ahead / 1000 : nil
-    }
-
     func statusChanged(_ status: NodeosStatus) {
-        // The block was replaced, or the clock was set.
-        if let head = status.head, head != stampedAhead { stampedAhead = nil }
+        noteStatus(status)
         if let head = status.head { recentBlocks.insert(head) }
-        if let irreversible = status.irreversible {
-            recentBlocks.insert(irreversible)
-            votes.sawIrreversible(irreversible.blockNumber, now: .now())
-        }
+        if let irreversible = status.irreversible { recentBlocks.insert(irreversible) }
         if status.isPortClosed { signatures?.nodeosMayHaveRestarted() }
-        if let head = status.pausedAt, head == node.replica.state.head?.block.id {
-            signatures?.confirmedPaused()
-        }
-        let isBetweenTurns = status.headProducer.map(settings.producers.contains) == false
-        if status.isReadyToProduce, isBetweenTurns { signatures?.confirmWhileIdle() }
-        publicBlocks.nodeosChanged()
+        if confirmsPause(status) { signatures?.confirmedPaused() }
+        if isIdle(status) { signatures?.confirmWhileIdle() }
+        searchPublicBlocks()
         readSchedule()
         lookForDroppedBlock()
-        if status.isReadyToProduce { overdue.start(at: Clock.now()) }
         node.nodeosChanged(to: status)
         node.considerHandOver(at: Clock.now())
     }
-
-    /// Most peers' clocks differ from this machine's, whose time nodeos writes into blocks.
-    var isClockOff: Bool {
-        let bound = Duration.milliseconds(NodeosTiming.maxClockOffset)
-        let offsets = node.links?.links.values.compactMap { $0.connectedSince == nil ? nil : $0.clockOffset } ?? []
-        let agreeing = offsets.count { $0 <= bound && $0 >= .zero - bound } + 1
-        return agreeing * 2 < offsets.count + 1
-    }
-
-    /// A wrong clock, this machine's or nodeos's, would give blocks a wrong time.
-    private var hasClockTrouble: Bool { isClockOff || stampedAhead != nil }
 
     /// Signing failed recently. A peer that does not lead gets no signing requests, so it cannot notice that the
     /// problem is solved. The failure expires after a while.
@@ -330,27 +268,5 @@ final class NodeosAttachment: NodeosDriverOwner {
         guard let trouble = signatures?.trouble, let seen = troubleSeen else { return false }
         let gracePeriod: Duration = trouble == .wrongKey ? .zero : .seconds(1)
         return seen.last - seen.first >= gracePeriod && now - seen.last < .seconds(30)
-    }
-
-    /// nodeos could produce or follow at once.
-    var isHealthy: Bool {
-        !hasClockTrouble && !hasSignerTrouble(Clock.now()) && !isOrphaned && !lacksVotes && lag == nil
-            && driver.isHealthy
-    }
-
-    /// Why this peer may not produce although the group would let it.
-    var obstacle: CanProduceReason? {
-        let status = driver.status
-        if status.isReachable, !unexpectedProducers.isEmpty { return .nodeosOtherProducers }
-        switch status.condition {
-        case .unreachable: return .nodeosUnreachable
-        case .wrongChain: return .nodeosWrongChain
-        case .unsupported: return .nodeosUnsupported
-        case .behind: return .nodeosBehind
-        case .diverged: return .nodeosDiverged
-        case .well:
-            if hasClockTrouble || status.clockOffset != nil { return .nodeosClockOff }
-            return status.isWithoutVotes ? .nodeosWithoutVotes : nil
-        }
     }
 }

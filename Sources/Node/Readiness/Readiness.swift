@@ -54,7 +54,7 @@ final class Readiness {
             progress.saw(
                 head: status.isReachable ? status.head?.blockNumber : nil,
                 irreversible: status.irreversible?.blockNumber,
-                vote: attachment.latestVotes.ofOthers?.uptimeNanoseconds, at: now)
+                vote: attachment.latestVotes.ofOthers.map { UInt64(clamping: $0.nanoseconds) }, at: now)
         }
         guard probedAt.map({ now - $0 > Self.interval - .milliseconds(500) }) ?? true else { return }
         probe(now)

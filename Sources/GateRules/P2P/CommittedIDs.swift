@@ -1,20 +1,21 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
-import Gate
 import ProducerHA
 
 /// The ids of the latest committed blocks by height, with which the p2p gate judges blocks without reading the log.
-struct CommittedIDs {
+package struct CommittedIDs {
     static let most = 20_000
 
     private var ids: [UInt32: BlockID] = [:]
     private var lowest: UInt32 = .max
     var branch = Branch()
 
-    subscript(number: UInt32) -> BlockID? { ids[number] }
+    package init() {}
 
-    mutating func insert(_ id: BlockID) {
+    package subscript(number: UInt32) -> BlockID? { ids[number] }
+
+    package mutating func insert(_ id: BlockID) {
         let number = id.blockNumber
         branch.applied(number)
         ids[number] = id
@@ -26,7 +27,7 @@ struct CommittedIDs {
     }
 
     /// Applies what an entry says about earlier blocks. Must be called before its block is inserted.
-    mutating func follow(_ turn: ChainTurn) {
+    package mutating func follow(_ turn: ChainTurn) {
         guard let first = branch.follow(turn, id: { ids[$0] }) else { return }
         ids = ids.filter { $0.key < first }
         lowest = ids.keys.min() ?? .max
@@ -36,7 +37,7 @@ struct CommittedIDs {
 
     /// What the log says about the height of a block, from memory.
     /// - Parameter ofAllProducers: the log contains every block of the chain.
-    func height(of id: BlockID, in state: GroupState, ofAllProducers: Bool) -> P2PHeight {
+    package func height(of id: BlockID, in state: GroupState, ofAllProducers: Bool) -> P2PHeight {
         let number = id.blockNumber
         guard let head = state.head?.block, number <= head.number else { return .aboveTheHead }
         if let superseded = state.region.superseded {

@@ -1,11 +1,11 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import Gate
+import Antelope
 import Raft
 
 /// The time of day according to the last moment when this machine's clock agreed with the others, continued by the
 /// monotonic clock.
-struct AgreedClock {
+package struct AgreedClock {
     /// How long a clock that jumped must agree with the others before it is trusted.
     static let trial = Duration.seconds(10)
 
@@ -13,8 +13,10 @@ struct AgreedClock {
     private var base: Int64?
     private var jumpedAt: Instant?
 
+    package init() {}
+
     /// Call this about once a second. `isOff`: this machine's clock differs from those of most peers.
-    mutating func update(wall: Int64, isOff: Bool, at now: Instant) {
+    package mutating func update(wall: Int64, isOff: Bool, at now: Instant) {
         let new = wall - now.nanoseconds / 1_000_000
         guard let base, abs(new - base) > NodeosTiming.maxClockOffset else {
             if !isOff { self.base = new }
@@ -31,4 +33,22 @@ struct AgreedClock {
     }
 
     func time(at now: Instant) -> Int64? { base.map { $0 + now.nanoseconds / 1_000_000 } }
+}
+
+extension NodeosGuard {
+    /// Most peers' clocks differ from this machine's, whose time nodeos writes into blocks.
+    package var isClockOff: Bool {
+        let (bound, offsets) = (Duration.milliseconds(NodeosTiming.maxClockOffset), peerClockOffsets)
+        let agreeing = offsets.count { $0 <= bound && $0 >= .zero - bound } + 1
+        return agreeing * 2 < offsets.count + 1
+    }
+
+    /// By how many seconds a slot is ahead of this machine's clock, if that is too much. No other nodeos could build on
+    /// such a block before that time.
+    package func secondsAhead(_ slot: BlockTimestamp) -> Int64? {
+        // This machine's clock may just have jumped.
+        let wall = min(wallClock, agreedClock.time(at: now) ?? .max)
+        let ahead = slot.unixMilliseconds - wall
+        return ahead >= NodeosTiming.maxBlockLead ? ahead / 1000 : nil
+    }
 }

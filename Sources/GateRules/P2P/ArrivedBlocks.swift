@@ -2,7 +2,6 @@
 
 import Antelope
 import DequeModule
-import Gate
 
 /// The latest blocks that came through the p2p gate from outside.
 ///

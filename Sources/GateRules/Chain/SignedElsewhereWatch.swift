@@ -1,11 +1,12 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
+import ProducerHA
 import Raft
 
 /// Finds blocks of a guarded producer that the chain has built on although the group did not commit them. They show
 /// that a nodeos outside the group has the key.
-struct SignedElsewhereWatch {
+package struct SignedElsewhereWatch {
     /// How long a finding is reported: several rounds of 21 producers, so a nodeos that keeps producing renews it.
     static let memory = Duration.seconds(600)
     private static let mostSuspects = 64
@@ -15,15 +16,17 @@ struct SignedElsewhereWatch {
     /// The log does not show who signed the blocks up to this height.
     private var unknownUpTo: UInt32 = 0
     private var latest: (id: BlockID, at: Instant)?
-    private(set) var count: UInt64 = 0
+    package private(set) var count: UInt64 = 0
 
-    func finding(at now: Instant) -> BlockID? { latest.flatMap { now - $0.at < Self.memory ? $0.id : nil } }
+    package init() {}
+
+    package func finding(at now: Instant) -> BlockID? { latest.flatMap { now - $0.at < Self.memory ? $0.id : nil } }
 
     /// The local nodeos has verified these blocks and their children. The log did not have them when they arrived.
     mutating func suspect(_ ids: [BlockID]) { suspects = Array((suspects + ids).suffix(Self.mostSuspects)) }
 
     /// The log has jumped to this height, by a snapshot or because the region starts there.
-    mutating func logJumped(to height: UInt32) { unknownUpTo = height }
+    package mutating func logJumped(to height: UInt32) { unknownUpTo = height }
 
     /// - Parameters:
     ///   - completeUpTo: the log has every block that the group has committed up to this height.
@@ -40,19 +43,13 @@ struct SignedElsewhereWatch {
     }
 }
 
-extension NodeosAttachment {
-    func lookForBlocksSignedElsewhere(_ now: Instant) {
-        let state = node.replica.state
-        guard let head = state.head?.block, state.region.activity == .active else { return }
+extension NodeosGuard {
+    /// A block that proves that another nodeos has the key, unless the alarm is raised already. Call this regularly.
+    package func findBlockSignedElsewhere() -> BlockID? {
+        let (state, ids) = (groupState, committedIDs)
+        guard let head = state.head?.block, state.region.activity == .active else { return nil }
         // A leader with a lease has applied everything that was ever committed.
-        let completeUpTo = [nil, .askingMembers].contains(node.replica.obstacle(at: now)) ? .max : head.number
-        guard let id = signedElsewhere.judge(completeUpTo: completeUpTo, committed: { committedIDs[$0] }, at: now)
-        else { return }
-        node.announce(
-            .nodeos,
-            """
-            the chain has built on block \(id.blockNumber) of this producer, which the group did not commit: another \
-            nodeos has the key. The group follows the chain; find that nodeos and stop it
-            """, ["block_num": .integer(Int64(id.blockNumber)), "block_id": .string(id.hex)], level: .critical)
+        let completeUpTo = [nil, .askingMembers].contains(groupObstacle) ? .max : head.number
+        return signedElsewhere.judge(completeUpTo: completeUpTo, committed: { ids[$0] }, at: now)
     }
 }

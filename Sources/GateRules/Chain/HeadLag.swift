@@ -1,12 +1,18 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
+import ProducerHA
 import Raft
 
 /// The height and the slot of a nodeos's head.
-struct ChainHead: Hashable, Sendable {
-    var number: UInt32
-    var slot: BlockTimestamp
+package struct ChainHead: Hashable, Sendable {
+    package var number: UInt32
+    package var slot: BlockTimestamp
+
+    package init(number: UInt32, slot: BlockTimestamp) {
+        self.number = number
+        self.slot = slot
+    }
 }
 
 /// Decides whether a nodeos lags behind the chain, among other producers. nodeos produces on a head of any age, and the
@@ -14,7 +20,7 @@ struct ChainHead: Hashable, Sendable {
 ///
 /// An old head alone proves nothing, because the previous producer may be absent. So a nodeos lags only if another
 /// peer's nodeos is further. When all lag, none does by this measure, and the leader stays and produces.
-enum HeadLag {
+package enum HeadLag {
     /// Two seconds: more than a block usually takes to reach and be applied by all nodeos of a group.
     static let toleratedSlots: UInt32 = 3
     /// A nodeos that produces on a dead branch has a recent head, but a low one. Forks at a hand-over are shorter.
@@ -24,7 +30,7 @@ enum HeadLag {
     ///   - peers: the heads of the peers that could lead instead.
     ///   - clock: the current slot. Blocks can be early, and those do not count before their time.
     /// - Returns: how many blocks `own` lacks; nil if it does not lag.
-    static func blocks(own: ChainHead, peers: some Sequence<ChainHead>, clock: BlockTimestamp) -> UInt32? {
+    package static func blocks(own: ChainHead, peers: some Sequence<ChainHead>, clock: BlockTimestamp) -> UInt32? {
         peers.compactMap { peer in
             guard peer.number > own.number else { return nil }
             let isOlder = Int64(min(peer.slot, clock).slot) - Int64(own.slot.slot) > toleratedSlots
@@ -34,27 +40,24 @@ enum HeadLag {
     }
 }
 
-extension NodeosAttachment {
+extension NodeosGuard {
     /// The local nodeos's head, unless the group could not build on it.
-    var chainHead: ChainHead? {
-        let status = driver.status
+    package var chainHead: ChainHead? {
+        let status = nodeosStatus
         guard status.condition == .well, let head = status.head, let slot = status.headTime else { return nil }
         // A nodeos that is busy producing may report its head late.
-        if status.production == .resumed, let own = node.replica.state.head?.block, own.number > head.blockNumber {
+        if status.production == .resumed, let own = groupState.head?.block, own.number > head.blockNumber {
             return ChainHead(number: own.number, slot: own.slot)
         }
         return ChainHead(number: head.blockNumber, slot: slot)
     }
 
     /// See `HeadLag`. Where the group makes all blocks, the log shows whether a nodeos is behind.
-    var lag: UInt32? {
-        guard settings.producers != .all, node.replica.state.region.activity == .active, let own = chainHead,
-            let clock = BlockTimestamp(containingUnixMilliseconds: Clock.unixMilliseconds())
+    package var lag: UInt32? {
+        guard producers != .all, groupState.region.activity == .active, let own = chainHead,
+            let clock = BlockTimestamp(containingUnixMilliseconds: wallClock)
         else { return nil }
-        let replica = node.replica
-        let able = peerChains.filter {
-            replica.peersWithHealthyNodeos.contains($0.key) && !replica.isInMaintenance($0.key)
-        }
-        return HeadLag.blocks(own: own, peers: able.values.compactMap(\.head), clock: clock)
+        let able = peersWithHealthyNodeos.subtracting(groupState.maintenance.keys)
+        return HeadLag.blocks(own: own, peers: able.compactMap(reportedHead), clock: clock)
     }
 }

@@ -1,7 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import NIOCore
-
 /// How long a signing request waits while the previous block is being committed.
 ///
 /// With a backlog of transactions, nodeos asks for the next signature a few milliseconds after the last one, and seconds
@@ -9,18 +7,18 @@ import NIOCore
 /// read nodeos's `keosd-provider-timeout`, and learns it when nodeos gives up.
 public struct CommitWait: Hashable, Sendable {
     /// A refusal is sent so long before nodeos would give up. After a time-out, nodeos must confirm its head first.
-    static let margin = TimeAmount.milliseconds(100)
+    static let margin = Duration.milliseconds(100)
 
-    private let longest: TimeAmount
-    public private(set) var limit: TimeAmount
+    private let longest: Duration
+    public private(set) var limit: Duration
 
-    public init(longest: TimeAmount) {
+    public init(longest: Duration) {
         self.longest = longest
         limit = longest
     }
 
-    mutating func nodeosGaveUp(after time: TimeAmount) { limit = min(limit, time - Self.margin) }
+    package mutating func nodeosGaveUp(after time: Duration) { limit = min(limit, time - Self.margin) }
 
     /// nodeos may have another configuration now.
-    mutating func reset() { limit = longest }
+    package mutating func reset() { limit = longest }
 }

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
+import Vocabulary
 
 /// Decides whether a signature may be made now. A signature uses up the permit, so nodeos is never more than
 /// one block ahead of what its group has committed. One block is the most that the only producer of a chain can undo.
@@ -36,6 +37,13 @@ public struct SignaturePermit: Sendable {
         /// The index of the gate's key that is to sign.
         public var key = 0
         public var connection: Connection
+
+        package init(number: UInt64, digest: Checksum256, key: Int = 0, connection: Connection) {
+            self.number = number
+            self.digest = digest
+            self.key = key
+            self.connection = connection
+        }
     }
 
     public struct Issued: Hashable, Sendable {
@@ -43,7 +51,7 @@ public struct SignaturePermit: Sendable {
         /// By key.
         public var signatures: [Int: Signature]
 
-        func has(_ signature: Signature) -> Bool { signatures.values.contains(signature) }
+        package func has(_ signature: Signature) -> Bool { signatures.values.contains(signature) }
     }
 
     public enum Refusal: Hashable, Sendable {
@@ -107,7 +115,9 @@ public struct SignaturePermit: Sendable {
     private var asked: Question = 0
     private var answerCounts = false
     /// The gate should ask nodeos for its head: see `ask`.
-    private(set) var wantsQuestion = false
+    package private(set) var wantsQuestion = false
+
+    package init() {}
 
     /// The signatures for a block that is not committed yet.
     public var outstanding: Issued? {
@@ -119,7 +129,7 @@ public struct SignaturePermit: Sendable {
 
     /// Decides about a new call, or again about the latest one while it has no response.
     /// - Parameter obstacle: why this peer may not produce at this moment; nil if it may.
-    mutating func request(_ call: Call, obstacle: SigningObstacle?) -> Decision {
+    package mutating func request(_ call: Call, obstacle: SigningObstacle?) -> Decision {
         if call.number > latest {
             begin(call)
         } else if call.number < latest || !isOpen {
@@ -172,7 +182,7 @@ public struct SignaturePermit: Sendable {
 
     /// The signature that `sign` asked for has been made.
     /// - Returns: whether it may be sent now. If not, nodeos no longer waits for it, and the permit is not used up.
-    mutating func signed(_ call: Call, _ signature: Signature) -> Bool {
+    package mutating func signed(_ call: Call, _ signature: Signature) -> Bool {
         guard case .signing(call, let earlier) = state else { return false }
         guard call.number == latest && isOpen else {
             abandon(call)
@@ -185,7 +195,7 @@ public struct SignaturePermit: Sendable {
     }
 
     /// The signature that `sign` asked for was not made, or is not sent because this peer may no longer produce.
-    mutating func abandon(_ call: Call) {
+    package mutating func abandon(_ call: Call) {
         guard case .signing(call, let earlier) = state else { return }
         if let earlier {
             state = .spent(earlier)
@@ -195,22 +205,22 @@ public struct SignaturePermit: Sendable {
     }
 
     /// The call has its response, or nodeos has closed the connection.
-    mutating func ended(_ call: Call) {
+    package mutating func ended(_ call: Call) {
         if call.number == latest { isOpen = false }
     }
 
     /// The gate has closed the connection after a signature, so a new one is no sign of a restart; `mayHaveRestarted`
     /// is. A restart that nobody notices has the same limited effect as in `confirmedPaused`.
-    mutating func closedConnection() { connection = nil }
+    package mutating func closedConnection() { connection = nil }
 
     /// nodeos may have been restarted since it was asked, and may have lost blocks.
-    mutating func mayHaveRestarted() {
+    package mutating func mayHaveRestarted() {
         answerCounts = false
         if state == .free { state = .unconfirmed }
     }
 
     /// The group committed a block with this signature.
-    mutating func committed(_ signature: Signature) {
+    package mutating func committed(_ signature: Signature) {
         guard case .spent(let issued) = state, issued.has(signature) else { return }
         state = .free
         discardQuestion()
@@ -220,7 +230,7 @@ public struct SignaturePermit: Sendable {
     /// head. That is as good as an answer to a question, so the next call may come on any connection. If nodeos
     /// restarts in between with fewer blocks, and so quickly that nobody notices, it gets one signature for a height
     /// that is already committed. That block never leaves this machine, and nodeos can undo one block.
-    mutating func confirmedPaused() {
+    package mutating func confirmedPaused() {
         switch state {
         case .spent, .unconfirmed: state = .free
         case .free: break
@@ -231,10 +241,10 @@ public struct SignaturePermit: Sendable {
     }
 
     /// Nothing is outstanding or asked, and only nodeos's head is missing for the next call to be signed.
-    var awaitsConfirmation: Bool { state == .unconfirmed && !answerCounts }
+    package var awaitsConfirmation: Bool { state == .unconfirmed && !answerCounts }
 
     /// Numbers a question for nodeos's head that is sent now. Only the answer to the latest one counts.
-    mutating func ask() -> Question {
+    package mutating func ask() -> Question {
         asked += 1
         wantsQuestion = false
         answerCounts = true
@@ -243,7 +253,7 @@ public struct SignaturePermit: Sendable {
 
     /// nodeos's answer: its head, or nil if there was none.
     /// - Parameter committed: the group's head at this moment.
-    mutating func answered(_ question: Question, head: BlockID?, committed: BlockID?) {
+    package mutating func answered(_ question: Question, head: BlockID?, committed: BlockID?) {
         guard question == asked, answerCounts else { return }
         answerCounts = false
         guard let head, head == committed else { return }
@@ -271,5 +281,10 @@ public struct SigningObstacle: Hashable, Sendable {
     public init(_ name: String, _ outlook: Outlook) {
         self.name = name
         self.outlook = outlook
+    }
+
+    package init(_ reason: CanProduceReason) {
+        // The lease is some milliseconds late. If it does not return, another obstacle takes its place.
+        self.init("\(reason)", reason == .leaseExpired ? .transient : reason.isOfNodeos ? .lasting : .standingBy)
     }
 }

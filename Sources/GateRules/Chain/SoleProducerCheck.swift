@@ -1,23 +1,26 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
-import Gate
 import ProducerHA
-import Raft
 
 /// Finds other producers on a chain of which the group expects to make all blocks. The gates would keep their blocks
 /// out, and the group's next block would fork the chain.
 ///
 /// nodeos does not report its `producer-name`s, and a group may have several. A producer of the schedule is another
 /// one if the group has none of its keys, or if the local nodeos has accepted a block of it that the group did not make.
-struct SoleProducerCheck {
+package struct SoleProducerCheck {
     /// After this many milliseconds without a block of the group, the slots may be somebody else's.
     static let silence: Int64 = 1500
 
     /// The signature gate's keys, in all spellings; empty without that gate.
-    var ownKeys: Set<String>
+    package var ownKeys: Set<String>
     /// The producers of the blocks in the group's log.
-    var ownNames: Set<Name> = []
+    package var ownNames: Set<Name> = []
+
+    package init(ownKeys: Set<String>, ownNames: Set<Name> = []) {
+        self.ownKeys = ownKeys
+        self.ownNames = ownNames
+    }
 
     /// Whether the gate lets a block of this producer in, for nodeos to verify.
     /// - Parameter silentFor: milliseconds since the slot of the group's last block.
@@ -51,15 +54,15 @@ struct SoleProducerCheck {
     }
 }
 
-extension NodeosAttachment {
+extension NodeosGuard {
     /// The log takes only blocks that follow each other. That can still be so after this peer's file has changed.
     private var expectsAllBlocks: Bool {
-        let state = node.replica.state
-        return state.groupID == nil ? settings.producers == .all : state.producers == .sole
+        let state = groupState
+        return state.groupID == nil ? producers == .all : state.producers == .sole
     }
 
     private var foreignHead: Name? {
-        let (status, state) = (driver.status, node.replica.state)
+        let (status, state) = (nodeosStatus, groupState)
         guard state.region.activity == .active, let head = status.head, let committed = state.head?.block,
             head.blockNumber > committed.number
         else { return nil }
@@ -69,19 +72,19 @@ extension NodeosAttachment {
     }
 
     /// The chain's other producers, if the group expects to make all blocks. It must not produce then.
-    var unexpectedProducers: [Name] {
+    package var unexpectedProducers: [Name] {
         guard expectsAllBlocks, let schedule = turns.active else { return [] }
-        guard settings.producers == .all else {
-            return schedule.turns.producers.filter { !settings.producers.contains($0) }
+        guard producers == .all else {
+            return schedule.turns.producers.filter { !producers.contains($0) }
         }
         return soleCheck.others(in: schedule, foreignHead: foreignHead)
     }
 
     /// Cause and remedy for the operator; nil if there are no unexpected producers.
-    var unexpectedProducersText: String? {
+    package var unexpectedProducersText: String? {
         guard let other = unexpectedProducers.first, let schedule = turns.active else { return nil }
         let cause = "the group expects to make all blocks, but the chain has other producers, such as \(other)"
-        guard settings.producers == .all else {
+        guard producers == .all else {
             return "\(cause): it goes on when every peer runs with nodeos.producers in its file"
         }
         let own = soleCheck.own(in: schedule, foreignHead: foreignHead).map { "\($0)" }
@@ -90,18 +93,9 @@ extension NodeosAttachment {
     }
 
     func admitsAsOtherProducer(_ producer: Name) -> Bool {
-        guard settings.producers == .all, let schedule = turns.active, let head = node.replica.state.head?.block
+        guard producers == .all, let schedule = turns.active, let head = groupState.head?.block
         else { return false }
         return soleCheck.admits(
-            producer, schedule: schedule, silentFor: Clock.unixMilliseconds() - head.slot.unixMilliseconds)
-    }
-
-    /// Lets the log take blocks with gaps once every member's file has `nodeos.producers`. No version that would
-    /// ignore the entry reports that.
-    func widenLogIfAllAgree() {
-        let isLogNarrowerThanFile = settings.producers != .all && node.replica.state.producers == .sole
-        guard node.isLeader, isLogNarrowerThanFile else { return }
-        guard node.others.allSatisfy({ peerChains[$0]?.acceptsOtherProducers == true }) else { return }
-        node.perform { $0.admitOtherProducers(at: $1) }
+            producer, schedule: schedule, silentFor: wallClock - head.slot.unixMilliseconds)
     }
 }

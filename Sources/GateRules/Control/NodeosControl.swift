@@ -46,7 +46,7 @@ public struct NodeosControl: Sendable {
         case loaded(UInt32, FeedBlock?)
     }
 
-    enum Action: Hashable, Sendable {
+    package enum Action: Hashable, Sendable {
         /// Call nodeos. Report the result by the call's deadline, with `answered` or `failed`.
         case call(CallID, NodeosRequest)
         /// Read a block from the group's log. Report it with `loaded` within seconds.
@@ -76,9 +76,9 @@ public struct NodeosControl: Sendable {
     }
 
     let producers: GuardedProducers
-    private(set) var status = NodeosStatus(condition: .unreachable("not asked yet"))
+    package private(set) var status = NodeosStatus(condition: .unreachable("not asked yet"))
     /// When `step(.tick)` must be called, if no other event comes before.
-    var nextWake: Instant
+    package var nextWake: Instant
 
     var orders = NodeosOrders()
     var production = Production.unknown
@@ -147,7 +147,7 @@ public struct NodeosControl: Sendable {
     private var unhealthySince: Instant?
     var actions: [Action] = []
 
-    init(producers: GuardedProducers = .all, at now: Instant) {
+    package init(producers: GuardedProducers = .all, at now: Instant) {
         self.producers = producers
         nextWake = now
         headAskedAt = now
@@ -160,10 +160,10 @@ public struct NodeosControl: Sendable {
         unhealthySince = now
     }
 
-    var isKnownPaused: Bool { production == .paused }
+    package var isKnownPaused: Bool { production == .paused }
 
     /// False if nodeos has been down, hung, behind or on another chain for so long that another peer should lead.
-    func isHealthy(at now: Instant) -> Bool {
+    package func isHealthy(at now: Instant) -> Bool {
         // nodeos should produce all blocks of the chain, but there is no new one, whatever the reason.
         if producers == .all, production == .resumed, orders.mayProduce, now - progressAt > NodeosTiming.idleTime {
             return false
@@ -173,7 +173,7 @@ public struct NodeosControl: Sendable {
         return unhealthySince.map { now - $0 <= NodeosTiming.unhealthyTime } ?? true
     }
 
-    mutating func step(_ event: Event, at now: Instant) -> [Action] {
+    package mutating func step(_ event: Event, at now: Instant) -> [Action] {
         actions = []
         switch event {
         case .tick: break

@@ -1,0 +1,67 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import Raft
+
+/// When the guarded producers make blocks, on a chain with several producers. Planned hand-overs happen between their
+/// turns.
+package struct OwnTurns {
+    /// No hand-over starts within this many milliseconds before a turn, so that the successor is ready in time.
+    static let margin: Int64 = 4_000
+    /// How long the schedule is cached: much less than a turn, so that a new producer is known before its turn ends.
+    static let validity = Duration.seconds(2)
+    /// The same while a change is announced. With an outdated schedule, another producer's slot looks like a missed one.
+    static let validityBeforeChange = Duration.milliseconds(200)
+
+    package fileprivate(set) var active: ActiveSchedule?
+    /// When a guarded producer entered the schedule; nil unless this peer saw it outside before.
+    package fileprivate(set) var enteredAt: Instant?
+    fileprivate var askedAt: Instant?
+
+    package init() {}
+
+    package var schedule: ProducerSchedule? { active?.turns }
+}
+
+extension NodeosGuard {
+    /// Whether a guarded producer is in the active schedule; nil if that is unknown, or if the group makes all blocks.
+    package var isScheduled: Bool? {
+        producers == .all ? nil : turns.schedule?.producers.contains(where: producers.contains)
+    }
+
+    /// Other producers build the chain, too, or are about to. A group with `nodeos.producers` may also be alone.
+    package var isAmongOthers: Bool { turns.active?.keys.keys.contains { !producers.contains($0) } ?? false }
+
+    /// The producer is in the schedule, and its next turn is further away than `OwnTurns.margin`.
+    package var isBetweenTurns: Bool {
+        isScheduled == true
+            && turns.schedule?.wait(
+                of: producers.contains, at: wallClock, room: OwnTurns.margin) == 0
+    }
+
+    /// How long it takes until leadership can be handed over without an empty slot. Nil: there is nothing to wait for.
+    package var turnEndsIn: Duration? {
+        guard producers != .all, obstacleToProducing == nil, isHealthy, let schedule = turns.schedule else {
+            return nil
+        }
+        return schedule.wait(of: producers.contains, at: wallClock, room: OwnTurns.margin).map { .milliseconds($0) }
+    }
+
+    /// Whether the cached schedule is so old that nodeos is asked now. Report the answer with `scheduleWasRead`.
+    package func asksForSchedule() -> Bool {
+        let now = now
+        let validity = turns.active?.isAboutToChange == true ? OwnTurns.validityBeforeChange : OwnTurns.validity
+        guard nodeosStatus.isReachable, turns.askedAt.map({ now - $0 > validity }) ?? true else { return false }
+        turns.askedAt = now
+        return true
+    }
+
+    /// - Returns: whether the producer has entered or left the schedule.
+    package func scheduleWasRead(_ schedule: ActiveSchedule) -> Bool {
+        let wasScheduled = isScheduled
+        turns.active = schedule
+        guard let isScheduled, isScheduled != wasScheduled ?? true else { return false }
+        turns.enteredAt = isScheduled ? now : nil
+        return true
+    }
+}

@@ -1,0 +1,128 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+
+// The calls to nodeos and their results.
+
+/// A block of the group that nodeos is to receive.
+public struct FeedBlock: Hashable, Sendable {
+    public let id: BlockID
+    public let previous: BlockID
+    public let bytes: [UInt8]
+    let headerSize: Int
+    public var number: UInt32 { id.blockNumber }
+
+    /// The producer's signature; nil if the bytes end before it.
+    public var signature: Signature? { Signature(parsingPrefixOf: bytes.dropFirst(headerSize)) }
+}
+
+extension FeedBlock {
+    public init(_ bytes: [UInt8]) throws(MalformedBlock) {
+        let header = try BlockHeader(parsingPrefixOf: bytes)
+        self.init(id: header.id, previous: header.previous, bytes: bytes, headerSize: header.packedSize)
+    }
+}
+
+/// A call that `NodeosClient` can make.
+public enum NodeosRequest: Hashable, Sendable {
+    case info
+    /// Whether production is paused. True immediately after a pause, even while nodeos still finishes a block.
+    case isPaused
+    case pause
+    case resume
+    /// Sends a block over p2p. The response does not say whether nodeos accepted it.
+    case push(FeedBlock)
+    case blockID(UInt32)
+    /// The id of the block before this one, if nodeos has this one in its chain.
+    case previous(BlockID)
+    case rawBlock(BlockID)
+
+    package var name: String {
+        switch self {
+        case .info: "get_info"
+        case .isPaused: "paused"
+        case .pause: "pause"
+        case .resume: "resume"
+        case .push(let block): "block \(block.number) over p2p"
+        case .blockID(let number): "block \(number)"
+        case .previous(let id): "block \(id.blockNumber)"
+        case .rawBlock(let id): "get_raw_block \(id.blockNumber)"
+        }
+    }
+
+    /// nodeos's main thread answers these calls. Since Spring 1.1, other threads answer the rest.
+    package var isForProducerAPI: Bool { [.isPaused, .pause, .resume].contains(self) }
+}
+
+public enum NodeosAnswer: Hashable, Sendable {
+    case info(NodeosInfo)
+    case isPaused(Bool)
+    /// pause, resume and push: see `NodeosRequest.push`.
+    case done
+    /// Nil: nodeos has no block there.
+    case blockID(BlockID?)
+    /// Nil: nodeos does not have that block, or has another one in its chain.
+    case previous(BlockID?)
+    case rawBlock(FeedBlock)
+}
+
+/// nodeos's report about itself (`/v1/chain/get_info`), as far as it is needed.
+public struct NodeosInfo: Hashable, Sendable {
+    public var chainID: Checksum256
+    public var head: BlockID
+    /// The slot and producer of the head. The first block of a chain has no producer.
+    public var headTime: BlockTimestamp
+    public var headProducer: Name?
+    /// The last irreversible block, which nodeos never undoes.
+    public var irreversible: BlockID
+    /// Why this version of nodeos cannot be guarded, and which to use instead; nil if it can.
+    public var unsupported: String?
+
+    package init(
+        chainID: Checksum256, head: BlockID, headTime: BlockTimestamp, headProducer: Name? = nil, irreversible: BlockID,
+        unsupported: String? = nil
+    ) {
+        self.chainID = chainID
+        self.head = head
+        self.headTime = headTime
+        self.headProducer = headProducer
+        self.irreversible = irreversible
+        self.unsupported = unsupported
+    }
+}
+
+/// The chain's active producer schedule.
+public struct ActiveSchedule: Hashable, Sendable {
+    public var turns: ProducerSchedule
+    /// The block signing keys of each producer, as nodeos writes them. This includes the pending and the proposed
+    /// schedule: with Savanna, the next block may already follow one of those.
+    public var keys: [Name: Set<String>]
+    /// Another schedule is proposed or pending.
+    public var isAboutToChange = false
+
+    public init(turns: ProducerSchedule, keys: [Name: Set<String>]) {
+        self.turns = turns
+        self.keys = keys
+    }
+}
+
+/// Why a call to nodeos has no result.
+public enum NodeosFailure: Error, Hashable, Sendable, CustomStringConvertible {
+    /// Nothing was sent: nodeos is not running, or not at this address.
+    case unreachable(String)
+    /// The call was sent, but there was no response in time. nodeos may still carry it out.
+    case late(String)
+    /// The call was sent, but the connection broke. nodeos may still carry it out, or have ended.
+    case noAnswer(String)
+    case refused(status: Int, message: String)
+    /// The response is not one of nodeos. Whether the call was carried out is unknown.
+    case garbage(String)
+
+    public var description: String {
+        switch self {
+        case .unreachable(let why), .late(let why), .noAnswer(let why): why
+        case .refused(let status, let message): "nodeos answers \(status): \(message)"
+        case .garbage(let what): "the answer is not one of nodeos: \(what); is this the right port?"
+        }
+    }
+}

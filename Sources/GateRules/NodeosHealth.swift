@@ -1,0 +1,52 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import ProducerHA
+import Raft
+
+// Whether the local nodeos may produce, and whether another peer should lead instead.
+
+extension NodeosGuard {
+    /// Why this peer may not produce now, or nil if it may. Never cache the result: the lease can end at any time.
+    package var obstacleToProducing: CanProduceReason? {
+        if let groupObstacle {
+            if groupObstacle == .termNotApplied, groupNeedsChain { return obstacle ?? .nodeosBehind }
+            // The check of the chain waits for nodeos.
+            if groupObstacle == .askingMembers, obstacle == .nodeosUnreachable { return .nodeosUnreachable }
+            return groupObstacle
+        }
+        if groupState.head == nil { return obstacle ?? .nodeosBehind }
+        return isDraining ? .draining : obstacle
+    }
+
+    /// Why this peer may not produce although the group would let it.
+    package var obstacle: CanProduceReason? {
+        let status = nodeosStatus
+        if status.isReachable, !unexpectedProducers.isEmpty { return .nodeosOtherProducers }
+        switch status.condition {
+        case .unreachable: return .nodeosUnreachable
+        case .wrongChain: return .nodeosWrongChain
+        case .unsupported: return .nodeosUnsupported
+        case .behind: return .nodeosBehind
+        case .diverged: return .nodeosDiverged
+        case .well:
+            if hasClockTrouble || status.clockOffset != nil { return .nodeosClockOff }
+            return status.isWithoutVotes ? .nodeosWithoutVotes : nil
+        }
+    }
+
+    /// A wrong clock, this machine's or nodeos's, would give blocks a wrong time.
+    private var hasClockTrouble: Bool { isClockOff || stampedAhead != nil }
+
+    /// nodeos could produce or follow at once.
+    package var isHealthy: Bool {
+        !hasClockTrouble && !isSignerFailing && !isOrphaned && !lacksVotes && lag == nil && isNodeosSteady
+    }
+
+    /// nodeos may produce, and has not made the block that is due.
+    package var isBlockOverdue: Bool {
+        guard !isCommitting, groupObstacle == nil, let own = groupState.head?.block.slot else { return false }
+        let head = producers == .all ? own : max(own, nodeosStatus.headTime ?? own)
+        return overdue.isOverdue(after: head, schedule: turns.schedule, at: now, wallClock: wallClock)
+    }
+}

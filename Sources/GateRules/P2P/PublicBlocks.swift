@@ -1,0 +1,42 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+
+/// Blocks that are known to be part of the chain, whichever region made them: they are ancestors of the group's
+/// head, or of a block that nodeos accepted from outside. The log lacks other regions' blocks. As long as
+/// nodeos can undo them, nothing else distinguishes them from abandoned ones.
+struct PublicBlocks {
+    /// nodeos stops 3600 blocks above its last irreversible one.
+    static let capacity = 8192
+    /// Blocks whose parent is searched for at the same time. Only nodes that send one branch after the other cause
+    /// more.
+    private static let maxOrphans = 16
+
+    private var ids = RecentIDs<BlockID>(limit: capacity)
+    /// The parents of these blocks are unknown.
+    private(set) var orphans: [BlockID] = []
+
+    func contains(_ id: BlockID) -> Bool { ids.contains(id) }
+
+    /// Adds `id` and its ancestors, as far as `previous` knows them.
+    /// - Parameter floor: nodeos never undoes its block of this height.
+    mutating func insert(_ id: BlockID, above floor: UInt32, previous: (BlockID) -> BlockID?) {
+        var id = id
+        while id.blockNumber > floor, ids.insert(id) {
+            guard let next = previous(id) else {
+                if orphans.count == Self.maxOrphans { orphans.removeFirst() }
+                return orphans.append(id)
+            }
+            id = next
+        }
+    }
+
+    /// `previous` is the parent of the orphan `id`.
+    mutating func adopt(_ id: BlockID, previous: BlockID, above floor: UInt32, before: (BlockID) -> BlockID?) {
+        guard let place = orphans.firstIndex(of: id) else { return }
+        orphans.remove(at: place)
+        insert(previous, above: floor, previous: before)
+    }
+
+    mutating func drop(orphansUpTo floor: UInt32) { orphans.removeAll { $0.blockNumber <= floor + 1 } }
+}

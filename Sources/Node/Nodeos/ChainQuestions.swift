@@ -1,0 +1,60 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import Gate
+import ProducerHA
+import Raft
+
+// Asks nodeos what the decisions of `NodeosGuard` need to know about the chain, and acts on their findings.
+
+extension NodeosAttachment {
+    /// Reads the producer schedule from nodeos, unless the cached one is recent.
+    func readSchedule() {
+        guard asksForSchedule() else { return }
+        client.schedule().assumeIsolated().whenSuccess { [weak self] schedule in
+            guard let self, schedule != turns.active else { return }
+            let hasEnteredOrLeft = scheduleWasRead(schedule)
+            if settings.producers != .all {
+                node.missedSlots.watch.ownTurns = schedule.turns.producers.map(settings.producers.contains)
+            }
+            if hasEnteredOrLeft {
+                node.announce(.nodeos, "the producer is \(isScheduled == true ? "in" : "not in") the chain's schedule")
+            }
+            follow(Clock.now())
+        }
+    }
+
+    /// Asks for the parents of public blocks, one after the other.
+    func searchPublicBlocks() {
+        guard let id = publicBlocks.nextQuestion(for: driver.status) else { return }
+        client.call(.previous(id)).assumeIsolated().whenComplete { [weak self] result in
+            guard let self else { return }
+            publicBlocks.answered(try? result.get(), ids: committedIDs)
+            searchPublicBlocks()
+        }
+    }
+
+    func lookForBlocksSignedElsewhere() {
+        guard let id = findBlockSignedElsewhere() else { return }
+        node.announce(
+            .nodeos,
+            """
+            the chain has built on block \(id.blockNumber) of this producer, which the group did not commit: another \
+            nodeos has the key. The group follows the chain; find that nodeos and stop it
+            """, ["block_num": .integer(Int64(id.blockNumber)), "block_id": .string(id.hex)], level: .critical)
+    }
+
+    /// Lets the log take blocks with gaps once every member's file has `nodeos.producers`. No version that would
+    /// ignore the entry reports that.
+    func widenLogIfAllAgree() {
+        let isLogNarrowerThanFile = settings.producers != .all && node.replica.state.producers == .sole
+        guard node.isLeader, isLogNarrowerThanFile else { return }
+        guard node.others.allSatisfy({ peerChains[$0]?.acceptsOtherProducers == true }) else { return }
+        node.perform { $0.admitOtherProducers(at: $1) }
+    }
+}
+
+extension Node {
+    /// How long it takes until leadership can be handed over without an empty slot. Nil: there is nothing to wait for.
+    var turnEndsIn: Duration? { attachment?.turnEndsIn }
+}
