@@ -32,6 +32,8 @@ struct NodeSettings: Sendable {
             maxClockDrift: configuration.maxClockDrift, heartbeatInterval: configuration.heartbeat,
             electionTimeout: configuration.electionLower..<configuration.electionUpper)
         raft.joins = configuration.joins
+        // A peer that runs has linked by then, even if one attempt to connect ran into its time limit.
+        raft.bootstrapWait = ReturnCheck.longestWait
         let bytes = (0..<16).map { _ in UInt8.random(in: 0...255) }
         guard let groupID = GroupID(bytes: bytes) else { preconditionFailure("a group id has 16 bytes") }
         replica = Replica.Options(newGroupID: groupID, members: GroupMembers(configuration))

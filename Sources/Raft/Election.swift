@@ -8,10 +8,19 @@ extension RaftCore {
 
     /// A peer without data may vote only in a new group: a quorum has met without data, and none of them knows of an
     /// existing group. Otherwise its disk may have been replaced, and its votes and lease grants are forgotten.
-    mutating func bootstrapIfNew() {
+    ///
+    /// Links come up in any order, so it waits for absent peers first. One of them may have the group's data, and would be
+    /// elected with these votes although its log may lack committed entries.
+    mutating func bootstrapIfNew(at now: Instant) {
+        let due = bootstrapDue.take() ?? now + settings.bootstrapWait
         guard hasEmptyDisk, hardState.voterSince == nil, !settings.joins else { return }
         let empty = 1 + links.values.count { $0.emptyDisk }
         guard empty >= settings.quorum, !links.values.contains(where: \.hasGroup) else { return }
+        let areAllPresent = settings.peers.allSatisfy { $0 == settings.id || links[$0] != nil }
+        guard areAllPresent || now >= due else {
+            bootstrapDue = due
+            return
+        }
         changeHardState { $0.voterSince = 0 }
         note(.voteGained(from: 0))
     }

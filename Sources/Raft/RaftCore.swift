@@ -96,6 +96,8 @@ public struct RaftCore: Sendable {
     var effects: [Effect] = []
     var lastStep: Instant
     var clocks = ClockOffsets()
+    /// When a quorum without data ends its wait for the absent peers; nil unless it waits.
+    var bootstrapDue: Instant?
 
     struct Link {
         var emptyDisk: Bool
@@ -188,6 +190,7 @@ public struct RaftCore: Sendable {
             if leaseNotBefore > lastStep { wake = min(wake, leaseNotBefore) }
         }
         if let transfer { wake = min(wake, transfer.deadline) }
+        if let bootstrapDue { wake = min(wake, bootstrapDue) }
         return wake
     }
 
@@ -228,6 +231,7 @@ public struct RaftCore: Sendable {
     }
 
     private mutating func tick(at now: Instant) {
+        if bootstrapDue != nil { bootstrapIfNew(at: now) }
         if role == .leader {
             if now >= quorumDeadline {
                 loseLeadership(.quorumLost, at: now)
@@ -280,7 +284,7 @@ public struct RaftCore: Sendable {
     private mutating func linkUp(_ peer: PeerID, _ link: Link, at now: Instant) {
         guard peer != settings.id else { return }
         links[peer] = link
-        bootstrapIfNew()
+        bootstrapIfNew(at: now)
         switch role {
         case .leader:
             let next = lastIndex + 1

@@ -146,6 +146,8 @@ public struct Settings: Sendable {
     public var limits: Limits
     /// This peer joins an existing group, and never bootstraps one.
     public var joins = false
+    /// How long a quorum of peers without data waits for the absent ones before it begins a new group.
+    public var bootstrapWait = Duration.zero
 
     public init(
         id: PeerID, peers: [PeerID], quorum: Int, leaseLength: Duration = .milliseconds(750),
