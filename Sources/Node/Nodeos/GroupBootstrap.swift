@@ -89,6 +89,15 @@ extension NodeosAttachment {
         guard others.count >= node.linkedPeers || activation?.isForced == true || bootstrap.isReportWaitOver(now),
             others.count + 1 >= node.quorum
         else { return }
+        // A start below the chain's head would sign its last heights again. Among other producers, it would only lag.
+        if settings.producers == .all, activation?.isForced != true,
+            BootstrapProgress.isBehind(
+                ownHeight: driver.status.head?.blockNumber ?? 0, others: others.map(\.recentBlocks), quorum: node.quorum
+            )
+        {
+            if bootstrap.shouldRelink(now) { p2p?.relink() }
+            return
+        }
         let base = recentBlocks.latestFirst.filter { id in
             id.blockNumber >= irreversible
                 && others.count { $0.recentBlocks.contains(id) } + 1 >= node.quorum
@@ -141,6 +150,10 @@ struct BootstrapProgress {
     /// How long the leader waits for reports of connected peers.
     static let reportWait = Duration.seconds(5)
 
+    /// How long a nodeos that is behind may catch up by itself.
+    static let catchUpTime = Duration.seconds(1)
+
+    private var relinkDue: Instant?
     private var heads: Set<BlockID> = []
     private var since: Instant?
     private var stableSince: Instant?
@@ -155,6 +168,23 @@ struct BootstrapProgress {
 
     func areHeadsStable(_ now: Instant) -> Bool { stableSince.map { now - $0 >= Self.stableTime } ?? false }
     func isReportWaitOver(_ now: Instant) -> Bool { since.map { now - $0 >= Self.reportWait } ?? false }
+
+    /// Whether a quorum of the other nodeos has a block above the leader's. A block that only one has may be one that it
+    /// signed and never published.
+    /// - Parameter others: the recent blocks of each.
+    static func isBehind(ownHeight: UInt32, others: [[BlockID]], quorum: Int) -> Bool {
+        others.joined().contains { id in
+            id.blockNumber > ownHeight && others.count { $0.contains(id) } >= max(quorum, 2)
+        }
+    }
+
+    /// Call this while the leader's nodeos is behind. On a chain that stands still, Spring can end its synchronization one
+    /// block short, and asks again only on new links.
+    mutating func shouldRelink(_ now: Instant) -> Bool {
+        let due = relinkDue ?? now + Self.catchUpTime
+        relinkDue = now >= due ? now + ChainListening.round : due
+        return now >= due
+    }
 
     /// True once a minute if the start takes long.
     mutating func shouldWarn(_ now: Instant) -> Bool {

@@ -1,0 +1,34 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import Raft
+import Testing
+import Vocabulary
+
+@testable import Node
+
+@Suite struct BootstrapProgressTests {
+    private func block(_ number: UInt32, branch: UInt8 = 0) throws -> BlockID {
+        BlockID(number: number, digest: try #require(Checksum256([UInt8](repeating: branch, count: 32))))
+    }
+
+    @Test func aLeaderWaitsForABlockThatAQuorumOfTheOtherNodeosHas() throws {
+        let ahead = try [block(9), block(8)]
+        #expect(BootstrapProgress.isBehind(ownHeight: 8, others: [ahead, ahead], quorum: 2))
+        #expect(!BootstrapProgress.isBehind(ownHeight: 9, others: [ahead, ahead], quorum: 2))
+        #expect(!BootstrapProgress.isBehind(ownHeight: 8, others: [ahead, ahead], quorum: 3))
+    }
+
+    @Test func nobodyWaitsForABlockThatNeverLeftItsNodeos() throws {
+        let others = try [[block(9, branch: 1), block(8)], [block(9, branch: 2), block(8)]]
+        #expect(!BootstrapProgress.isBehind(ownHeight: 8, others: others, quorum: 2))
+        #expect(!BootstrapProgress.isBehind(ownHeight: 8, others: others, quorum: 1))
+    }
+
+    @Test func aNodeosThatIsBehindGetsNewLinksOnlyAfterItHasHadTimeToCatchUp() {
+        var progress = BootstrapProgress()
+        let start = Instant(nanoseconds: 0)
+        let relinks = (0...9).filter { progress.shouldRelink(start + .seconds($0)) }
+        #expect(relinks == [1, 4, 7])
+    }
+}
