@@ -145,6 +145,26 @@ extension CommittedBlock {
         #expect(fakes["west"].standing == .active && fakes.world.violations.isEmpty)
     }
 
+    @Test func theWayBackWaitsUntilTheOldLeadersNodeosHasANewBlock() async throws {
+        let fakes = try await FakeRegions()
+        var alice = Operator(fakes)
+        let (told, looks) = (alice.told, NIOLockedValueBox(0))
+        alice.interruptions = {
+            // After the last request of the way there.
+            guard fakes.world.requests == 8, told.withLockedValue({ $0.contains { $0.hasPrefix("the way back") } })
+            else { return 0 }
+            let look = looks.withLockedValue { looks in
+                looks += 1
+                return looks
+            }
+            let lastOwn = fakes["west"].base?.number
+            fakes.change { $0.regions["east"]?.nodeosHead = look < 4 ? lastOwn : nil }
+            return 0
+        }
+        let outcome = try await alice(drill)
+        #expect(outcome.kind == .done && looks.withLockedValue { $0 } >= 4, "\(outcome.message)")
+    }
+
     @Test func anInterruptionEndsTheWaitForTheWayBack() async throws {
         let fakes = try await FakeRegions()
         var alice = Operator(fakes)

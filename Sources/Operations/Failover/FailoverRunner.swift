@@ -7,6 +7,9 @@ import Failover
 public final class FailoverRunner {
     /// How long a drill waits for the old region to become ready for the switch back.
     static let readyMS: Int64 = 60_000
+    /// How long it also waits for the nodeos of that region's leader. That one can miss the block that arrives while it
+    /// pauses, and fetches it only when another one follows.
+    static let followMS: Int64 = 10_000
 
     let inspector: Inspector
     let who: String
@@ -206,7 +209,7 @@ public final class FailoverRunner {
 
     private func switchBack(_ there: FailoverOutcome) -> FailoverOutcome {
         guard let old = there.plan?.from else { return there }
-        let deadline = timing.now() + Self.readyMS
+        let (deadline, followDeadline) = (timing.now() + Self.readyMS, timing.now() + Self.followMS)
         progress("the way back: waiting until \(old) is ready")
         while true {
             let view = inspector.clusterView()
@@ -214,7 +217,9 @@ public final class FailoverRunner {
                 return incompleteDrill(there, to: old, view, "not_back", "interrupted before the way back began")
             }
             let preflight = Preflight(view.regions, to: old, kind: .drill)
-            if preflight.passes {
+            let height = view.region(named: old)?.leaderStatus?.nodeos?.head?.blockNum ?? .max
+            let follows = height >= there.proof?.first.blockNum ?? 0 || timing.now() >= followDeadline
+            if preflight.passes, follows {
                 let back = carryOut(SwitchJob(record: preflight.record(id: newID()), regions: view.regions))
                 return drillOutcome(there, back, to: old)
             }
