@@ -112,6 +112,14 @@ groups:
   - name: prodha-checks
     rules:
 # begin of the checks
+      - alert: ProdhaTwoGroups
+        expr: max by (region) (prodha_check_failed{check="one_group"} and on (region, peer) prodha_is_leader == 1) == 1
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "region {{ $labels.region }}: two groups"
+          description: "prodha doctor has the finding. Expected: all peers have the data of the same group."
+          action: "choose the group that goes on; stop the other one's peers, empty their data directories, and start them again"
       - alert: ProdhaNothingProduces
         expr: max by (region) (prodha_check_failed{check="region_active"} and on (region, peer) prodha_is_leader == 1) == 1
         for: 1m

@@ -13,6 +13,8 @@ extension StatusDocument {
         public var forbiddenByFile = false
         /// The store takes no writes: its disk is full or hangs.
         public var diskBlocked = false
+        /// The peers that run with the data of another group than this peer's.
+        @Nullable public var peersOfOtherGroups: [Int]?
         @Nullable public var disk: Disk?
         /// By how much this machine's clock is ahead of most peers' clocks, at least.
         @Nullable public var clockOffsetMS: Milliseconds?

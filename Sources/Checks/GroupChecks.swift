@@ -5,7 +5,20 @@ import API
 // The checks of a region as a whole.
 
 extension Check {
-    public static let ofGroup: [Check] = surveyed + chain + redundancy
+    public static let ofGroup: [Check] = [oneGroup] + surveyed + chain + redundancy
+
+    /// Peers that lose their data begin a group of their own if they are a quorum and reach nobody who has it.
+    private static let oneGroup = Check(
+        "one_group", .critical, label: "two groups", promise: "all peers have the data of the same group",
+        remedy:
+            "choose the group that goes on; stop the other one's peers, empty their data directories, and start them again",
+        alert: Alert("ProdhaTwoGroups", "critical", after: "30s")
+    ) { facts in
+        let reporter = facts.all.first { $0.evidence?.peersOfOtherGroups?.isEmpty == false }
+        guard let reporter, let others = reporter.evidence?.peersOfOtherGroups else { return .passed }
+        let verb = others.count == 1 ? "has" : "have"
+        return .failed("there are two groups: \(peerNames(others)) \(verb) other data than peer \(reporter.peer.id)")
+    }
 
     /// A command finds these by comparing the peers' answers. Prometheus has rules of its own for that.
     private static let surveyed: [Check] = [

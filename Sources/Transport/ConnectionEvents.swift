@@ -50,6 +50,7 @@ extension PeerLinks {
         remote.status.connectedSince = wallClock()
         remote.status.wireVersion = connection.wireVersion
         remote.status.lastRefusal = nil
+        remote.metOtherGroupAt = nil
         remote.status.linksMade += 1
         logger.info(
             "linked to peer \(peer) at \(connection.remoteAddress)",
@@ -86,6 +87,7 @@ extension PeerLinks {
         let remote = connection.peer.flatMap { remotes[$0] }
         remote?.status.lastRefusal = reason
         remote?.status.lastFailure = reason
+        if reason.contains(LinkSettings.otherGroupPhrase) { remote?.metOtherGroupAt = .now() }
         let from = connection.remoteAddress
         let who = connection.peer.map { "peer \($0)" } ?? "a stranger"
         switch refuser {

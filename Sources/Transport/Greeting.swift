@@ -135,6 +135,9 @@ enum Role: Equatable {
 }
 
 extension LinkSettings {
+    /// Both sides recognize the refusal of another group by this, so it is part of the wire format.
+    static let otherGroupPhrase = " has the data of group "
+
     /// One sentence that both sides can log, if no wire version is known to both.
     func noCommonVersion(with head: GreetingHead) -> String {
         let theirs = list(head.lowestWireVersion...head.wireVersion)
@@ -168,7 +171,7 @@ extension LinkSettings {
             }
         }
         if let group, let other = theirs.group, group != other {
-            return "peer \(them) has the data of group \(other) and peer \(id) that of group \(group)"
+            return "peer \(them)\(Self.otherGroupPhrase)\(other) and peer \(id) that of group \(group)"
         }
         // After the first change of members, the log defines them, so the configuration files may differ.
         if membersAt > 0 || theirs.membersAt > 0 { return nil }

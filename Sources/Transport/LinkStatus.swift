@@ -18,9 +18,8 @@ public struct LinkStatus: Hashable, Sendable {
     public var lastRefusal: String?
     /// Why the last link ended, or the last attempt to connect failed.
     public var lastFailure: String?
-
-    /// The peer has the data of another group.
-    public var isOfAnotherGroup: Bool { lastRefusal?.contains(" has the data of group ") == true }
+    /// The peer runs with the data of another group, so there is no link.
+    public var isOfAnotherGroup = false
 }
 
 public enum TransportError: Error, Hashable, CustomStringConvertible {

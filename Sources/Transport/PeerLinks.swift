@@ -304,6 +304,8 @@ public final class PeerLinks {
                 status.queuedBytes = connection.queuedBytes
             } else {
                 status.connectedSince = nil
+                status.isOfAnotherGroup =
+                    remote.metOtherGroupAt.map { .now() < $0 + RemotePeer.otherGroupMemory } ?? false
             }
             return status
         }

@@ -6,6 +6,9 @@ import Vocabulary
 
 /// The state that `PeerLinks` keeps for another peer: its addresses, the attempts to connect, and the link.
 final class RemotePeer {
+    /// A peer that runs repeats its attempt to link several times within this time.
+    static let otherGroupMemory = TimeAmount.seconds(3)
+
     let id: PeerID
     let address: HostPort
     let isDialed: Bool
@@ -26,6 +29,8 @@ final class RemotePeer {
     /// The link: both sides have greeted.
     var connection: Connection?
     var status = LinkStatus()
+    /// When one side last refused the other because their groups differ.
+    var metOtherGroupAt: NIODeadline?
 
     init(id: PeerID, address: HostPort, isDialed: Bool, limits: LinkLimits) {
         self.id = id

@@ -108,10 +108,11 @@ struct NewMemberOptions: ParsableArguments {
     /// The text to print once the peer has been added. It cannot start before that.
     func instructions(_ lines: MemberLines, file: String?) -> String {
         """
-        Peer \(id) is a member and has no vote yet. Write this into its configuration file, and start it without any data:
+        Peer \(id) belongs to the group now, and has no vote yet. Start it without any data.
+        An archive from prodha setup --add-peer needs no edit. Only a file that you write by hand needs these lines:
 
         \(lines.text(for: file))
-        These keys must be as in the files of the other peers: \(CrossCheck.keysInCommon.joined(separator: ", ")).
+        In such a file, these keys must be as in the files of the other peers: \(CrossCheck.keysInCommon.joined(separator: ", ")).
 
         """
     }

@@ -86,6 +86,10 @@ import Testing
     ]
 
     private static let ofGroups: [(check: String, text: String, group: Group)] = [
+        (
+            "one_group", "peers 2 and 3 have other data than peer 1",
+            Group { $0.peers[0].evidence?.peersOfOtherGroups = [2, 3] }
+        ),
         ("safety", "may produce", Group { $0.peers[0].production.canProduce = true }),
         (
             "production", "cannot produce",
@@ -126,6 +130,18 @@ import Testing
         for output in [group.status, group.doctor(width: 80)] {
             #expect(output.split(separator: "\n").allSatisfy { $0.count <= 80 }, "\(output)")
         }
+    }
+
+    @Test func aLonePeerIsNotToldToGoOnBesideASecondGroup() {
+        var group = Group { $0.silent = [2, 3] }
+        (group.peers[0].raft.leaderID, group.peers[0].production.reason) = (-1, .noLeader)
+        func refusal() -> String? {
+            guard case .failure(let error) = group.view.regions[0].survivor(isForced: false) else { return nil }
+            return error.name
+        }
+        #expect(group.status.contains("survive") && refusal() == nil, "\(group.status)")
+        group.peers[0].evidence?.peersOfOtherGroups = [2, 3]
+        #expect(!group.status.contains("survive") && refusal() == "two_groups", "\(group.status)")
     }
 
     @Test func everyCheckIsDeclaredOnceAndTried() {

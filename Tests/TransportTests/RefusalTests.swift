@@ -74,6 +74,22 @@ private func attempts(_ peer: PeerHandle) async throws -> Int { try await peer.o
             greetsFirst: { $0.with { $0.group = groups[0] } }, greetsSecond: { $0.with { $0.group = groups[1] } })
     }
 
+    @Test func bothSidesKnowOfAnotherGroupForAsLongAsItsPeerRuns() async throws {
+        let groups = [1, 2].map { GroupID(bytes: Array(repeating: $0, count: 16)) }
+        let one = try await PeerHandle.make(settings(1)) { $0.with { $0.group = groups[0] } }
+        let port = try await one.start()
+        let two = try await PeerHandle.make(settings(2, ports: [1: port])) { $0.with { $0.group = groups[1] } }
+        _ = try await two.start()
+        @Sendable func knows(_ peer: PeerHandle, of other: Int) async throws -> Bool {
+            try await peer.on { $0.links?.links[PeerID(other)]?.isOfAnotherGroup == true }
+        }
+        try await eventually("peer 1 knows it") { try await knows(one, of: 2) }
+        try await eventually("peer 2 knows it") { try await knows(two, of: 1) }
+        try await two.stop()
+        try await eventually("peer 1 forgets it") { try await !knows(one, of: 2) }
+        try await one.stop()
+    }
+
     @Test func aPeerWithoutAGroupIDIsAccepted() async throws {
         let group = GroupID(bytes: Array(repeating: 5, count: 16))
         let one = try await PeerHandle.make(settings(1)) { $0.with { $0.group = group } }

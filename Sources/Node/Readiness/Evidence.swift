@@ -26,6 +26,7 @@ extension Node {
         evidence.shuttingDown = replica.isShuttingDown
         evidence.forbiddenByFile = replica.isForbidden()
         evidence.diskBlocked = replica.raft.storageIsBlocked || replica.raft.isBacklogged
+        evidence.peersOfOtherGroups = links?.links.filter(\.value.isOfAnotherGroup).map(\.key.value).sorted()
         evidence.clockOffsetMS = clockLead.map { Milliseconds($0) }
         evidence.disk = readiness?.probes.files.disk
         evidence.authorities = readiness?.probes.files.authorities ?? []

@@ -34,7 +34,7 @@ extension ActRunner {
                     outcome.kind = .done
                     outcome.message =
                         "peer \(member.id) of \(outcome.region ?? "the group") has its vote; \(members.text). "
-                        + "The files of the other peers can follow later: prodha validate --live prints the lines"
+                        + "If the other peers' files lack it, prodha setup --update adds it, or prodha validate --live prints the lines"
                     outcome.hasVote = true
                     return outcome
                 case false?:
@@ -221,7 +221,8 @@ extension RequestMetadata {
 
 extension MembersDocument {
     /// "the group has peers 1, 2 and 3, and 2 of them are a quorum".
-    var text: String { "the group has \(peerNames(members.map(\.id))), and \(quorumSize) are a quorum" }
+    var text: String { "the group has \(peerNames(members.map(\.id))), and \(quorumText)" }
+    var quorumText: String { "\(quorumSize) \(quorumSize == 1 ? "is" : "are") a quorum" }
 
     fileprivate var facts: Tree {
         [

@@ -21,7 +21,7 @@ extension Report<RegionMembers> {
     private func table(_ group: RegionMembers) -> String {
         guard let members = group.members else { return warningLines(group.region.headline).joinedLines }
         let heading =
-            "\(printable(group.region.label)): \(counted(members.members.count, "peer")), \(members.quorumSize) are a quorum"
+            "\(printable(group.region.label)): \(counted(members.members.count, "peer")), \(members.quorumText)"
         let listing = Listing(
             titles: ["id", "address", "api", "site", "state"], numbers: [0], expendable: [2],
             rows: members.members.map { member in

@@ -23,18 +23,30 @@ extension ActQuestion {
 extension RegionView {
     var obsoletePeers: [PeerView] { respondents.filter { $0.status?.production.reason == .groupSuperseded } }
 
+    /// The peers that seem to be down, but run with the data of another group.
+    var peersOfOtherGroups: [Int] { Set(answers.flatMap { $0.status.evidence?.peersOfOtherGroups ?? [] }).sorted() }
+
+    /// Peers that do not answer here have gone on without those that do.
+    var isContinuedElsewhere: Bool { !obsoletePeers.isEmpty || !peersOfOtherGroups.isEmpty }
+
     /// The peer with a nodeos and the longest log, or why none may go on alone.
-    func survivor(evenIfSuperseded: Bool) -> Result<PeerView, CommandError> {
+    func survivor(isForced: Bool) -> Result<PeerView, CommandError> {
         func refuse(_ name: String, _ text: String) -> Result<PeerView, CommandError> {
             .failure(CommandError("nothing was done: \(text)", name: name, exitCode: OutcomeKind.refused.exitCode))
         }
         if let leader, !obsoletePeers.contains(where: { $0.id == leader.id }) {
             return refuse("has_quorum", "\(label) has a quorum, and peer \(leader.id) leads")
         }
-        if !obsoletePeers.isEmpty, !evenIfSuperseded {
+        if !obsoletePeers.isEmpty, !isForced {
             return refuse(
                 CanProduceReason.groupSuperseded.rawValue,
                 "another peer has gone on alone already: run prodha rejoin. Only if that one is lost, too, give --force"
+            )
+        }
+        if !peersOfOtherGroups.isEmpty, !isForced {
+            return refuse(
+                "two_groups",
+                "a second group runs on the machines of \(peerNames(peersOfOtherGroups)), and may produce: stop its peers first"
             )
         }
         func length(_ peer: PeerView) -> (UInt64, UInt64) {
@@ -57,14 +69,14 @@ extension ActRunner {
         var run = OwnPeerRun(metadata: metadata)
         do throws(CommandError) {
             var region = try inspect(name, &run)
-            _ = try region.survivor(evenIfSuperseded: skipsChecks).get()
+            _ = try region.survivor(isForced: skipsChecks).get()
             let question = ActQuestion.survival(of: region.label)
             if confirmation != nil || ask != nil {
                 let answer = confirmation ?? ask?("\(region.headline)\n\(question.prompt)")
-                guard question.isConfirmed(by: answer) else { throw .notConfirmed }
+                guard question.isConfirmed(by: answer) else { throw .wrongName(answer, of: region.label) }
                 region = try inspect(name, &run)
             }
-            let survivor = try region.survivor(evenIfSuperseded: skipsChecks).get()
+            let survivor = try region.survivor(isForced: skipsChecks).get()
             try call("survive", of: survivor, metadata)
             let leads = waitUntil(name) {
                 $0.leaderStatus?.peer.id == survivor.id && $0.leaderStatus?.raft.lease.held == true
@@ -204,5 +216,14 @@ private struct OwnPeerRun {
 extension CommandError {
     fileprivate static var notConfirmed: Self {
         Self("nothing was done: it was not confirmed", name: "not_confirmed", exitCode: OutcomeKind.refused.exitCode)
+    }
+
+    /// The operator was to confirm with the region's name.
+    fileprivate static func wrongName(_ answer: String?, of region: String) -> Self {
+        guard let answer = answer?.filter({ !$0.isNewline }), !answer.isEmpty else { return notConfirmed }
+        return Self(
+            "nothing was done: the confirmation must be the region's name, \(printable(region, limit: 80)), and not "
+                + "\(printable(answer, limit: 80)); --region chooses another region",
+            name: notConfirmed.name, exitCode: notConfirmed.exitCode)
     }
 }

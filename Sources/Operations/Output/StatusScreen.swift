@@ -33,7 +33,7 @@ public struct StatusScreen: Sendable {
                 lines += finding(sentence, style.yellow) + remedy(found.remedy)
             }
             // Peers that do not answer here may still follow a leader that produces.
-            if region.state.reason == .noQuorum || region.lacksVotes,
+            if region.state.reason == .noQuorum || region.lacksVotes, !region.isContinuedElsewhere,
                 let lost = region.findings.first(where: { $0.check.name == Check.quorum.name })
             {
                 lines += finding("without a quorum, nothing produces", style.yellow) + remedy(lost.remedy)
