@@ -43,6 +43,15 @@ def wait_for_head(group, what, holds):
     group.until(what, look)
 
 
+def finalizer_policy(keys):
+    """Two of the keys make a block final."""
+    policy = struct.pack('<QB', 2, len(keys))
+    for number, (public, _) in enumerate(keys, 1):
+        key = base64.urlsafe_b64decode(public.removeprefix('PUB_BLS_') + '==')[:96]
+        policy += sized(b'finalizer%d' % number) + struct.pack('<Q', 1) + sized(key)
+    return policy
+
+
 def begin_savanna(group):
     """The first three nodeos become finalizers, of which two make a block final."""
     def active():
@@ -57,11 +66,7 @@ def begin_savanna(group):
         ready = [digest for digest, feature in features.items() if digest not in done and done.issuperset(feature['dependencies'])]
         push(group, *(('', bytes.fromhex(digest)) for digest in ready))
         group.until('protocol features are active', lambda: (active().issuperset(ready), ready))
-    policy = struct.pack('<QB', 2, len(FINALIZERS))
-    for number, (public, _) in enumerate(FINALIZERS, 1):
-        key = base64.urlsafe_b64decode(public.removeprefix('PUB_BLS_') + '==')[:96]
-        policy += sized(b'finalizer%d' % number) + struct.pack('<Q', 1) + sized(key)
-    push(group, contract('set_finalizers', [ZERO, ADDRESS, SIZE]), ('', policy))
+    push(group, contract('set_finalizers', [ZERO, ADDRESS, SIZE]), ('', finalizer_policy(FINALIZERS)))
     wait_for_head(group, 'Savanna has begun', lambda block: block.get('schedule_version') == 1 << 31)
 
 

@@ -3,10 +3,12 @@
 import contextlib
 import json
 import os
+import pty
 import shutil
 import signal
 import subprocess
 import sys
+import termios
 import time
 import uuid
 from pathlib import Path
@@ -64,6 +66,7 @@ class Container:
             ip('-n', self.name, 'link', 'set', device, 'up')
 
     def power_on(self):
+        ip('-n', PREFIX, 'link', 'set', f'port{self.number}', 'up')
         with open(self.folder / 'console.log', 'a') as log:
             self.process = subprocess.Popen(
                 ['unshare', '--mount', '--propagation', 'slave', sys.executable, __file__, self.name, self.folder, *self.shared],
@@ -84,6 +87,8 @@ class Container:
         return found.stdout.strip() or None
 
     def power_off(self):
+        # A machine without power neither closes nor refuses connections.
+        ip('-n', PREFIX, 'link', 'set', f'port{self.number}', 'down')
         if init := self.init():
             os.kill(int(init), signal.SIGKILL)
         elif self.process:
@@ -96,15 +101,21 @@ class Container:
                 with contextlib.suppress(OSError):
                     os.rmdir(path)
 
+    def lose_disk(self):
+        """The next boot is that of a new machine."""
+        self.power_off()
+        shutil.rmtree(self.folder)
+        self.home.mkdir(parents=True)
+
     def remove(self):
         self.power_off()
         ip('netns', 'del', self.name)
 
-    def start(self, command, **variables):
+    def start(self, command, output=subprocess.PIPE, **variables):
         environment = {'HOME': '/root', 'LANG': 'C.UTF-8', 'PATH': '/usr/sbin:/usr/bin:/usr/local/bin', **variables}
         return subprocess.Popen(
             ['nsenter', '--target', self.init(), '--all', '--root', '--wd', 'bash', '-euc', f'cd; {command}'],
-            env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+            env=environment, stdin=subprocess.DEVNULL, stdout=output, stderr=subprocess.STDOUT, text=True)
 
     def finish(self, process, must=True):
         output = process.communicate(timeout=PATIENCE)[0]
@@ -115,6 +126,21 @@ class Container:
     def run(self, command, must=True, **variables):
         return self.finish(self.start(command, **variables), must)
 
+    def screen(self, command):
+        """What the command shows on a terminal of 80 columns, however it ends."""
+        reader, terminal = pty.openpty()
+        termios.tcsetwinsize(terminal, (1000, 80))
+        process = self.start(f'timeout --foreground {PATIENCE} {command}', terminal, TERM='dumb')
+        os.close(terminal)
+        text = b''
+        # Reading fails when the command has closed the terminal.
+        with contextlib.suppress(OSError):
+            while more := os.read(reader, 4096):
+                text += more
+        os.close(reader)
+        process.wait()
+        return text.decode().replace('\r', '')
+
     def write(self, path, text):
         self.run(f'printf %s "$TEXT" > {path}', TEXT=text)
 
@@ -124,6 +150,10 @@ class Container:
             ['ip', 'netns', 'exec', self.name, 'curl', '-s', '-m', '10', '-d', '@-', f'http://127.0.0.1:8888/v1/{route}'],
             input=body if isinstance(body, bytes) else json.dumps(body or {}).encode(), capture_output=True)
         return json.loads(done.stdout or '{}')
+
+    def nodeos_log(self):
+        """Since nodeos last started."""
+        return self.run('journalctl -o cat _SYSTEMD_INVOCATION_ID=$(systemctl show --value -p InvocationID nodeos)')
 
     def block(self):
         return self.ask('chain/get_info').get('head_block_num', 0)
@@ -148,7 +178,8 @@ def boot(name, folder, *shared):
         # Nothing of this computer's services and prodha.
         for path in [*root.glob('etc/systemd/system/*.wants'), root / 'etc/prodha', root / 'var/lib/prodha']:
             shutil.rmtree(path, ignore_errors=True)
-        for path in ('usr/sbin/policy-rc.d', 'etc/machine-id'):
+        # Indexing the manual pages would take most of a core at each installation.
+        for path in ('usr/sbin/policy-rc.d', 'etc/machine-id', 'var/lib/man-db/auto-update'):
             (root / path).unlink(missing_ok=True)
         (root / 'etc/machine-id').write_text(uuid.uuid4().hex + '\n')
         scripts = [script.name for script in root.glob('etc/init.d/*') if script.name not in ('dbus', 'procps')]
