@@ -31,10 +31,10 @@ demo-sites: packages
 	$(SWIFT) build --product prodha
 	.build/debug/prodha demo --sites $(DEMO)
 
-# Fetches a nodeos when there is none yet.
+# With your own nodeos: make demo-nodeos NODEOS=/usr/bin/nodeos. Otherwise it fetches one, once.
 demo-nodeos: packages
 	$(SWIFT) build --product prodha
-	nodeos=$$(Tests/Nodeos/get-nodeos) && .build/debug/prodha demo --nodeos "$$nodeos" $(DEMO)
+	nodeos=$(if $(NODEOS),"$(NODEOS)",$$(Tests/Nodeos/get-nodeos)) && .build/debug/prodha demo --nodeos "$$nodeos" $(DEMO)
 
 # Lint, build, and the tests that Tests/parts.txt calls quick.
 test: test-packages

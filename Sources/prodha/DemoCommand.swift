@@ -19,8 +19,9 @@ struct DemoCommand: ParsableCommand {
             that were reported as lost. \
             With --sites there is one group over three sites, two peers in each of two and a witness in the third. The leader dies, \
             and then its whole site. \
-            With --nodeos there is one region, and each peer guards a real nodeos. Another nodeos is linked to the peers' gates \
-            only, and transactions are sent all the time. Leaders die together with their nodeos, and at the end the chains of \
+            With --nodeos there is one region, and each peer guards a real nodeos. The group is one of three producers: another \
+            nodeos, which is linked to the peers' gates only, makes the blocks of the other two. The screen shows the group's \
+            turns as they fill. In the middle of a turn the leader dies together with its nodeos, and at the end the chains of \
             all nodeos are compared, too. \
             A second ^C ends the command at once, without comparing anything.
 

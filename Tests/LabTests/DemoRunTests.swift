@@ -96,7 +96,9 @@ struct DemoRunTests {
     func aLeaderDiesWithItsNodeosAndTheWorldSeesOneChain() async throws {
         let nodeos = try await Nodeos.path()
         let work = directory + "/work"
-        let demo = try await start(["--nodeos", nodeos, "--duration", "25", "--no-color", "--directory", work])
+        let demo = try await start([
+            "--nodeos", nodeos, "--sole-producer", "--duration", "25", "--no-color", "--directory", work,
+        ])
         let ending = try await demo.end(within: .seconds(110))
         #expect(ending == .exit(0), "\(output)")
         #expect(output.contains("the leader, with its nodeos"), "\(output)")
@@ -104,6 +106,21 @@ struct DemoRunTests {
         #expect(output.contains("has caught up"), "\(output)")
         #expect(output.contains("forks seen outside     0\n"), "\(output)")
         #expect(output.contains("in the chains of all 4 nodeos\n"), "\(output)")
+        #expect(processes() == [])
+        clean()
+    }
+
+    @Test(.enabled("there is no nodeos: see Tests/Nodeos/README.md") { await Nodeos.isWanted() })
+    func amongOtherProducersALeaderDiesInTheMiddleOfATurn() async throws {
+        let demo = try await start(["--nodeos", try await Nodeos.path(), "--once", "--directory", directory + "/work"])
+        let ending = try await demo.end(within: .seconds(110))
+        #expect(ending == .exit(0), "\(output)")
+        for text in [
+            "eosio, alice and bob now take turns", "the leader, with its nodeos", "eosio's turn: ", "has caught up",
+            "forks seen outside     0\n", "in the chains of all 4 nodeos\n",
+        ] {
+            #expect(output.contains(text), "\(text): \(output)")
+        }
         #expect(processes() == [])
         clean()
     }

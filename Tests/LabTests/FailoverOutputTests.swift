@@ -13,16 +13,13 @@ struct FailoverOutputTests {
 
     @Test func theStepsAndTheResultOfASwitchAreShown() {
         let lines = [
-            "1. look: asks the leaders of both regions how they stand (within 5.0 s)",
-            "   or else: nothing has been begun",
-            "15:43:11.827Z begin: writes into the logs of both regions (within 5.0 s)",
-            "  east: not_leader", "15:43:12.510Z begin: left after 684 ms",
-            "15:43:12.510Z stop: makes east standby (within 5.0 s)", "15:43:13.989Z stop: ended after 368 ms",
+            "Planned switch from east to west:", "  1. Prepare both regions.", "15:43:11Z [1/4] Prepare both regions.",
+            "  east: not_leader", "15:43:12Z [2/4] Stop east.",
             "west is active now",
         ]
         #expect(
             shown(lines) == [
-                "begin: writes into the logs of both regions", "  east: not_leader", "stop: makes east standby",
+                "[1/4] Prepare both regions.", "  east: not_leader", "[2/4] Stop east.",
                 "west is active now",
             ])
     }

@@ -3,6 +3,8 @@
 import Foundation
 import Testing
 
+import struct Lab.HostCallContract
+
 @testable import Harness
 
 /// A real Prometheus with the sample alerts.

@@ -5,6 +5,8 @@ import Foundation
 import Keys
 import Testing
 
+import struct Lab.HostCallContract
+
 @testable import Harness
 
 extension Guarded {

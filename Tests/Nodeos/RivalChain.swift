@@ -4,6 +4,8 @@ import Antelope
 import Foundation
 import Testing
 
+import struct Lab.HostCallContract
+
 @testable import Harness
 
 /// A chain with two producers: the group as `eosio`, and a plain nodeos, the rival. Each gate has one link, to the

@@ -4,6 +4,8 @@ import Antelope
 import Foundation
 import Testing
 
+import struct Lab.HostCallContract
+
 @testable import Harness
 
 // Savanna is Spring's consensus, in which finalizers vote for blocks. A chain has it from the first policy of finalizers on.

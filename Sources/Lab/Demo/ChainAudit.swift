@@ -39,6 +39,8 @@ struct ChainAudit: Sendable {
         var heightsWithTwoIDs: [UInt32] = []
         /// Heights at which some nodeos has no block.
         var missing: [UInt32] = []
+        /// Heights at which another producer's block has replaced the group's, as happens when a block arrives late.
+        var dropped: [UInt32] = []
 
         var isGood: Bool { heightsWithTwoIDs.isEmpty && missing.isEmpty }
     }
@@ -58,6 +60,9 @@ struct ChainAudit: Sendable {
             ids.removeFirst(Self.kept)
         }
     }
+
+    /// With other producers, the chain decides which of the group's blocks count.
+    var hasOtherProducers = false
 
     private var ids: [UInt32: BlockID] = [:]
     private var previous: [BlockID: BlockID] = [:]
@@ -142,7 +147,12 @@ struct ChainAudit: Sendable {
             let number = UInt32(height + 1)
             let all = chains.map { height < $0.count ? $0[height] : nil }
             if all.contains(nil) { result.missing.append(number) }
-            if Set((all + [ids[number]]).compactMap { $0 }).count > 1 { result.heightsWithTwoIDs.append(number) }
+            guard Set((all + [ids[number]]).compactMap { $0 }).count > 1 else { continue }
+            if hasOtherProducers, Set(all.compactMap { $0 }).count == 1 {
+                result.dropped.append(number)
+            } else {
+                result.heightsWithTwoIDs.append(number)
+            }
         }
         return result
     }

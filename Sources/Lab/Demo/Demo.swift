@@ -7,7 +7,8 @@
 // the processes, their APIs and the terminal.
 //
 // Without nodeos, a BlockProducer makes the blocks of each region. With nodeos, OutsideNode watches a node of the chain
-// that has links to the peers' gates only, and TransactionFlow sends transactions.
+// that has links to the peers' gates only, and TransactionFlow sends transactions. Unless the group is the sole
+// producer, that node also makes the blocks of two other producers, which ProducerElection puts into the schedule.
 import API
 import Antelope
 import HTTP
@@ -52,14 +53,17 @@ public actor Demo {
         self.options = options
         let program = try options.nodeos.map { try Self.findNodeos($0, environment) }
         setup = try DemoSetup(
-            directory: options.directory, nodeos: program, hasSites: options.sites, environment: environment)
+            directory: options.directory, nodeos: program, hasSites: options.sites,
+            hasOtherProducers: program != nil && !options.soleProducer, environment: environment)
         clock = DemoClock(blockIntervalMS: options.blockIntervalMS ?? BlockTimestamp.slotMilliseconds)
         let client = HTTPClient(eventLoop: MultiThreadedEventLoopGroup.singleton.next())
         peers = setup.members.mapValues { PeerAPI(port: $0.apiPort, client: client) }
         nodeos = setup.nodeos.mapValues { NodeosAPI(port: $0.http, client: client) }
         timeouts =
             setup.hasNodeos ? (.seconds(45), .seconds(30), .seconds(5)) : (.seconds(15), .seconds(5), .seconds(2))
-        state = DemoState(regions: setup.regions, grid: clock.grid, hasNodeos: setup.hasNodeos)
+        state = DemoState(
+            regions: setup.regions, grid: clock.grid, hasNodeos: setup.hasNodeos,
+            hasOtherProducers: setup.hasOtherProducers)
         terminal = DemoTerminal(environment: environment, noColor: options.noColor)
     }
 
@@ -183,11 +187,20 @@ public actor Demo {
             if state.isSuperseded(region) { try await fetchLoss(of: region) }
             return false
         }
+        // Other producers go on, and a short fork at the end of a turn needs a few blocks to resolve.
+        if setup.hasOtherProducers, let height = lastBlock?.blockNumber {
+            try await wait(timeouts.catchUp) {
+                var ids: Set<BlockID?> = []
+                for node in nodeos.values { ids.insert(await node.blockID(at: height)) }
+                return ids.count == 1 && !ids.contains(nil)
+            }
+        }
         await fetchLosses()
     }
 
     private func compare() async -> ChainAudit.Verdict? {
         var audit = ChainAudit()
+        audit.hasOtherProducers = setup.hasOtherProducers
         for peer in state.ids {
             let isComplete = await peers[peer]?.log(timeout: Self.logTimeout) { audit.add($0, of: peer) } ?? false
             if !isComplete { audit.couldNotRead(.prodha(peer)) }
@@ -363,10 +376,11 @@ public actor Demo {
         }
         self.outside = outside
         let flow = TransactionFlow(
-            node: node, peers: setup.peers.compactMap { peers[$0] },
+            node: node, peers: setup.hasOtherProducers ? [] : setup.peers.compactMap { peers[$0] },
             firstNumber: UInt64(max(0, clock.grid.unixMillisecondsAtStart))
         ) { [weak self] in await self?.committed(transaction: $0, in: $1) }
-        return [Task { await outside.run() }, Task { try await flow.run() }]
+        let election = setup.hasOtherProducers ? [Task { try await ProducerElection(node: node).run() }] : []
+        return [Task { await outside.run() }, Task { try await flow.run() }] + election
     }
 
     private func committed(transaction: String, in block: BlockID) {
@@ -389,8 +403,12 @@ public actor Demo {
         switch report {
         case .forks(let heights): state.received(forks: heights, at: clock.now())
         case .received(let block):
-            acknowledge(block.id, by: setup.peers[0])
             let number = block.id.blockNumber
+            if let other = block.other {
+                let slot = clock.grid.slot(atUnixMilliseconds: other.slotUnixMS)
+                return state.produced(number: number, slot: slot, by: other.name, at: block.at)
+            }
+            acknowledge(block.id, by: setup.peers[0])
             guard let maker = block.maker else {
                 return state.log(
                     "the outside node has a block at height \(number) that no log has", .bad, at: clock.now())

@@ -11,6 +11,9 @@ public struct DemoOptions: ParsableArguments, Sendable {
             valueName: "path"), completion: .file())
     var nodeos: String? = nil
 
+    @Flag(help: "With --nodeos: the group makes all blocks, as on a private chain, instead of one turn in three.")
+    var soleProducer = false
+
     @Flag(help: "Show one group over three sites, of which one dies, instead of two regions.")
     var sites = false
 
@@ -25,7 +28,7 @@ public struct DemoOptions: ParsableArguments, Sendable {
     var duration: Double?
 
     @Option(help: ArgumentHelp("Time between two deaths or switches, from 1 to 86400.", valueName: "seconds"))
-    var killEvery: Double = 8
+    var killEvery: Double = 5
 
     @Flag(help: "Kill no peer and switch no region.")
     var noKill = false
@@ -46,6 +49,7 @@ public struct DemoOptions: ParsableArguments, Sendable {
 
     public func validate() throws {
         if sites, nodeos != nil { throw ValidationError("--sites and --nodeos exclude each other") }
+        if soleProducer, nodeos == nil { throw ValidationError("--sole-producer needs --nodeos") }
         if once, noKill { throw ValidationError("--once and --no-kill exclude each other") }
         if let duration, !(1...1_000_000).contains(duration) {
             throw ValidationError("--duration is a number of seconds from 1 to 1000000")

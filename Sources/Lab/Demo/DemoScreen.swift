@@ -25,7 +25,7 @@ struct DemoScreen: Sendable {
             let titles = "peer  prodha   nodeos   role       can produce       nodeos is      head   made"
             return [title(), ScreenLine(), headline(), ScreenLine(), .init(titles, .faint)]
                 + state.ids.map { nodeosRow($0) } + [outsideRow(), ScreenLine()]
-                + chain() + [ScreenLine(), gaps(), ScreenLine()] + journal
+                + chain() + [turns(), gaps(), ScreenLine()] + journal
                 + [ScreenLine(), next]
         }
         return [title(), headline(), ScreenLine()]
@@ -74,6 +74,12 @@ struct DemoScreen: Sendable {
             return ScreenLine("No block is committed for \(gap): no running peer may produce.", .bad)
         }
         guard let leader = state.leader else { return ScreenLine() }
+        if let turns = state.turns, let slot = state.lastSlot, turns.producer(of: slot) != DemoTurns.own {
+            let wait = max(.zero, state.grid.start(of: turns.nextTurn(after: slot)) - now)
+            return ScreenLine(
+                "It is \(turns.producer(of: slot))'s turn. Peer \(leader) leads; \(DemoTurns.own)'s turn begins in "
+                    + "\(wait.tenths).", .strong)
+        }
         let down = state.down
         let who =
             state.regions.first { $0.peers == down }.map { "\($0.name) is" }
@@ -96,8 +102,11 @@ struct DemoScreen: Sendable {
 
     private func header(_ region: DemoRegion) -> ScreenLine {
         let report = state.report(of: region).map { ", \($0.state?.rawValue ?? "unknown"), epoch \($0.epoch)" } ?? ""
-        var line = ScreenLine(
-            (region.name + report).left(region.sites.isEmpty ? 36 : 42), region == state.active ? .strong : .plain)
+        let (title, width) = (region.name + report, region.sites.isEmpty ? 30 : 36)
+        // A long title takes the place of the first heading.
+        let isLong = title.count >= width
+        var line = ScreenLine(title.left(isLong ? width + 6 : width), region == state.active ? .strong : .plain)
+        if !isLong { line.add("term  ", .faint) }
         line.add("lease                head  produces", .faint)
         return line
     }
@@ -202,7 +211,10 @@ struct DemoScreen: Sendable {
         var line = ScreenLine("   -  ", .faint)
         line.add("outside".left(Self.pidWidth))
         addPid(state.outside, to: &line)
-        line.add("\(counted(state.transactions, "transaction")) promised; ")
+        line.add(
+            state.turns == nil
+                ? "\(counted(state.transactions, "transaction")) promised; "
+                : "produces for \(enumeration(DemoTurns.others)); ")
         line.add("\(counted(state.forks.count, "fork")) seen", state.forks.isEmpty ? .good : .bad)
         line.add((state.head.map { "\($0)" } ?? "none").right(72 - line.description.count))
         return line
@@ -221,9 +233,11 @@ struct DemoScreen: Sendable {
     private func chain() -> [ScreenLine] {
         var title = ScreenLine("chain", .faint)
         title.add(
-            state.hasNodeos
-                ? ": per slot, who made the block the outside node has; '.' none, "
-                : ": per slot, who led at its block; '.' no block, ", .faint)
+            state.turns != nil
+                ? ": who made each slot's block: a peer, (a)lice or (b)ob; '.' none, "
+                : state.hasNodeos
+                    ? ": per slot, who made the block the outside node has; '.' none, "
+                    : ": per slot, who led at its block; '.' no block, ", .faint)
         title.add(killMark, .bad)
         title.add(state.hasNodeos ? " kill" : " kill, \(switchMark) switch", .faint)
         var (strip, marks) = (ScreenLine("      "), ScreenLine("      "))
@@ -231,6 +245,7 @@ struct DemoScreen: Sendable {
             switch what {
             case .before, .due: strip.add(" ")
             case .committed(let peer): strip.add("\(peer)", .peer(peer))
+            case .other(let producer): strip.add(String(producer.prefix(1)), .faint)
             case .missed: strip.add(".", .bad)
             }
             if state.switchSlots.contains(slot) {
@@ -241,6 +256,27 @@ struct DemoScreen: Sendable {
         }
         if let head = state.head { strip.add("  block \(head)") }
         return [title, strip, marks]
+    }
+
+    /// The guarded producer's latest turns, the last one as it fills. Empty without other producers.
+    private func turns() -> ScreenLine {
+        guard let turns = state.turns else { return ScreenLine() }
+        var line = ScreenLine("turns of \(DemoTurns.own): ", .faint)
+        if turns.recent.isEmpty {
+            line.add(turns.since == nil ? "none yet; two other producers are being elected" : "none yet", .faint)
+        }
+        for turn in turns.recent {
+            for (position, maker) in turn.makers.enumerated() {
+                if let maker {
+                    line.add("\(maker)", .peer(maker))
+                } else {
+                    let isPast = turn.firstSlot + position < state.lastSlot ?? 0
+                    line.add(isPast ? "." : "_", isPast ? .bad : .faint)
+                }
+            }
+            line.add(" \(turn.blocks)/\(DemoTurns.length)".left(9), .strong)
+        }
+        return line
     }
 
     private func gaps() -> ScreenLine {

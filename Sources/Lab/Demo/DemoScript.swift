@@ -3,7 +3,7 @@ import Operations
 import Vocabulary
 
 /// Decides what the demonstration does next, and when. It repeats a sequence of acts. First the leader is killed and
-/// restarted. With sites, the leader's whole site follows. With two regions, production is switched to the other region
+/// restarted; among other producers it dies in the middle of a turn. With sites, the leader's whole site follows. With two regions, production is switched to the other region
 /// and back; then the active region is killed, a switch is forced, and the region returns.
 struct DemoScript: Sendable {
     enum Step: Hashable, Sendable {
@@ -106,6 +106,13 @@ struct DemoScript: Sendable {
         let (active, other) = (state.active, state.other)
         guard state.failedSwitches < Self.maxFailedSwitches else {
             return .giveUp("the switch to \(other?.name ?? "") is refused")
+        }
+        if let turns = state.turns {
+            // The last block may be old, if no producer makes any.
+            let isMidTurn = [state.lastSlot ?? 0, state.grid.slot(at: now)].allSatisfy(turns.isInMiddleOfTurn)
+            guard time <= .zero, isMidTurn else {
+                return .wait("the leader's machine is killed in the middle of \(DemoTurns.own)'s turn")
+            }
         }
         guard time <= .zero else {
             let what =

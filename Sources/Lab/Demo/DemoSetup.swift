@@ -53,6 +53,8 @@ struct DemoSetup: Sendable {
     /// The directory is removed after a run in which all went well.
     let isTemporary: Bool
     let regions: [DemoRegion]
+    /// The outside nodeos produces, too, for two other producers.
+    let hasOtherProducers: Bool
     let members: [Int: LocalPeer]
     let nodeos: [DemoServer: NodeosSetup]
     /// Where the peers' gates accept p2p links, and signing requests of their nodeos. Empty without nodeos.
@@ -63,7 +65,11 @@ struct DemoSetup: Sendable {
     /// - Parameters:
     ///   - directory: nil creates a temporary one.
     ///   - nodeos: the path of nodeos; nil for a demonstration without it.
-    init(directory given: String?, nodeos program: String?, hasSites: Bool, environment: [String: String]) throws {
+    init(
+        directory given: String?, nodeos program: String?, hasSites: Bool, hasOtherProducers: Bool = false,
+        environment: [String: String]
+    ) throws {
+        self.hasOtherProducers = hasOtherProducers
         regions = hasSites ? [DemoRegion.spread] : program == nil ? DemoRegion.pair : [DemoRegion.single]
         let peers = regions.flatMap(\.peers)
         func ports(_ peers: [Int]) throws -> [Int: Int] {
@@ -73,7 +79,8 @@ struct DemoSetup: Sendable {
         let guarded = program == nil ? [] : peers
         (gatePorts, signerPorts) = (try ports(guarded), try ports(guarded))
         isTemporary = given == nil
-        let marker = program == nil ? "\(regions[0].name).json" : "peer-1.json"
+        let outside = hasOtherProducers ? "nodeos-others" : "nodeos-outside"
+        let marker = program == nil ? "\(regions[0].name).json" : outside
         let directory =
             try given.map { try Self.use($0, leftBy: marker) }
             ?? temporaryDirectory("demo", environment: environment)
@@ -84,7 +91,10 @@ struct DemoSetup: Sendable {
             nodeos[.nodeos(peer)] = try NodeosSetup(
                 .signer(port: signerPorts[peer] ?? 0), directory: "\(directory)/nodeos-\(peer)")
         }
-        if program != nil { nodeos[.outside] = try NodeosSetup(.nobody, directory: directory + "/nodeos-outside") }
+        if program != nil {
+            nodeos[.outside] = try NodeosSetup(
+                hasOtherProducers ? .others(DemoTurns.others) : .nobody, directory: "\(directory)/\(outside)")
+        }
         self.nodeos = nodeos
         do {
             try writeFiles()
@@ -187,14 +197,16 @@ struct DemoSetup: Sendable {
         ]
         if let node = nodeos[.nodeos(peer)] {
             let gates = peers.filter { $0 < peer }.map { address(gatePorts[$0]) }
-            keys["nodeos"] = .object([
+            var section: [String: JSONValue] = [
                 "http": .string("http://127.0.0.1:\(node.http)"),
                 "p2p": .object(["node": address(node.p2p), "listen": address(gatePorts[peer]), "peers": .array(gates)]),
                 "signer": .object([
                     "listen": address(signerPorts[peer]), "public_key": .string(DevelopmentKey.publicText),
                     "key_file": .string(keyFile(of: peer)),
                 ]),
-            ])
+            ]
+            if hasOtherProducers { section["producers"] = .array([.string(DemoTurns.own)]) }
+            keys["nodeos"] = .object(section)
         } else {
             keys["external_producer_control"] = .bool(true)
             keys["region"] = .string(own.name)

@@ -68,6 +68,8 @@ struct DemoState: Sendable {
     enum Slot: Hashable, Sendable {
         case before
         case committed(by: Int)
+        /// Another producer made the block.
+        case other(String)
         case missed
         /// The slot is not over yet.
         case due
@@ -84,6 +86,9 @@ struct DemoState: Sendable {
     private(set) var outside = Process.absent
     private(set) var leader: Int?
     private(set) var head: UInt32?
+    /// Nil unless the chain has other producers.
+    private(set) var turns: DemoTurns?
+    private(set) var blocksOfOthers = 0
     private(set) var blocks = 0
     /// Numbers of blocks, by the peer that made them.
     private(set) var made: [Int: Int] = [:]
@@ -116,13 +121,14 @@ struct DemoState: Sendable {
     private(set) var journal: [Entry] = []
     /// The total number of entries, including those dropped from `journal`.
     private(set) var entries = 0
-    private var committedBy: [Int: Int] = [:]
+    private var filled: [Int: Slot] = [:]
     private(set) var killSlots: Set<Int> = []
     private(set) var switchSlots: Set<Int> = []
     /// The last block of each region, by its name.
     private var heads: [String: UInt32] = [:]
 
-    init(regions: [DemoRegion], grid: SlotGrid, hasNodeos: Bool = false) {
+    init(regions: [DemoRegion], grid: SlotGrid, hasNodeos: Bool = false, hasOtherProducers: Bool = false) {
+        turns = hasOtherProducers ? DemoTurns(grid: grid) : nil
         (self.grid, self.regions, self.hasNodeos) = (grid, regions, hasNodeos)
         let peer = Peer(nodeos: hasNodeos ? .absent : nil)
         peers = Dictionary(uniqueKeysWithValues: regions.flatMap(\.peers).map { ($0, peer) })
@@ -185,7 +191,7 @@ struct DemoState: Sendable {
         guard let firstBlock, let lastSlot else { return 0 }
         let end = ending == nil ? max(lastSlot, grid.slot(at: now) - 1) : lastSlot
         // With blocks faster than the chain's slots, two regions may have a block in one slot.
-        return max(0, end - firstBlock.slot + 1 - blocks)
+        return max(0, end - firstBlock.slot + 1 - blocks - blocksOfOthers)
     }
 
     /// The last `length` slots, including the current one.
@@ -193,7 +199,7 @@ struct DemoState: Sendable {
         let current = ending == nil ? grid.slot(at: now) : lastSlot ?? grid.slot(at: now)
         return (current - length + 1...current).map { slot in
             guard let firstBlock, slot >= firstBlock.slot else { return (slot, .before) }
-            if let peer = committedBy[slot] { return (slot, .committed(by: peer)) }
+            if let block = filled[slot] { return (slot, block) }
             return (slot, slot < current || ending != nil ? .missed : .due)
         }
     }
@@ -324,9 +330,36 @@ struct DemoState: Sendable {
         (lastSlot, lastCommitAt) = (slot, now)
         // A dead leader's last block may be reported after its death.
         if deadLeader == nil { leader = peer }
-        committedBy[slot] = peer
+        fill(slot, with: .committed(by: peer), at: now)
+    }
+
+    /// Another producer has made a block.
+    mutating func produced(number: UInt32, slot: Int, by producer: String, at now: Duration) {
+        if turns?.since == nil {
+            log("\(enumeration(DemoTurns.schedule)) now take turns of \(DemoTurns.length) blocks", .good, at: now)
+        }
+        // Between two turns, the group has no block by which a new leader would show.
+        if let peer = running.first(where: { peers[$0]?.status?.production.canProduce == true }),
+            peer != leader || deadLeader != nil
+        {
+            log("peer \(peer) leads now, and waits for the next turn", at: now)
+            (leader, deadLeader) = (peer, nil)
+        }
+        firstBlock = firstBlock ?? (number, slot, now)
+        longestGap = max(longestGap, now - (lastCommitAt ?? now))
+        blocksOfOthers += 1
+        (head, lastSlot, lastCommitAt) = (number, slot, now)
+        fill(slot, with: .other(producer), at: now)
+    }
+
+    private mutating func fill(_ slot: Int, with block: Slot, at now: Duration) {
+        filled[slot] = block
+        let peer: Int? = if case .committed(let peer) = block { peer } else { nil }
+        if let turn = turns?.record(slot: slot, by: peer) {
+            log("\(DemoTurns.own)'s turn: \(turn.text)", turn.blocks == DemoTurns.length ? .good : .bad, at: now)
+        }
         let oldest = slot - Self.keptSlots
-        committedBy = committedBy.filter { $0.key > oldest }
+        filled = filled.filter { $0.key > oldest }
         killSlots = killSlots.filter { $0 > oldest }
         switchSlots = switchSlots.filter { $0 > oldest }
     }

@@ -31,9 +31,16 @@ struct DemoSummary: Sendable {
         }
 
         let range = state.firstBlock.flatMap { first in state.head.map { " (heights \(first.number) to \($0))" } }
-        row("blocks committed", "\(state.blocks)\(range ?? "")")
+        row("blocks committed", "\(state.blocks)\(state.turns == nil ? range ?? "" : "")")
         if state.hasNodeos {
             row("made by", state.ids.map { "peer \($0): \(state.made[$0] ?? 0)" }.joined(separator: ", "))
+        }
+        if let turns = state.turns {
+            row("by other producers", "\(state.blocksOfOthers)")
+            row(
+                "turns of \(DemoTurns.own)",
+                "\(turns.finished), with \(turns.finishedBlocks) of \(turns.finished * DemoTurns.length) blocks")
+        } else if state.hasNodeos {
             let checked = verdict?.transactions
             row(
                 "transactions promised",
@@ -62,6 +69,7 @@ struct DemoSummary: Sendable {
                     "", nodeos.heightsWithTwoIDs,
                     " of \(nodeos.heights), in the chains of all \(nodeos.chains) nodeos", isShownEmpty: true)
                 row("not in every nodeos", nodeos.missing)
+                row("dropped by the chain", nodeos.dropped)
             }
             row("acknowledged, lost", verdict.missing, isShownEmpty: true)
             if verdict.reportedLost > 0 { row("reported as lost", counted(verdict.reportedLost, "block")) }

@@ -18,14 +18,13 @@ struct FailoverOutput: Sendable {
         }
         hasBegun = true
         rest = []
-        return step.contains(": left after ") || step.contains(": ended after ") ? nil : step
+        return step
     }
 
-    /// `15:43:11.827Z stop: makes east standby ... (within 5.0 s)` without the time and the limit.
+    /// `15:43:11Z [2/4] Stop east after its last block.` without the time.
     private static func step(_ line: String) -> String? {
         let words = line.split(separator: " ", maxSplits: 1)
         guard words.count == 2, words[0].hasSuffix("Z"), words[0].count(where: { $0 == ":" }) == 2 else { return nil }
-        let limit = words[1].firstRange(of: " (within ")?.lowerBound
-        return String(words[1][..<(limit ?? words[1].endIndex)])
+        return String(words[1])
     }
 }

@@ -70,6 +70,25 @@ struct NodeosAPI: Sendable {
         JSONValue.parse(await ask("/v1/chain/get_block_info", #"{"block_num":\#(number)}"#))?["id"]?.blockID
     }
 
+    /// A block's id, its producer and its slot in milliseconds since 1970.
+    func header(at number: UInt32) async -> (id: BlockID, producer: String, slotUnixMS: Int64)? {
+        guard let block = JSONValue.parse(await ask("/v1/chain/get_block_info", #"{"block_num":\#(number)}"#)),
+            let id = block["id"]?.blockID, let producer = block["producer"]?.text,
+            let time = block["timestamp"]?.text.flatMap({ BlockTimestamp($0) })
+        else { return nil }
+        return (id, producer, time.unixMilliseconds)
+    }
+
+    /// The producers of the active schedule; empty if the call fails.
+    func schedule() async -> [String] {
+        let answer = JSONValue.parse(await ask("/v1/chain/get_producer_schedule", "{}"))
+        guard case .array(let producers)? = answer?["active"]?["producers"] else { return [] }
+        return producers.compactMap { $0["producer_name"]?.text }
+    }
+
+    /// Sends a transaction, whatever becomes of it.
+    func send(_ transaction: String) async { _ = await ask("/v1/chain/send_transaction", transaction) }
+
     /// The ids of a block's transactions; empty if the node's chain does not contain the block.
     func transactions(in id: BlockID) async -> [String] {
         guard let block = JSONValue.parse(await ask("/v1/chain/get_block", #"{"block_num_or_id":\#(id.blockNumber)}"#)),

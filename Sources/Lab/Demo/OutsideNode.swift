@@ -60,8 +60,9 @@ actor OutsideNode {
         search.last = last
         guard head.blockNumber > last else { return }
         for number in last + 1...head.blockNumber {
-            guard let id = number == head.blockNumber ? head : await node.blockID(at: number) else { return }
-            search.received(id, at: clock.now())
+            guard let block = await node.header(at: number) else { return }
+            let other = MakerSearch.OtherProducer(name: block.producer, slotUnixMS: block.slotUnixMS)
+            search.received(block.id, from: block.producer == DemoTurns.own ? nil : other, at: clock.now())
         }
     }
 
@@ -86,6 +87,13 @@ struct MakerSearch: Sendable {
         var at: Duration
         /// Nil if no log had the block in time.
         var maker: Maker?
+        /// Set for a block that is not the group's.
+        var other: OtherProducer?
+    }
+
+    struct OtherProducer: Hashable, Sendable {
+        var name: String
+        var slotUnixMS: Int64
     }
 
     struct Maker: Hashable, Sendable {
@@ -106,11 +114,11 @@ struct MakerSearch: Sendable {
     private var waiting: [Block] = []
     private var entries: [BlockID: (term: UInt64, slotUnixMS: Int64)] = [:]
 
-    var isWaiting: Bool { !waiting.isEmpty }
+    var isWaiting: Bool { waiting.contains { $0.other == nil } }
 
-    mutating func received(_ id: BlockID, at now: Duration) {
+    mutating func received(_ id: BlockID, from other: OtherProducer? = nil, at now: Duration) {
         last = id.blockNumber
-        waiting.append(Block(id: id, at: now))
+        waiting.append(Block(id: id, at: now, other: other))
     }
 
     mutating func read(_ page: [LogEntryDocument]) {
@@ -127,7 +135,7 @@ struct MakerSearch: Sendable {
         while var next = waiting.first {
             if let entry = entries[next.id], let leader = leaders[entry.term] {
                 next.maker = Maker(peer: leader, term: entry.term, slotUnixMS: entry.slotUnixMS)
-            } else if now - next.at < Self.timeout {
+            } else if next.other == nil, now - next.at < Self.timeout {
                 break
             }
             waiting.removeFirst()

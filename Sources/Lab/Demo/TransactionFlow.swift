@@ -19,6 +19,7 @@ struct TransactionFlow: Sendable {
 
     /// Provides the reference block of the transactions.
     let node: NodeosAPI
+    /// Without peers the transactions go to `node`, as they do on a public chain, and nothing is reported.
     let peers: [PeerAPI]
     /// Account names are derived from consecutive numbers, which must be new to the chain.
     let firstNumber: UInt64
@@ -32,8 +33,8 @@ struct TransactionFlow: Sendable {
             var (number, waiting) = (firstNumber, 0)
             while !Task.isCancelled {
                 if let info = await node.info(), let json = try? Self.newAccount(Self.name(number), on: info, key) {
-                    let peer = peers[Int(number % UInt64(peers.count))]
-                    group.addTask { await send(json, to: peer) }
+                    let peer = peers.isEmpty ? nil : peers[Int(number % UInt64(peers.count))]
+                    group.addTask { if let peer { await send(json, to: peer) } else { await node.send(json) } }
                     waiting += 1
                 }
                 number += 1
@@ -73,9 +74,14 @@ struct TransactionFlow: Sendable {
         let authority = [1, 0, 0, 0, 1] + key.publicKey.packed + [1, 0, 0, 0]
         let eosio = try Name("eosio")
         let names: [UInt8] = .littleEndian(eosio.rawValue) + .littleEndian(account.rawValue)
+        return try action("newaccount", names + authority + authority, on: info, key)
+    }
+
+    /// The body of `send_transaction` for an action of `eosio` on its own account.
+    static func action(_ name: String, _ data: [UInt8], on info: NodeosInfo, _ key: PrivateKey) throws -> String {
+        let eosio = try Name("eosio")
         return try key.signedTransaction(
-            contract: try Name("eosio"), action: Name("newaccount"), actor: eosio, permission: Name("active"),
-            data: names + authority + authority,
+            contract: eosio, action: Name(name), actor: eosio, permission: Name("active"), data: data,
             chainID: info.chainID, reference: info.irreversible,
             expiration: UInt32(truncatingIfNeeded: info.headTime.unixMilliseconds / 1000 + lifetime))
     }

@@ -7,6 +7,12 @@ package enum DevelopmentKey {
     package static let privateText = "5KQwrPbwdL6PhXujxW37FSSQZ1JiwsST4cqQzDeyXtP79zkvFD3"
 }
 
+/// The key of the demonstration's other producers. It was made for this purpose, and is as public as the one above.
+enum OtherProducersKey {
+    static let publicText = "EOS63hZRKM9e9oFFnEJytVfAqxPMRU4s8dtNgLaq2BTEhsYHUxexe"
+    static let privateText = "5HsP65LXNjiLs2Eedd2Qt9VA8h1gLmU5yiG3Bc5XLZ7SGwXrMKD"
+}
+
 /// The files and the command of a nodeos on a chain of its own, whose one producer `eosio` has the development key.
 package struct NodeosSetup: Sendable {
     /// How the node signs blocks.
@@ -16,6 +22,8 @@ package struct NodeosSetup: Sendable {
         case signer(port: Int)
         /// The node is not a producer.
         case nobody
+        /// The node produces for these other accounts, with `OtherProducersKey`.
+        case others([String])
     }
 
     package enum Start: Sendable {
@@ -49,6 +57,10 @@ package struct NodeosSetup: Sendable {
         case .itself: lines.append("\(key)=KEY:\(DevelopmentKey.privateText)")
         case .signer(let port): lines.append("\(key)=KEOSD:http://127.0.0.1:\(port)/v1/wallet/sign_digest")
         case .nobody: lines.removeAll { $0.hasPrefix("producer-name") || $0.hasPrefix("enable-stale") }
+        case .others(let names):
+            lines.removeAll { line in ["producer-name", "enable-stale", "pause-on"].contains { line.hasPrefix($0) } }
+            lines += names.map { "producer-name = \($0)" }
+            lines.append("signature-provider = \(OtherProducersKey.publicText)=KEY:\(OtherProducersKey.privateText)")
         }
         try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
         try writeFile(lines.map { $0 + "\n" }.joined(), to: directory + "/config.ini")

@@ -3,9 +3,9 @@
 import Antelope
 import Keys
 
-/// A contract for `eosio` with one action, whose data it hands to one function of the host. Written by hand, as the bytes of
-/// a WebAssembly module.
-struct HostCallContract {
+/// A contract for `eosio` with one action, whose data it hands to one function of the host. It is assembled here, as
+/// the bytes of a WebAssembly module, so that the demonstration and the tests need no contract compiler.
+package struct HostCallContract: Sendable {
     private enum Value: UInt8 {
         case i32 = 0x7f
         case i64 = 0x7e
@@ -28,24 +28,24 @@ struct HostCallContract {
     /// Where the data lies in memory; a host takes 0 for no address.
     private static let place: UInt8 = 16
 
-    let action: String
+    package let action: String
     private let function: String
     private let arguments: [Argument]
     private let result: Value?
 
     /// A packed list of producers and their keys becomes the schedule.
-    static let schedule = HostCallContract(
+    package static let schedule = HostCallContract(
         action: "setprods", function: "set_proposed_producers", arguments: [.address, .size], result: .i64)
     /// The digest of a protocol feature: it is active from the next block on.
-    static let feature = HostCallContract(
+    package static let feature = HostCallContract(
         action: "activate", function: "preactivate_feature", arguments: [.address], result: nil)
     /// A packed policy of finalizers, format 0. The first one begins Savanna.
-    static let finalizers = HostCallContract(
+    package static let finalizers = HostCallContract(
         action: "setfinalizer", function: "set_finalizers", arguments: [.zero, .address, .size], result: nil)
 
-    private var code: [UInt8] {
+    package var code: [UInt8] {
         get throws {
-            func section(_ number: UInt8, _ body: [UInt8]) -> [UInt8] { [number] + EosioAction.length(body) + body }
+            func section(_ number: UInt8, _ body: [UInt8]) -> [UInt8] { [number] + [UInt8].counted(body) }
             func text(_ text: String) -> [UInt8] { [UInt8(text.utf8.count)] + Array(text.utf8) }
             func type(_ parameters: [Value], _ results: [Value]) -> [UInt8] {
                 [0x60, UInt8(parameters.count)] + parameters.map(\.rawValue)
@@ -66,7 +66,7 @@ struct HostCallContract {
             let body: [UInt8] = [0] + wanted + read + call + [0x0b, 0x0b]
             return [0, 0x61, 0x73, 0x6d, 1, 0, 0, 0] + section(1, [4] + types) + section(2, [3] + imported)
                 + section(3, [1, 3]) + section(5, [1, 0, 1]) + section(7, [2] + exported)
-                + section(10, [1] + EosioAction.length(body) + body)
+                + section(10, [1] + [UInt8].counted(body))
         }
     }
 
@@ -81,20 +81,16 @@ struct HostCallContract {
         }
     }
 
-    /// `eosio` gets the contract.
-    func install() throws -> EosioAction {
-        let code = try code
-        let account = EosioAction.bytes(try Name("eosio").rawValue)
-        return EosioAction(name: "setcode", data: account + [0, 0] + EosioAction.length(code) + code)
+    /// The data of the action `setcode` that gives `eosio` this contract.
+    package func installation() throws -> [UInt8] {
+        [UInt8].littleEndian(try Name("eosio").rawValue) + [0, 0] + [UInt8].counted(try code)
     }
 
-    func call(_ data: [UInt8]) -> EosioAction { EosioAction(name: action, data: data) }
-
-    /// Each makes twelve blocks in a row, in this order.
-    static func propose(_ producers: [(name: String, key: String)]) throws -> EosioAction {
+    /// The data for `schedule`. Each producer makes twelve blocks in a row, in this order.
+    package static func proposal(_ producers: [(name: String, key: String)]) throws -> [UInt8] {
         let packed = try producers.flatMap { producer in
-            EosioAction.bytes(try Name(producer.name).rawValue) + (try PublicKey(text: producer.key)).packed
+            [UInt8].littleEndian(try Name(producer.name).rawValue) + (try PublicKey(text: producer.key)).packed
         }
-        return schedule.call([UInt8(producers.count)] + packed)
+        return [UInt8].varuint32(producers.count) + packed
     }
 }
