@@ -107,7 +107,7 @@ extension Session {
                 if let text = line.says { note(text) }
                 guard let document = line.ended, let text = line.words, let code = line.exitCode else { continue }
                 guard isJSON || code == 0 else { throw CommandError(text, name: "failed", exitCode: code) }
-                try print((isJSON ? document : text) + "\n")
+                try print(isJSON ? document + "\n" : folded(text, width: Invocation.current.terminal.width))
                 return code
             }
             if isStopped { return stoppedFollowing() }
@@ -120,7 +120,11 @@ extension Session {
         }
     }
 
-    private func note(_ text: String) { Invocation.current.note(printable(text, limit: 2000), isJSON: isJSON) }
+    private func note(_ text: String) {
+        let (text, invocation) = (printable(text, limit: 2000), Invocation.current)
+        if isJSON { return invocation.note(text, isJSON: true) }
+        invocation.sink.writeError(folded(text, width: invocation.errorTerminal.width))
+    }
 
     private func stoppedFollowing() -> Int32 {
         Invocation.current.sink.conclude(

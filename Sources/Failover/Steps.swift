@@ -39,7 +39,7 @@ public enum Step: String, CaseIterable, Hashable, Sendable {
     /// Describes the step for the plan and the progress output.
     public func action(_ record: SwitchRecord, fromIsLost: Bool) -> String {
         let (old, new) = (record.from, record.to)
-        let leaders = fromIsLost ? "the leader of \(new) how it stands" : "the leaders of both regions how they stand"
+        let leaders = fromIsLost ? "the leader of \(new) for its state" : "the leaders of both regions for their state"
         let logs = fromIsLost ? "the log of \(new)" : "the logs of both regions"
         return switch self {
         case .look: "asks \(leaders)"
@@ -47,7 +47,7 @@ public enum Step: String, CaseIterable, Hashable, Sendable {
         case .catchUp: "waits until the nodeos of \(new) are close behind the head of \(old), which still produces"
         case .stop: "makes \(old) standby: its last block is signed and committed, and it signs no more"
         case .hold: "waits until a quorum of the nodeos of \(new) hold the last block of \(old)"
-        case .handOver: "makes \(old) activating: it starts again only once \(new) can no longer be started"
+        case .handOver: "records that \(old) may start again only if \(new) can no longer start"
         case .activate: "makes \(new) active, to go on from that block"
         case .standDown: "makes \(old) standby"
         case .prove: "waits until a peer of \(new) that does not lead has a new block"
@@ -64,8 +64,8 @@ public enum Step: String, CaseIterable, Hashable, Sendable {
         case .look: "nothing has been begun"
         case .begin, .catchUp: "\(record.from) goes on; the switch is closed"
         case .stop, .hold, .handOver: "\(record.from) is made active again"
-        case .activate: "\(record.to) is sealed, then \(record.from) is made active again"
-        case .standDown, .prove, .close: "forward only: \(record.to) is active"
+        case .activate: "\(record.to) is kept from starting, then \(record.from) is made active again"
+        case .standDown, .prove, .close: "\(record.to) stays active; the switch can no longer be rolled back"
         case .seal, .restart, .closeBack: "it stays halfway, and says so"
         }
     }

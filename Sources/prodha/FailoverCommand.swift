@@ -10,7 +10,7 @@ struct FailoverCommand: ClientCommand, SessionCommand {
         commandName: "failover",
         abstract: "Switch the active region: planned, or forced when the old one is lost.",
         discussion: """
-            Checks whether the switch can succeed, shows each step with its deadline and its rollback, and begins when \
+            Checks whether the switch can succeed, shows the plan, and begins when \
             the region's name has been typed (or given with --confirm). A planned switch loses nothing: the old region \
             stops, and the new one continues from its last block. A switch that fails before the new region is active \
             is rolled back. Every step is in the logs of both regions, so that --resume or --rollback works from any \
@@ -56,6 +56,9 @@ struct FailoverCommand: ClientCommand, SessionCommand {
     @Flag(help: "Do not wait for the end of the producer's turn.")
     var now = false
 
+    @Flag(name: .shortAndLong, help: "Show every internal step, with its deadline and what happens if it fails.")
+    var verbose = false
+
     @Option(
         help: ArgumentHelp("Confirm by repeating the region's name; required without a terminal.", valueName: "region"),
         completion: .regions)
@@ -92,15 +95,15 @@ struct FailoverCommand: ClientCommand, SessionCommand {
         let report = target.report(of: FailoverOutcome.self)
         let recorder = try recorder()
         let showsProgress = target.output == .table || Invocation.current.errorTerminal.kind != .none
-        let sink = Invocation.current.sink
+        let (sink, terminal) = (Invocation.current.sink, Invocation.current.errorTerminal)
         // The journal omits the plan, which the console has already shown.
         var hasBegun = false
         let runner = FailoverRunner(
-            try inspector(), who: ActOptions.whoami(), reason: reason,
+            try inspector(), who: ActOptions.whoami(), reason: reason, isVerbose: verbose,
             interruptions: { Interruptions.count },
             progress: { text in
                 if hasBegun { recorder?.progress(text) }
-                if showsProgress { sink.writeError(text + "\n") }
+                if showsProgress { sink.writeError(folded(text, width: terminal.width)) }
             },
             ask: Invocation.current.ask,
             willBegin: {
@@ -110,9 +113,9 @@ struct FailoverCommand: ClientCommand, SessionCommand {
         let outcome = runner.run(request)
         if hasBegun { Interruptions.release() }
         recorder?.ended(outcome)
-        try target.print(report.text(outcome))
+        try target.print(report.text(outcome, isVerbose: verbose))
         if outcome.kind.exitCode != 0, target.output == .table {
-            Invocation.current.sink.writeError("prodha: \(outcome.message)\n")
+            sink.writeError(folded("prodha: \(outcome.message)", width: terminal.width))
         }
         throw ExitCode(outcome.kind.exitCode)
     }

@@ -16,6 +16,7 @@ struct Operator: Sendable {
     var interruptions: @Sendable () -> Int = { 0 }
     /// The answers typed at the prompts, in order; nil if there is no terminal.
     var typed: [String]?
+    var isVerbose = true
     let told = NIOLockedValueBox<[String]>([])
 
     init(_ fakes: FakeRegions) { self.fakes = fakes }
@@ -27,7 +28,7 @@ struct Operator: Sendable {
                 var time: Int64 = 0
                 var answers = typed ?? []
                 let runner = FailoverRunner(
-                    fakes.net.inspector(source), who: who, reason: "drill of the test",
+                    fakes.net.inspector(source), who: who, reason: "drill of the test", isVerbose: isVerbose,
                     interruptions: interruptions,
                     progress: { line in told.withLockedValue { $0.append(line) } },
                     ask: typed == nil ? nil : { _ in answers.isEmpty ? nil : answers.removeFirst() })

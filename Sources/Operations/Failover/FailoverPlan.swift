@@ -22,6 +22,10 @@ public struct FailoverPlan: Hashable, Sendable {
     public var loss: String
     /// For a forced switch: one line for each peer of the old region, with the time of its last contact.
     public var tried: [String] = []
+    /// The same lines without the causes of failed contacts.
+    var contacts: [String] = []
+    /// The short form of `lines`: a title, the stages, and what happens if one fails.
+    var outline: [String] = []
 
     /// The production gap that is assumed until a drill has measured it.
     static let usualGapMS = 1500.0
@@ -36,10 +40,27 @@ extension FailoverPlan {
         if kind == .forced {
             if record.from.isEmpty { record.from = "the old region" }
             describeForced(record, new, lastKnown: preflight.givenUp?.known)
-            tried = preflight.from.map { Self.tried($0, regions) } ?? []
+            let peers = preflight.from.map { Self.tried($0, regions) } ?? []
+            tried = peers.map { $0.contact + $0.cause }
+            contacts = peers.map(\.contact)
         } else {
             describePlanned(record, new)
         }
+        outline = Self.outline(record, isTieBreak: kind == .forced && new.isActive == true)
+    }
+
+    /// - Parameter isTieBreak: both regions are active, and the target is to remain so.
+    private static func outline(_ record: SwitchRecord, isTieBreak: Bool) -> [String] {
+        let (old, new, isForced) = (record.from, record.to, record.kind == .forced)
+        if isTieBreak { return ["\(new) stays active, and \(old) stops when it hears of that."] }
+        let title =
+            record.kind == .drill
+            ? "Drill from \(old) to \(new), and then the same way back:"
+            : "\(isForced ? "Forced" : "Planned") switch from \(old) to \(new):"
+        let stages = SwitchStage.plan(fromIsLost: isForced).enumerated().map { place, stage in
+            "  \(place + 1). \(stage.text(record, fromIsLost: isForced))"
+        }
+        return [title] + stages + (isForced ? [] : ["If a step fails before \(new) has started, \(old) goes on."])
     }
 
     private mutating func describePlanned(_ record: SwitchRecord, _ new: RegionView) {
@@ -71,7 +92,7 @@ extension FailoverPlan {
             case .begin: line.wayBack = "the switch is closed"
             case .activate:
                 line.what = "makes \(to) active, \(start), with an epoch far above that of \(old)"
-                line.wayBack = "\(to) is sealed, so that a late activation is refused"
+                line.wayBack = "\(to) stays standby, and refuses an activation that arrives late"
             default: break
             }
             return line
@@ -111,7 +132,7 @@ extension FailoverPlan {
     }
 
     /// Describes for each peer of the old region whether it answers now, and when it was last heard.
-    private static func tried(_ old: RegionView, _ regions: [RegionView]) -> [String] {
+    private static func tried(_ old: RegionView, _ regions: [RegionView]) -> [(contact: String, cause: String)] {
         let contacts = regions.filter { $0.name != old.name }.flatMap { region in
             region.heardEverywhere.filter { $0.name == old.name }.flatMap { heard in
                 (heard.contacts ?? []).map { (contact: $0, by: "peer \(heard.by) of \(region.label)") }
@@ -132,7 +153,7 @@ extension FailoverPlan {
             }
             let troubles = Set(beacons.compactMap(\.contact.trouble))
             let why = troubles.count == 1 ? troubles.first.map { " (\(printable($0, limit: 80)))" } ?? "" : ""
-            return "\(peer.name) of \(old.label): \(answer); \(text)\(why)"
+            return ("\(peer.name) of \(old.label): \(answer); \(text)", why)
         }
     }
 }

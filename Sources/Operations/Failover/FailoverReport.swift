@@ -74,7 +74,7 @@ public struct FailoverOutcome: Hashable, Sendable {
     static func tokenRefused(_ why: String) -> FailoverOutcome {
         FailoverOutcome(
             .denied, reason: "unauthorized",
-            "nothing was done: the token was refused: \(why); \(CredentialChoice.hint)")
+            "nothing was done: the token was refused: \(clause(why)); \(CredentialChoice.hint)")
     }
 }
 
@@ -104,34 +104,39 @@ extension FailoverPlan {
         ]
     }
 
-    func text(width: Int) -> String {
-        var lines: [String] = []
-        for (place, line) in self.lines.enumerated() {
-            let head = "\(place + 1). \(line.step): \(line.what) (within \(span(Double(line.deadlineMS))))"
-            lines += wrapped(head, width: width, indent: 3)
-            lines += wrapped("or else: \(line.wayBack)", width: max(20, width - 3)).map { "   " + $0 }
+    /// The lines of the plan, not folded.
+    func text(isVerbose: Bool) -> [String] {
+        let detailed = lines.enumerated().flatMap { place, line in
+            [
+                "\(place + 1). \(line.step): \(line.what) (within \(span(Double(line.deadlineMS))))",
+                "   if it fails: \(line.wayBack)",
+            ]
         }
-        let missed = missedSlots.map { "About \(counted($0, "time slot")) will go without a block" }
-        lines += wrapped("\(missed ?? "How many time slots will go without a block is not known").", width: width)
-        lines += wrapped("Could be lost: \(loss).", width: width, indent: 2)
-        for peer in tried { lines += wrapped("- \(peer)", width: width, indent: 2) }
-        return lines.joinedLines
+        let missed = missedSlots.map { "About \(counted($0, "time slot")) will go without a block." }
+        return (isVerbose ? detailed : outline) + [missed, "Could be lost: \(loss)."].compactMap { $0 }
+            + (isVerbose ? tried : contacts).map { "- \($0)" }
+    }
+}
+
+extension FailoverOutcome {
+    /// What the operator reads before a switch begins: the plan and the findings of the checks.
+    func preview(isVerbose: Bool) -> [String] {
+        (plan?.text(isVerbose: isVerbose) ?? [])
+            + findings.filter { isVerbose || $0.severity != .note }.flatMap(\.lines)
     }
 }
 
 extension Report<FailoverOutcome> {
     /// The text for standard output. In table format, the caller prints failures to standard error instead.
-    public func text(_ outcome: FailoverOutcome) -> String {
-        format.text(table: table(outcome), document: outcome.document, tsv: tsv(outcome))
+    public func text(_ outcome: FailoverOutcome, isVerbose: Bool = false) -> String {
+        format.text(table: table(outcome, isVerbose: isVerbose), document: outcome.document, tsv: tsv(outcome))
     }
 
-    private func table(_ outcome: FailoverOutcome) -> String {
+    private func table(_ outcome: FailoverOutcome, isVerbose: Bool) -> String {
         switch outcome.kind {
         case .wouldBegin, .refused:
-            let findings = outcome.findings.flatMap(\.lines).flatMap { wrapped($0, width: width, indent: 2) }
-            let plan = outcome.plan.map { $0.text(width: width) } ?? ""
-            let verdict = outcome.kind == .wouldBegin ? style.bold(outcome.message) + "\n" : ""
-            return plan + findings.joinedLines + verdict
+            let verdict = outcome.kind == .wouldBegin ? wrapped(outcome.message, width: width).map(style.bold) : []
+            return outcome.preview(isVerbose: isVerbose).map { folded($0, width: width) }.joined() + verdict.joinedLines
         case .done, .unchanged: return wrapped(outcome.message, width: width).joinedLines
         default: return ""
         }

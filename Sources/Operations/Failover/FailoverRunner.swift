@@ -14,6 +14,8 @@ public final class FailoverRunner {
     let inspector: Inspector
     let who: String
     let reason: String?
+    /// Shows every step instead of the stages.
+    let isVerbose: Bool
     let interruptions: () -> Int
     let progress: (String) -> Void
     private let ask: ((String) -> String?)?
@@ -23,16 +25,18 @@ public final class FailoverRunner {
     var limits = RegionGroup.Limits()
 
     /// - Parameter interruptions: how often the operator has pressed ^C since `willBegin` was called.
-    /// - Parameter progress: receives the plan and the progress, line by line.
+    /// - Parameter progress: receives the plan and the progress, line by line, not folded.
     /// - Parameter ask: asks the operator a question. Nil without a terminal.
     /// - Parameter willBegin: is called before the first request.
     public init(
-        _ inspector: Inspector, who: String, reason: String?, interruptions: @escaping () -> Int,
+        _ inspector: Inspector, who: String, reason: String?, isVerbose: Bool = false,
+        interruptions: @escaping () -> Int,
         progress: @escaping (String) -> Void, ask: ((String) -> String?)?, willBegin: @escaping () -> Void = {}
     ) {
         self.inspector = inspector
         self.who = who
         self.reason = reason
+        self.isVerbose = isVerbose
         self.interruptions = interruptions
         self.progress = progress
         self.ask = ask
@@ -106,8 +110,7 @@ public final class FailoverRunner {
             return outcome
         }
         if request.isDryRun { return outcome }
-        for line in (outcome.plan?.text(width: 100) ?? "").split(separator: "\n") { progress(String(line)) }
-        for line in outcome.findings.flatMap(\.lines) { progress(line) }
+        for line in outcome.preview(isVerbose: isVerbose) { progress(line) }
         if let objection = confirm(request, region) { return objection }
         willBegin()
         if request.purpose != .forced, !request.isNow, let from = preflight.from?.label { waitForTurn(of: from) }

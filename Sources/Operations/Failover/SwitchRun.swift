@@ -75,7 +75,7 @@ final class SwitchRun {
 
     func run() -> FailoverOutcome {
         var outcome = drive()
-        finishStep(verb: "ended")
+        finishStep()
         outcome.id = record.id
         outcome.region = record.to
         outcome.steps = finishedSteps
@@ -155,23 +155,28 @@ final class SwitchRun {
 
     private func enter(_ step: Step, region: String) {
         guard current?.step != step else { return }
-        finishStep(verb: "left")
+        let isNewStage = current.map { SwitchStage($0.step) } != SwitchStage(step)
+        finishStep()
         current = (step, region, now)
         lastNote = ""
-        report(step, "\(step.action(record, fromIsLost: engine.fromIsLost)) (within \(span(Double(step.limitMS))))")
+        let isLost = engine.fromIsLost
+        if runner.isVerbose {
+            report(step, "\(step.action(record, fromIsLost: isLost)) (within \(span(Double(step.limitMS))))")
+        } else if isNewStage {
+            runner.progress("\(timeOfDay.prefix(8))Z \(SwitchStage(step).progress(record, fromIsLost: isLost))")
+        }
     }
 
-    private func finishStep(verb: String) {
+    private func finishStep() {
         guard let current else { return }
         let took = now - current.since
         finishedSteps.append(.init(step: current.step.rawValue, region: current.region, tookMS: took))
-        report(current.step, "\(verb) after \(span(Double(took)))")
+        if runner.isVerbose { report(current.step, "took \(span(Double(took)))") }
     }
 
-    private func report(_ step: Step, _ text: String) {
-        let timeOfDay = UTCInstant.now.description.dropFirst(11)
-        runner.progress("\(timeOfDay) \(step.rawValue): \(text)")
-    }
+    private var timeOfDay: Substring { UTCInstant.now.description.dropFirst(11) }
+
+    private func report(_ step: Step, _ text: String) { runner.progress("\(timeOfDay) \(step.rawValue): \(text)") }
 
     private func note(_ text: String) {
         if text != lastNote { runner.progress("  \(text)") }

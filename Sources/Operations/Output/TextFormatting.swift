@@ -34,7 +34,7 @@ func grouped(_ number: Int64) -> String {
 func clause(_ sentence: String) -> String { sentence.hasSuffix(".") ? String(sentence.dropLast()) : sentence }
 
 /// Breaks text between words into lines of at most `width` characters; a longer word is broken too.
-func wrapped(_ text: String, width: Int, indent: Int = 0) -> [String] {
+package func wrapped(_ text: String, width: Int, indent: Int = 0) -> [String] {
     let margin = spaces(indent)
     var lines: [String] = []
     var line = ""
@@ -54,8 +54,18 @@ func wrapped(_ text: String, width: Int, indent: Int = 0) -> [String] {
     return line.isEmpty && !lines.isEmpty ? lines : lines + [line]
 }
 
+/// Breaks each line of a text for a terminal, and ends it with a line break. A line that fits stays as it is. The others
+/// keep their indentation, and continue two columns further in.
+package func folded(_ text: String, width: Int) -> String {
+    text.split(separator: "\n", omittingEmptySubsequences: false).flatMap { line -> [String] in
+        guard line.count > width else { return [String(line)] }
+        let margin = String(line.prefix { $0 == " " })
+        return hanging(margin, wrapped(String(line), width: max(10, width - margin.count), indent: 2))
+    }.joinedLines
+}
+
 /// Puts `head` before the first line, and indents the other lines by its width.
-func hanging(_ head: String, _ lines: [String]) -> [String] {
+package func hanging(_ head: String, _ lines: [String]) -> [String] {
     lines.enumerated().map { ($0 == 0 ? head : spaces(head.count)) + $1 }
 }
 

@@ -1,0 +1,39 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import NIOConcurrencyHelpers
+import Testing
+
+@testable import Operations
+
+/// What `prodha failover` prints without `--verbose`.
+@Suite struct FailoverTextTests {
+    @Test func aPlannedSwitchShowsFourStages() async throws {
+        var alice = Operator(try await FakeRegions())
+        alice.isVerbose = false
+        #expect(try await alice(FailoverRequest(.planned, region: "west", confirmation: "west")).kind == .done)
+        let told = alice.told.withLockedValue { $0 }
+        #expect(told.first == "Planned switch from east to west:")
+        #expect(
+            told.compactMap { $0.firstMatch(of: /^[0-9:]{8}Z (.*)/).map { String($0.1) } } == [
+                "[1/4] Prepare both regions, while east still produces.", "[2/4] Stop east after its last block.",
+                "[3/4] Start west from that block.", "[4/4] Check that west makes blocks.",
+            ])
+        #expect(!told.contains { $0.contains("epoch") || $0.contains("(within") }, "\(told)")
+    }
+
+    @Test(arguments: [40, 60, 80], [false, true])
+    func aForcedPlanFitsTheTerminalAndAlwaysNamesTheLoss(width: Int, isVerbose: Bool) async throws {
+        let fakes = try await FakeRegions()
+        fakes.change { $0.regions["east"]?.isSilent = true }
+        let outcome = try await Operator(fakes)(FailoverRequest(.forced, region: "west", isDryRun: true))
+        let text = Report<FailoverOutcome>(format: .table, width: width).text(outcome, isVerbose: isVerbose)
+        #expect(text.split(separator: "\n").allSatisfy { $0.count <= width }, "\(text)")
+        let words = text.split(whereSeparator: \.isWhitespace).joined(separator: " ")
+        #expect(words.contains("Unreachable is not stopped") && words.contains("heard it 7.0 s ago"), "\(text)")
+        #expect(words.contains("if it fails:") == isVerbose, "\(text)")
+    }
+
+    @Test func foldingKeepsIndentationAndLinesThatFit() {
+        #expect(folded("a  b\n   one two three four five", width: 18) == "a  b\n   one two three\n     four five\n")
+    }
+}
