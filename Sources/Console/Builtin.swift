@@ -112,22 +112,26 @@ extension Session {
     }
 
     private func help(_ word: String?) throws(CommandError) {
+        let width = Invocation.current.terminal.width
         if let word {
             let command = try grammar.command(word)
             guard Builtin(rawValue: command.name) == nil,
                 case .help(let text) = try? options.table.parse([command.name, "--help"])
-            else { return try show(command.name, command.help) }
+            else { return try show(command.name, isJSON ? command.help : folded(command.help, width: width)) }
             return try show(command.name, text)
         }
         func list(_ commands: [Grammar.Command]) -> String {
-            commands.map { "  \($0.name)\(spaces(12 - $0.name.count)) \($0.help)" }.joinedLines
+            commands.flatMap { command in
+                let head = "  \(command.name)\(spaces(12 - command.name.count)) "
+                return hanging(head, wrapped(command.help, width: max(10, width - head.count)))
+            }.joinedLines
         }
         let commands = grammar.commands
         try print(
-            "As on the command line (help COMMAND explains one):\n"
+            folded("As on the command line (help COMMAND explains one):", width: width)
                 + list(commands.filter { Builtin(rawValue: $0.name) == nil }) + "\nOnly in a session:\n"
                 + list(commands.filter { Builtin(rawValue: $0.name) != nil })
-                + "\nA unique beginning is enough. ? shows what can come next, TAB completes.\n",
+                + folded("\nA unique beginning is enough. ? shows what can come next, TAB completes.", width: width),
             json: ["schema_version": 1, "commands": commands.map { ["name": $0.name, "help": $0.help] as Tree }])
     }
 }

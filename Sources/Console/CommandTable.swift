@@ -98,12 +98,9 @@ struct CommandTable: Sendable {
             name: dumped.commandName, help: dumped.abstract ?? "", options: options, arguments: arguments)
         let inner = (dumped.subcommands ?? []).filter { $0.commandName != "help" }.map(Self.command)
         if inner.isEmpty { return command }
-        // The subcommand's name is the first argument. Completion offers the options of all subcommands together.
+        // Abbreviated options are expanded with those of all subcommands together.
         command.options = inner.flatMap(\.options).uniqued(by: \.names)
-        command.arguments = [
-            .init(name: "COMMAND", help: "What to do.", value: .words(inner.map(\.name))),
-            .init(name: "PEER", help: "The peer's id.", value: .peer),
-        ]
+        command.subcommands = inner
         return command
     }
 }

@@ -61,6 +61,12 @@ struct Completer {
     }
 
     private func offerArguments(_ command: Grammar.Command, _ words: [String], _ partial: String) -> Offer {
+        if let inner = command.subcommands.first(where: { $0.name == words.first }) {
+            return offerArguments(inner, Array(words.dropFirst()), partial)
+        }
+        if !command.subcommands.isEmpty, words.isEmpty, !partial.hasPrefix("-") {
+            return matching(command.subcommands.map { Candidate(word: $0.name, help: $0.help) }, partial)
+        }
         var arguments = command.arguments[...]
         var given: Set<String> = []
         var pending: Grammar.Option?

@@ -92,7 +92,9 @@ public final class ConsoleLoop {
         session.loop.execute { session.poll { inbox.put(.observation($0, $1)) } }
         defer { session.state.withLockedValue { $0.isOver = true } }
         inBackground { session.loadGrammar() }
-        let version = session.options.table.root.configuration.version
+        // The commit is left out, so that the line fits 80 columns.
+        let version = session.options.table.root.configuration.version.split(separator: " ").prefix(2)
+            .joined(separator: " ")
         print("\(version), read-only (enable allows changes). ? shows what can be typed.\n")
         if let failure = session.state.withLockedValue({ $0.history.failure }) { print("\(failure)\n") }
         wait(Self.firstObservationMS)

@@ -37,6 +37,7 @@ struct Grammar: Sendable {
         var help: String
         var options: [Option] = []
         var arguments: [Argument] = []
+        var subcommands: [Command] = []
     }
 
     /// The subcommands of `prodha`, followed by the built-in commands.

@@ -83,17 +83,38 @@ extension Session {
 
     private func repeating(_ request: WatchRequest, _ command: () -> Int32) {
         var invocation = Invocation.current
-        let copy = CopyingOutput(invocation.sink)
+        let (sink, terminal) = (invocation.sink, invocation.terminal)
+        let isPainted = terminal.kind == .full && invocation.defaultFormat == .table
+        let copy = CopyingOutput(sink, holdsBack: isPainted)
+        var screen = Screen()
         invocation.sink = copy
         var first: String?
         while !isStopped {
             let next = ContinuousClock.now + request.period
-            if isInteractive { copy.show("-- \(UTCInstant.now.description)\n") }
+            let title = "-- \(UTCInstant.now.description)"
+            if isInteractive, !isPainted { sink.show(title + "\n") }
             let code = Invocation.$current.withValue(invocation) { command() }
-            let text = copy.take()
+            let (text, errors) = copy.take()
+            if isPainted {
+                let size = terminal.size ?? (rows: 24, columns: terminal.width)
+                let lines = Self.frame(title, result: text, errors: errors, width: size.columns)
+                try? sink.write(screen.repaint(lines, rows: size.rows, columns: size.columns))
+            }
             if request.condition?.isMet(exitCode: code, output: text, first: first ?? text) ?? false { return }
             first = first ?? text
             Pause.until(next)
+        }
+    }
+
+    /// The lines of one round. None may be wider than the terminal, or the next round would begin in the wrong row. Lines
+    /// with colours come from reports that were made for this width.
+    static func frame(_ title: String, result: String, errors: String, width: Int) -> [String] {
+        func lines(_ text: String) -> [String] {
+            let all = text.split(separator: "\n", omittingEmptySubsequences: false).map(String.init)
+            return all.last == "" ? all.dropLast() : all
+        }
+        return ([title] + lines(result) + lines(errors)).flatMap { line in
+            line.contains("\u{1b}") ? [line] : lines(folded(line, width: width))
         }
     }
 
@@ -117,25 +138,30 @@ extension Session {
     }
 }
 
-/// Forwards all output, and keeps a copy of the result for `until`.
+/// Keeps a copy of a command's result for `until`. It forwards the output, unless that is to be painted in one piece.
 private final class CopyingOutput: OutputSink {
     /// How much of a result is compared.
     private static let maxBytes = 1 << 20
 
     private let base: any OutputSink
-    private let copy = NIOLockedValueBox("")
+    private let holdsBack: Bool
+    private let copy = NIOLockedValueBox((result: "", errors: ""))
 
-    init(_ base: any OutputSink) { self.base = base }
+    init(_ base: any OutputSink, holdsBack: Bool) { (self.base, self.holdsBack) = (base, holdsBack) }
 
     /// What was written since the last call.
-    func take() -> String { copy.withLockedValue { exchange(&$0, with: "") } }
+    func take() -> (result: String, errors: String) { copy.withLockedValue { exchange(&$0, with: ("", "")) } }
 
     func write(_ text: String) throws(SystemError) {
-        copy.withLockedValue { if $0.utf8.count < Self.maxBytes { $0 += text } }
-        try base.write(text)
+        copy.withLockedValue { if $0.result.utf8.count < Self.maxBytes { $0.result += text } }
+        if !holdsBack { try base.write(text) }
     }
 
-    func writeError(_ text: String) { base.writeError(text) }
-    func show(_ text: String) { base.show(text) }
+    func writeError(_ text: String) {
+        guard holdsBack else { return base.writeError(text) }
+        copy.withLockedValue { if $0.errors.utf8.count < Self.maxBytes { $0.errors += text } }
+    }
+
+    func show(_ text: String) { if !holdsBack { base.show(text) } }
     func conclude(_ text: String) { base.conclude(text) }
 }

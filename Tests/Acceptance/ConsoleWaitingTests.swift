@@ -137,6 +137,22 @@ extension Acceptance {
             }
         }
 
+        @Test func watchRedrawsInPlace() async throws {
+            try await withEast { cluster, _, _ in
+                let session = try await ConsoleSession.start(cluster, "--timeout", "500ms")
+                let row = try await session.begin("watch 0.1 peers")
+                var titles: Set<String> = []
+                try await session.terminal.shows("three rounds") { screen in
+                    titles.formUnion(
+                        screen.lines(from: row).map(\.text).filter { $0.hasPrefix("-- 20") && $0.hasSuffix("Z") })
+                    return titles.count >= 3
+                }
+                try await session.terminal.press(.interrupt)
+                let shown = try await session.ended("watch 0.1 peers", from: row)
+                #expect(shown.count { $0.hasPrefix("-- 20") } <= 1, "\(shown)")
+            }
+        }
+
         @Test func watchEndsWhenItsConditionHolds() async throws {
             try await withEast { cluster, leader, chain in
                 let session = try await ConsoleSession.start(cluster, "--timeout", "500ms")

@@ -42,6 +42,21 @@ private func said(_ said: PeerFixture...) -> [PeerReport] { said.map(\.report) }
         completer.offer(line).candidates.map(\.word)
     }
 
+    @Test func eachSubcommandIsExplainedWithItsOwnArguments() {
+        let peer = Grammar.Argument(name: "PEER", help: "The peer.", value: .peer)
+        var completer = completer()
+        completer.grammar.commands.append(
+            .init(
+                name: "member", help: "",
+                subcommands: [
+                    .init(name: "list", help: "Show them."),
+                    .init(name: "remove", help: "Remove one.", arguments: [peer]),
+                ]))
+        #expect(completer.help("member ", width: 80) == "  list    Show them.\n  remove  Remove one.\n")
+        #expect(words("member remove ", completer) == ["1", "2", "3"])
+        #expect(words("member list ", completer) == [])
+    }
+
     @Test func commandsAreOfferedByTheirBeginning() {
         #expect(words("t") == ["transfer", "timing"])
         #expect(words("").count == grammar.commands.count)
