@@ -18,6 +18,11 @@ PROGRAM ?= .build-static/prodha
 UNIT := prodha@.service
 SYSTEM := Config/$(UNIT) Config/prodha.sysusers Config/prodha.tmpfiles
 
+PAGES := README.md $(wildcard Documentation/*.md)
+# The pages are installed side by side, with Config as examples. A link to anything else in the sources becomes plain text.
+RELINK := -e 's,\]\((Documentation/|\.\./(README\.md)),](\2,g' -e 's,\]\((\.\./)?Config/,](examples/,g' \
+    -e 's,\[([^]]*)\]\((\.\./[^)]*|LICENSE|examples/prodha[@.][^)]*)\),\1,g'
+
 # Pairs of a file and its place.
 INSTALLED = $(PROGRAM):$(PREFIX)/bin/prodha \
     $(foreach page,$(wildcard Man/*.[1-9]),$(page):$(MANDIR)/man$(patsubst .%,%,$(suffix $(page)))/$(notdir $(page))) \
@@ -25,7 +30,7 @@ INSTALLED = $(PROGRAM):$(PREFIX)/bin/prodha \
     $(foreach file,$(wildcard Completions/_*),$(file):$(ZSHDIR)/$(notdir $(file))) \
     $(foreach file,$(wildcard Completions/*.fish),$(file):$(FISHDIR)/$(notdir $(file))) \
     $(foreach file,$(filter-out $(SYSTEM),$(wildcard Config/*)),$(file):$(DOCDIR)/examples/$(notdir $(file))) \
-    $(foreach file,$(wildcard Documentation/*.md),$(file):$(DOCDIR)/$(notdir $(file))) \
+    $(foreach file,$(PAGES),$(file):$(DOCDIR)/$(notdir $(file))) \
     $(if $(LICENSEDIR),LICENSE:$(LICENSEDIR)/LICENSE) \
     $(foreach file,$(wildcard $(dir $(PROGRAM))third-party-notices),$(file):$(DOCDIR)/third-party-notices) \
     Config/$(UNIT):$(UNITDIR)/$(UNIT) \
@@ -41,6 +46,7 @@ install: $(PROGRAM)
 	    install -D -m $$mode "$${pair%%:*}" "$(DESTDIR)$${pair##*:}"; \
 	done
 	@sed -i 's|^\(Exec[A-Z][a-z]*\)=/usr/bin/|\1=$(PREFIX)/bin/|' "$(DESTDIR)$(UNITDIR)/$(UNIT)"
+	@cd "$(DESTDIR)$(DOCDIR)" && sed -i -E $(RELINK) $(notdir $(PAGES))
 
 uninstall:
 	rm -f $(foreach pair,$(INSTALLED),"$(DESTDIR)$(lastword $(subst :, ,$(pair)))")

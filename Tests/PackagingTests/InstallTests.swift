@@ -34,7 +34,7 @@ private func files(under folder: URL) throws -> Set<String> {
         case "Config/prodha@.service": return "usr/lib/systemd/system/\(name)"
         case "Config/prodha.sysusers": return "usr/lib/sysusers.d/prodha.conf"
         case "Config/prodha.tmpfiles": return "usr/lib/tmpfiles.d/prodha.conf"
-        case "LICENSE": return "usr/share/doc/prodha/LICENSE"
+        case "LICENSE", "README.md": return "usr/share/doc/prodha/\(name)"
         case "Completions/_prodha": return "usr/share/zsh/site-functions/_prodha"
         case "Completions/prodha.bash": return "usr/share/bash-completion/completions/prodha"
         case "Completions/prodha.fish": return "usr/share/fish/vendor_completions.d/prodha.fish"
@@ -49,7 +49,7 @@ private func files(under folder: URL) throws -> Set<String> {
         try await TemporaryDirectory.with { directory in
             try await make("install", "DESTDIR=\(directory.path)", "PREFIX=/usr", "PROGRAM=/bin/true")
             var wanted: Set = ["usr/bin/prodha"]
-            var sources = ["LICENSE"]
+            var sources = ["LICENSE", "README.md"]
             for folder in ["Man", "Completions", "Config", "Documentation"] {
                 let names = try files(under: project.appending(path: folder))
                 #expect(!names.isEmpty, "is \(folder) read?")
@@ -60,6 +60,8 @@ private func files(under folder: URL) throws -> Set<String> {
             for source in sources {
                 let target = try place(of: source)
                 #expect(wanted.insert(target).inserted, "two files want to be \(target)")
+                // The links of the pages are rewritten, which Tests/Manual/links checks.
+                if source.hasSuffix(".md") { continue }
                 #expect(
                     FileManager.default.contentsEqual(
                         atPath: project.appending(path: source).path, andPath: directory.appending(path: target).path),
