@@ -127,12 +127,13 @@ let layers: [Target] = [
             product("NIOConcurrencyHelpers", "swift-nio"),
             product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"),
         ]),
+    .plugin(name: "CommitStamp", capability: .buildTool(), path: "Sources/CommitStamp"),
     .executableTarget(
         name: "prodha",
         dependencies: [
             "API", "Configuration", "Console", "Lab", "Node", "Operations", "POSIX",
             product("ArgumentParser", "swift-argument-parser"),
-        ]),
+        ], plugins: ["CommitStamp"]),
 ]
 
 let tests: [Target] = [
@@ -220,7 +221,7 @@ let tests: [Target] = [
         name: "AcceptanceTests", dependencies: ["Antelope", "CHeldThread", "Harness", "Raft"], path: "Tests/Acceptance"),
     .testTarget(
         name: "NodeosTests",
-        dependencies: ["Antelope", "BrokerHarness", "Harness", "Keys", product("Crypto", "swift-crypto")],
+        dependencies: ["Antelope", "BrokerHarness", "Harness", "Keys", "Lab", product("Crypto", "swift-crypto")],
         path: "Tests/Nodeos", exclude: ["README.md", "get-nodeos"]),
     .target(name: "CSimulatedDisk", dependencies: ["CSQLite"], path: "Tests/CSimulatedDisk"),
     .target(name: "SimulatedDisk", dependencies: ["CSimulatedDisk", "CSQLite"], path: "Tests/SimulatedDisk"),
@@ -254,12 +255,14 @@ let tests: [Target] = [
         ], exclude: ["Snapshots"]),
 ]
 
-for target in layers + tests where target.type != .system {
+let compiled = (layers + tests).filter { $0.type != .system && $0.type != .plugin }
+
+for target in compiled {
     target.swiftSettings = (target.swiftSettings ?? []) + strict
 }
 
 if let library = prebuilt.first {
-    for target in layers + tests where target.type != .system {
+    for target in compiled {
         target.dependencies.removeAll { if case .productItem = $0 { true } else { false } }
         target.swiftSettings = (target.swiftSettings ?? []) + [.unsafeFlags(Array(prebuilt.dropFirst()))]
         if target.type != .regular {

@@ -173,37 +173,13 @@ _prodha() {
     unset 'unparsed_words[0]'
     unparsed_words=("${unparsed_words[@]}")
     case "${subcommand}" in
-    run|status|doctor|failover|log|history|activate|deactivate|survive|rejoin|transfer|pause|resume|confirm|maintenance|member|validate|bundle|setup|certificate|after-turn|reload|console|demo|bench|help)
+    status|doctor|history|log|bundle|console|setup|validate|activate|deactivate|member|certificate|transfer|maintenance|pause|resume|after-turn|failover|confirm|survive|rejoin|run|reload|demo|bench|help)
         # Offer subcommand argument completions
         "_prodha_${subcommand}"
         ;;
     *)
         # Offer subcommand completions
-        COMPREPLY+=($(compgen -W 'run status doctor failover log history activate deactivate survive rejoin transfer pause resume confirm maintenance member validate bundle setup certificate after-turn reload console demo bench help' -- "${cur}"))
-        ;;
-    esac
-}
-
-_prodha_run() {
-    repeating_flags=()
-    non_repeating_flags=(--version -h --help)
-    repeating_options=()
-    non_repeating_options=(--config --self --data-dir)
-    __prodha_offer_flags_options 0
-
-    # Offer option value completions
-    case "${prev}" in
-    '--config')
-        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
-        return
-        ;;
-    '--self')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion run -- --self "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--data-dir')
-        __prodha_add_completions -d
-        return
+        COMPREPLY+=($(compgen -W 'status doctor history log bundle console setup validate activate deactivate member certificate transfer maintenance pause resume after-turn failover confirm survive rejoin run reload demo bench help' -- "${cur}"))
         ;;
     esac
 }
@@ -286,32 +262,21 @@ _prodha_doctor() {
     esac
 }
 
-_prodha_failover() {
+_prodha_history() {
     repeating_flags=()
-    non_repeating_flags=(--dry-run --force --accept-loss --drill --resume --rollback --now --no-color --version -h --help)
+    non_repeating_flags=(--no-color --loss --version -h --help)
     repeating_options=()
-    non_repeating_options=(--region --confirm --reason --config --peer --cacert --cert --key --timeout --output -o)
+    non_repeating_options=(--config --peer --cacert --cert --key --timeout --output -o --region)
     __prodha_offer_flags_options 0
 
     # Offer option value completions
     case "${prev}" in
-    '--region')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion failover -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--confirm')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion failover -- --confirm "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--reason')
-        return
-        ;;
     '--config')
         __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
         return
         ;;
     '--peer')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion failover -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion history -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
         return
         ;;
     '--cacert')
@@ -331,6 +296,10 @@ _prodha_failover() {
         ;;
     '--output'|'-o')
         __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
+        return
+        ;;
+    '--region')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion history -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
         return
         ;;
     esac
@@ -399,21 +368,27 @@ _prodha_log() {
     esac
 }
 
-_prodha_history() {
+_prodha_bundle() {
     repeating_flags=()
-    non_repeating_flags=(--no-color --loss --version -h --help)
+    non_repeating_flags=(--no-color --version -h --help)
     repeating_options=()
-    non_repeating_options=(--config --peer --cacert --cert --key --timeout --output -o --region)
+    non_repeating_options=(--file --log-entries --config --peer --cacert --cert --key --timeout --output -o)
     __prodha_offer_flags_options 0
 
     # Offer option value completions
     case "${prev}" in
+    '--file')
+        return
+        ;;
+    '--log-entries')
+        return
+        ;;
     '--config')
         __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
         return
         ;;
     '--peer')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion history -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion bundle -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
         return
         ;;
     '--cacert')
@@ -435,8 +410,164 @@ _prodha_history() {
         __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
         return
         ;;
-    '--region')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion history -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+    esac
+}
+
+_prodha_console() {
+    repeating_flags=()
+    non_repeating_flags=(--keep-going --no-color --version -h --help)
+    repeating_options=(-c --command)
+    non_repeating_options=(--transcript --config --peer --cacert --cert --key --timeout --output -o)
+    __prodha_offer_flags_options 1
+
+    # Offer option value completions
+    case "${prev}" in
+    '-c'|'--command')
+        return
+        ;;
+    '--transcript')
+        __prodha_add_completions -f
+        return
+        ;;
+    '--config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
+        return
+        ;;
+    '--peer')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion console -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--cacert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--cert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--key')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
+        return
+        ;;
+    '--timeout')
+        return
+        ;;
+    '--output'|'-o')
+        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
+        return
+        ;;
+    esac
+
+    # Offer positional completions
+    case "${positional_number}" in
+    1)
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion console -- positional@0 "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    esac
+}
+
+_prodha_setup() {
+    repeating_flags=()
+    non_repeating_flags=(--sole-producer --remote-prometheus --dry-run --yes -y --version -h --help)
+    repeating_options=(--nodeos-config --accept --witness)
+    non_repeating_options=(--nodeos-script --nodeos-arguments --nodeos-url --nodeos-version --name --add-peer --add-region --remove-peer --update --directory)
+    __prodha_offer_flags_options -1
+
+    # Offer option value completions
+    case "${prev}" in
+    '--nodeos-config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(ini)'
+        return
+        ;;
+    '--nodeos-script')
+        __prodha_add_completions -f
+        return
+        ;;
+    '--nodeos-arguments')
+        return
+        ;;
+    '--nodeos-url')
+        return
+        ;;
+    '--nodeos-version')
+        return
+        ;;
+    '--accept')
+        __prodha_add_completions -W 'closed-http'$'\n''open-api'$'\n''public-info'$'\n''finalizer-host'$'\n''real-keosd'$'\n''nodeos-errors'
+        return
+        ;;
+    '--name')
+        return
+        ;;
+    '--witness')
+        return
+        ;;
+    '--add-peer')
+        return
+        ;;
+    '--add-region')
+        return
+        ;;
+    '--remove-peer')
+        return
+        ;;
+    '--update')
+        __prodha_add_completions -o plusdirs -fX '!*.@(tar)'
+        return
+        ;;
+    '--directory')
+        __prodha_add_completions -d
+        return
+        ;;
+    esac
+}
+
+_prodha_validate() {
+    repeating_flags=()
+    non_repeating_flags=(--live --version -h --help)
+    repeating_options=(--nodeos-config)
+    non_repeating_options=(--self --user --timeout --cacert --cert --key --output -o)
+    __prodha_offer_flags_options -1
+
+    # Offer option value completions
+    case "${prev}" in
+    '--nodeos-config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(ini)'
+        return
+        ;;
+    '--self')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion validate -- --self "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--user')
+        return
+        ;;
+    '--timeout')
+        return
+        ;;
+    '--cacert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--cert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--key')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
+        return
+        ;;
+    '--output'|'-o')
+        __prodha_add_completions -W 'table'$'\n''json'
+        return
+        ;;
+    esac
+
+    # Offer positional completions
+    case "${positional_number}" in
+    *)
+        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
         return
         ;;
     esac
@@ -532,363 +663,6 @@ _prodha_deactivate() {
         return
         ;;
     '--reason')
-        return
-        ;;
-    esac
-}
-
-_prodha_survive() {
-    repeating_flags=()
-    non_repeating_flags=(--force --no-color --yes -y --version -h --help)
-    repeating_options=()
-    non_repeating_options=(--confirm --config --peer --cacert --cert --key --timeout --output -o --region --reason)
-    __prodha_offer_flags_options 0
-
-    # Offer option value completions
-    case "${prev}" in
-    '--confirm')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion survive -- --confirm "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--config')
-        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
-        return
-        ;;
-    '--peer')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion survive -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--cacert')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
-        return
-        ;;
-    '--cert')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
-        return
-        ;;
-    '--key')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
-        return
-        ;;
-    '--timeout')
-        return
-        ;;
-    '--output'|'-o')
-        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
-        return
-        ;;
-    '--region')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion survive -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--reason')
-        return
-        ;;
-    esac
-}
-
-_prodha_rejoin() {
-    repeating_flags=()
-    non_repeating_flags=(--no-color --yes -y --version -h --help)
-    repeating_options=()
-    non_repeating_options=(--wait --config --peer --cacert --cert --key --timeout --output -o --region --reason)
-    __prodha_offer_flags_options 1
-
-    # Offer option value completions
-    case "${prev}" in
-    '--wait')
-        return
-        ;;
-    '--config')
-        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
-        return
-        ;;
-    '--peer')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion rejoin -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--cacert')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
-        return
-        ;;
-    '--cert')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
-        return
-        ;;
-    '--key')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
-        return
-        ;;
-    '--timeout')
-        return
-        ;;
-    '--output'|'-o')
-        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
-        return
-        ;;
-    '--region')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion rejoin -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--reason')
-        return
-        ;;
-    esac
-
-    # Offer positional completions
-    case "${positional_number}" in
-    1)
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion rejoin -- positional@0 "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    esac
-}
-
-_prodha_transfer() {
-    repeating_flags=()
-    non_repeating_flags=(--now --no-color --yes -y --version -h --help)
-    repeating_options=()
-    non_repeating_options=(--to --site --config --peer --cacert --cert --key --timeout --output -o --region --reason)
-    __prodha_offer_flags_options 0
-
-    # Offer option value completions
-    case "${prev}" in
-    '--to')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion transfer -- --to "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--site')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion transfer -- --site "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--config')
-        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
-        return
-        ;;
-    '--peer')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion transfer -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--cacert')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
-        return
-        ;;
-    '--cert')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
-        return
-        ;;
-    '--key')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
-        return
-        ;;
-    '--timeout')
-        return
-        ;;
-    '--output'|'-o')
-        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
-        return
-        ;;
-    '--region')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion transfer -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--reason')
-        return
-        ;;
-    esac
-}
-
-_prodha_pause() {
-    repeating_flags=()
-    non_repeating_flags=(--no-color --yes -y --version -h --help)
-    repeating_options=()
-    non_repeating_options=(--config --peer --cacert --cert --key --timeout --output -o --region --reason)
-    __prodha_offer_flags_options 0
-
-    # Offer option value completions
-    case "${prev}" in
-    '--config')
-        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
-        return
-        ;;
-    '--peer')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion pause -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--cacert')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
-        return
-        ;;
-    '--cert')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
-        return
-        ;;
-    '--key')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
-        return
-        ;;
-    '--timeout')
-        return
-        ;;
-    '--output'|'-o')
-        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
-        return
-        ;;
-    '--region')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion pause -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--reason')
-        return
-        ;;
-    esac
-}
-
-_prodha_resume() {
-    repeating_flags=()
-    non_repeating_flags=(--no-color --yes -y --version -h --help)
-    repeating_options=()
-    non_repeating_options=(--config --peer --cacert --cert --key --timeout --output -o --region --reason)
-    __prodha_offer_flags_options 0
-
-    # Offer option value completions
-    case "${prev}" in
-    '--config')
-        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
-        return
-        ;;
-    '--peer')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion resume -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--cacert')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
-        return
-        ;;
-    '--cert')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
-        return
-        ;;
-    '--key')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
-        return
-        ;;
-    '--timeout')
-        return
-        ;;
-    '--output'|'-o')
-        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
-        return
-        ;;
-    '--region')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion resume -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--reason')
-        return
-        ;;
-    esac
-}
-
-_prodha_confirm() {
-    repeating_flags=()
-    non_repeating_flags=(--no-color --yes -y --version -h --help)
-    repeating_options=()
-    non_repeating_options=(--config --peer --cacert --cert --key --timeout --output -o --region --reason)
-    __prodha_offer_flags_options 0
-
-    # Offer option value completions
-    case "${prev}" in
-    '--config')
-        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
-        return
-        ;;
-    '--peer')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion confirm -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--cacert')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
-        return
-        ;;
-    '--cert')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
-        return
-        ;;
-    '--key')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
-        return
-        ;;
-    '--timeout')
-        return
-        ;;
-    '--output'|'-o')
-        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
-        return
-        ;;
-    '--region')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion confirm -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--reason')
-        return
-        ;;
-    esac
-}
-
-_prodha_maintenance() {
-    repeating_flags=()
-    non_repeating_flags=(--now --no-color --yes -y --version -h --help)
-    repeating_options=()
-    non_repeating_options=(--config --peer --cacert --cert --key --timeout --output -o --region --reason)
-    __prodha_offer_flags_options 2
-
-    # Offer option value completions
-    case "${prev}" in
-    '--config')
-        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
-        return
-        ;;
-    '--peer')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion maintenance -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--cacert')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
-        return
-        ;;
-    '--cert')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
-        return
-        ;;
-    '--key')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
-        return
-        ;;
-    '--timeout')
-        return
-        ;;
-    '--output'|'-o')
-        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
-        return
-        ;;
-    '--region')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion maintenance -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--reason')
-        return
-        ;;
-    esac
-
-    # Offer positional completions
-    case "${positional_number}" in
-    1)
-        __prodha_add_completions -W 'on'$'\n''off'
-        return
-        ;;
-    2)
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion maintenance -- positional@1 "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
         return
         ;;
     esac
@@ -1192,157 +966,6 @@ _prodha_member_set() {
     esac
 }
 
-_prodha_validate() {
-    repeating_flags=()
-    non_repeating_flags=(--live --version -h --help)
-    repeating_options=(--nodeos-config)
-    non_repeating_options=(--self --user --timeout --cacert --cert --key --output -o)
-    __prodha_offer_flags_options -1
-
-    # Offer option value completions
-    case "${prev}" in
-    '--nodeos-config')
-        __prodha_add_completions -o plusdirs -fX '!*.@(ini)'
-        return
-        ;;
-    '--self')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion validate -- --self "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--user')
-        return
-        ;;
-    '--timeout')
-        return
-        ;;
-    '--cacert')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
-        return
-        ;;
-    '--cert')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
-        return
-        ;;
-    '--key')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
-        return
-        ;;
-    '--output'|'-o')
-        __prodha_add_completions -W 'table'$'\n''json'
-        return
-        ;;
-    esac
-
-    # Offer positional completions
-    case "${positional_number}" in
-    *)
-        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
-        return
-        ;;
-    esac
-}
-
-_prodha_bundle() {
-    repeating_flags=()
-    non_repeating_flags=(--no-color --version -h --help)
-    repeating_options=()
-    non_repeating_options=(--file --log-entries --config --peer --cacert --cert --key --timeout --output -o)
-    __prodha_offer_flags_options 0
-
-    # Offer option value completions
-    case "${prev}" in
-    '--file')
-        return
-        ;;
-    '--log-entries')
-        return
-        ;;
-    '--config')
-        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
-        return
-        ;;
-    '--peer')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion bundle -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--cacert')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
-        return
-        ;;
-    '--cert')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
-        return
-        ;;
-    '--key')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
-        return
-        ;;
-    '--timeout')
-        return
-        ;;
-    '--output'|'-o')
-        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
-        return
-        ;;
-    esac
-}
-
-_prodha_setup() {
-    repeating_flags=()
-    non_repeating_flags=(--sole-producer --remote-prometheus --dry-run --yes -y --version -h --help)
-    repeating_options=(--nodeos-config --accept --witness)
-    non_repeating_options=(--nodeos-script --nodeos-arguments --nodeos-url --nodeos-version --name --add-peer --add-region --remove-peer --update --directory)
-    __prodha_offer_flags_options -1
-
-    # Offer option value completions
-    case "${prev}" in
-    '--nodeos-config')
-        __prodha_add_completions -o plusdirs -fX '!*.@(ini)'
-        return
-        ;;
-    '--nodeos-script')
-        __prodha_add_completions -f
-        return
-        ;;
-    '--nodeos-arguments')
-        return
-        ;;
-    '--nodeos-url')
-        return
-        ;;
-    '--nodeos-version')
-        return
-        ;;
-    '--accept')
-        __prodha_add_completions -W 'closed-http'$'\n''open-api'$'\n''public-info'$'\n''finalizer-host'$'\n''real-keosd'$'\n''nodeos-errors'
-        return
-        ;;
-    '--name')
-        return
-        ;;
-    '--witness')
-        return
-        ;;
-    '--add-peer')
-        return
-        ;;
-    '--add-region')
-        return
-        ;;
-    '--remove-peer')
-        return
-        ;;
-    '--update')
-        __prodha_add_completions -o plusdirs -fX '!*.@(tar)'
-        return
-        ;;
-    '--directory')
-        __prodha_add_completions -d
-        return
-        ;;
-    esac
-}
-
 _prodha_certificate() {
     repeating_flags=()
     non_repeating_flags=(--all --authority --version -h --help)
@@ -1362,6 +985,218 @@ _prodha_certificate() {
     esac
 }
 
+_prodha_transfer() {
+    repeating_flags=()
+    non_repeating_flags=(--now --no-color --yes -y --version -h --help)
+    repeating_options=()
+    non_repeating_options=(--to --site --config --peer --cacert --cert --key --timeout --output -o --region --reason)
+    __prodha_offer_flags_options 1
+
+    # Offer option value completions
+    case "${prev}" in
+    '--to')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion transfer -- --to "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--site')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion transfer -- --site "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
+        return
+        ;;
+    '--peer')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion transfer -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--cacert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--cert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--key')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
+        return
+        ;;
+    '--timeout')
+        return
+        ;;
+    '--output'|'-o')
+        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
+        return
+        ;;
+    '--region')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion transfer -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--reason')
+        return
+        ;;
+    esac
+
+    # Offer positional completions
+    case "${positional_number}" in
+    1)
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion transfer -- positional@0 "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    esac
+}
+
+_prodha_maintenance() {
+    repeating_flags=()
+    non_repeating_flags=(--now --no-color --yes -y --version -h --help)
+    repeating_options=()
+    non_repeating_options=(--config --peer --cacert --cert --key --timeout --output -o --region --reason)
+    __prodha_offer_flags_options 2
+
+    # Offer option value completions
+    case "${prev}" in
+    '--config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
+        return
+        ;;
+    '--peer')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion maintenance -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--cacert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--cert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--key')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
+        return
+        ;;
+    '--timeout')
+        return
+        ;;
+    '--output'|'-o')
+        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
+        return
+        ;;
+    '--region')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion maintenance -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--reason')
+        return
+        ;;
+    esac
+
+    # Offer positional completions
+    case "${positional_number}" in
+    1)
+        __prodha_add_completions -W 'on'$'\n''off'
+        return
+        ;;
+    2)
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion maintenance -- positional@1 "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    esac
+}
+
+_prodha_pause() {
+    repeating_flags=()
+    non_repeating_flags=(--no-color --yes -y --version -h --help)
+    repeating_options=()
+    non_repeating_options=(--config --peer --cacert --cert --key --timeout --output -o --region --reason)
+    __prodha_offer_flags_options 0
+
+    # Offer option value completions
+    case "${prev}" in
+    '--config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
+        return
+        ;;
+    '--peer')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion pause -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--cacert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--cert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--key')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
+        return
+        ;;
+    '--timeout')
+        return
+        ;;
+    '--output'|'-o')
+        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
+        return
+        ;;
+    '--region')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion pause -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--reason')
+        return
+        ;;
+    esac
+}
+
+_prodha_resume() {
+    repeating_flags=()
+    non_repeating_flags=(--no-color --yes -y --version -h --help)
+    repeating_options=()
+    non_repeating_options=(--config --peer --cacert --cert --key --timeout --output -o --region --reason)
+    __prodha_offer_flags_options 0
+
+    # Offer option value completions
+    case "${prev}" in
+    '--config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
+        return
+        ;;
+    '--peer')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion resume -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--cacert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--cert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--key')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
+        return
+        ;;
+    '--timeout')
+        return
+        ;;
+    '--output'|'-o')
+        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
+        return
+        ;;
+    '--region')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion resume -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--reason')
+        return
+        ;;
+    esac
+}
+
 _prodha_after-turn() {
     repeating_flags=()
     non_repeating_flags=(--version -h --help)
@@ -1370,28 +1205,24 @@ _prodha_after-turn() {
     __prodha_offer_flags_options -1
 }
 
-_prodha_reload() {
+_prodha_failover() {
     repeating_flags=()
-    non_repeating_flags=(--version -h --help)
+    non_repeating_flags=(--dry-run --force --accept-loss --drill --resume --rollback --now --verbose -v --no-color --version -h --help)
     repeating_options=()
-    non_repeating_options=()
-    __prodha_offer_flags_options 1
-}
-
-_prodha_console() {
-    repeating_flags=()
-    non_repeating_flags=(--keep-going --no-color --version -h --help)
-    repeating_options=(-c --command)
-    non_repeating_options=(--transcript --config --peer --cacert --cert --key --timeout --output -o)
-    __prodha_offer_flags_options 1
+    non_repeating_options=(--region --confirm --reason --config --peer --cacert --cert --key --timeout --output -o)
+    __prodha_offer_flags_options 0
 
     # Offer option value completions
     case "${prev}" in
-    '-c'|'--command')
+    '--region')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion failover -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
         return
         ;;
-    '--transcript')
-        __prodha_add_completions -f
+    '--confirm')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion failover -- --confirm "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--reason')
         return
         ;;
     '--config')
@@ -1399,7 +1230,7 @@ _prodha_console() {
         return
         ;;
     '--peer')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion console -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion failover -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
         return
         ;;
     '--cacert')
@@ -1422,19 +1253,196 @@ _prodha_console() {
         return
         ;;
     esac
+}
 
-    # Offer positional completions
-    case "${positional_number}" in
-    1)
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion console -- positional@0 "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+_prodha_confirm() {
+    repeating_flags=()
+    non_repeating_flags=(--no-color --yes -y --version -h --help)
+    repeating_options=()
+    non_repeating_options=(--config --peer --cacert --cert --key --timeout --output -o --region --reason)
+    __prodha_offer_flags_options 0
+
+    # Offer option value completions
+    case "${prev}" in
+    '--config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
+        return
+        ;;
+    '--peer')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion confirm -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--cacert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--cert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--key')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
+        return
+        ;;
+    '--timeout')
+        return
+        ;;
+    '--output'|'-o')
+        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
+        return
+        ;;
+    '--region')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion confirm -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--reason')
         return
         ;;
     esac
 }
 
+_prodha_survive() {
+    repeating_flags=()
+    non_repeating_flags=(--force --no-color --yes -y --version -h --help)
+    repeating_options=()
+    non_repeating_options=(--confirm --config --peer --cacert --cert --key --timeout --output -o --region --reason)
+    __prodha_offer_flags_options 0
+
+    # Offer option value completions
+    case "${prev}" in
+    '--confirm')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion survive -- --confirm "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
+        return
+        ;;
+    '--peer')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion survive -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--cacert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--cert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--key')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
+        return
+        ;;
+    '--timeout')
+        return
+        ;;
+    '--output'|'-o')
+        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
+        return
+        ;;
+    '--region')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion survive -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--reason')
+        return
+        ;;
+    esac
+}
+
+_prodha_rejoin() {
+    repeating_flags=()
+    non_repeating_flags=(--no-color --yes -y --version -h --help)
+    repeating_options=()
+    non_repeating_options=(--wait --config --peer --cacert --cert --key --timeout --output -o --region --reason)
+    __prodha_offer_flags_options 1
+
+    # Offer option value completions
+    case "${prev}" in
+    '--wait')
+        return
+        ;;
+    '--config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
+        return
+        ;;
+    '--peer')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion rejoin -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--cacert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--cert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--key')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
+        return
+        ;;
+    '--timeout')
+        return
+        ;;
+    '--output'|'-o')
+        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
+        return
+        ;;
+    '--region')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion rejoin -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--reason')
+        return
+        ;;
+    esac
+
+    # Offer positional completions
+    case "${positional_number}" in
+    1)
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion rejoin -- positional@0 "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    esac
+}
+
+_prodha_run() {
+    repeating_flags=()
+    non_repeating_flags=(--version -h --help)
+    repeating_options=()
+    non_repeating_options=(--config --self --data-dir)
+    __prodha_offer_flags_options 0
+
+    # Offer option value completions
+    case "${prev}" in
+    '--config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
+        return
+        ;;
+    '--self')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion run -- --self "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--data-dir')
+        __prodha_add_completions -d
+        return
+        ;;
+    esac
+}
+
+_prodha_reload() {
+    repeating_flags=()
+    non_repeating_flags=(--version -h --help)
+    repeating_options=()
+    non_repeating_options=()
+    __prodha_offer_flags_options 1
+}
+
 _prodha_demo() {
     repeating_flags=()
-    non_repeating_flags=(--sites --no-kill --once --no-color --version -h --help)
+    non_repeating_flags=(--sole-producer --sites --no-kill --once --no-color --version -h --help)
     repeating_options=()
     non_repeating_options=(--nodeos --directory --duration --kill-every --block-interval-ms)
     __prodha_offer_flags_options 0

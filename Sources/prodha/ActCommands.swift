@@ -180,16 +180,19 @@ struct TransferCommand: ActCommand {
             producers it first waits until this producer's turn is over, and shows how long that takes.
 
             Example:
-              prodha transfer --to 2 --reason "new kernel on bp1"
+              prodha transfer 2 --reason "new kernel on bp1"
               prodha transfer --site west
 
             \(ActOptions.exitCodes)
             """)
 
-    @Option(
+    @Argument(
         help: ArgumentHelp(
             "The new leader's id or API. Default: the healthy peer with the least lag.", valueName: "peer"),
         completion: .peers)
+    var peer: String?
+
+    @Option(help: ArgumentHelp("Another way to name the new leader.", valueName: "peer"), completion: .peers)
     var to: String?
 
     @Option(help: ArgumentHelp("Choose the best peer of this site.", valueName: "site"), completion: .sites)
@@ -201,10 +204,12 @@ struct TransferCommand: ActCommand {
     @OptionGroup var options: ActOptions
 
     func validate() throws {
+        if peer != nil, to != nil { throw ValidationError("name the new leader once, with or without --to") }
         if to != nil, site != nil { throw ValidationError("--to and --site exclude each other") }
+        if peer != nil, site != nil { throw ValidationError("a peer and --site exclude each other") }
     }
 
-    var act: Act { .transfer(to: to, site: site) }
+    var act: Act { .transfer(to: peer ?? to, site: site) }
 }
 
 struct MaintenanceCommand: ActCommand {

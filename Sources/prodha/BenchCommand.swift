@@ -1,7 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import ArgumentParser
 import Lab
-import Node
 import Operations
 
 struct BenchCommand: ParsableCommand {
@@ -37,7 +36,7 @@ struct BenchCommand: ParsableCommand {
         invocation.stopsOnInterrupt()
         let text: String?
         do {
-            text = try Bench.run(options, version: "prodha \(Version.current)", isJSON: output == .json).map {
+            text = try Bench.run(options, version: "prodha \(Build.version)", isJSON: output == .json).map {
                 switch output {
                 case .table: $0.table
                 case .json: $0.line

@@ -2,7 +2,6 @@
 
 import ArgumentParser
 import Console
-import Node
 import Operations
 
 struct BundleCommand: ClientCommand, SessionCommand {
@@ -51,7 +50,7 @@ struct BundleCommand: ClientCommand, SessionCommand {
     func execute() throws {
         let progress = ProgressLine()
         let collector = BundleCollector(
-            try target.inspector(), logEntries: logEntries, toolVersion: Version.current,
+            try target.inspector(), logEntries: logEntries, toolVersion: Build.version,
             progress: { progress.show($0) })
         defer { progress.clear() }
         if let file { try NewFile.check(file) }

@@ -5,7 +5,6 @@
 import API
 import ArgumentParser
 import Configuration
-import Node
 import Operations
 
 @main
@@ -14,17 +13,35 @@ struct Prodha: ParsableCommand {
         commandName: "prodha",
         abstract: "High availability for block producers of EOSIO-style chains.",
         discussion: """
-            Several block producers with one key form a Raft group. One of them at a time holds a lease and may \
-            produce, and every block is committed by a quorum before anyone sees it.
+            Several machines share one producer key, each with a nodeos and a prodha peer. One of them produces at a \
+            time, and another takes over when it fails. Begin with `prodha status`. The manual is in \
+            /usr/share/doc/prodha; during an outage, read incidents.md there.
             """,
-        version: "prodha \(Version.current)",
-        subcommands: [
-            RunCommand.self, StatusCommand.self, DoctorCommand.self, FailoverCommand.self, LogCommand.self,
-            HistoryCommand.self,
-            ActivateCommand.self, DeactivateCommand.self, SurviveCommand.self, RejoinCommand.self,
-            TransferCommand.self, PauseCommand.self, ResumeCommand.self, ConfirmCommand.self, MaintenanceCommand.self,
-            MemberCommand.self, ValidateCommand.self, BundleCommand.self, SetupCommand.self, CertificateCommand.self,
-            AfterTurnCommand.self, ReloadCommand.self, ConsoleCommand.self, DemoCommand.self, BenchCommand.self,
+        version: Build.title,
+        groupedSubcommands: [
+            CommandGroup(
+                name: "Inspection",
+                subcommands: [
+                    StatusCommand.self, DoctorCommand.self, HistoryCommand.self, LogCommand.self, BundleCommand.self,
+                    ConsoleCommand.self,
+                ]),
+            CommandGroup(
+                name: "Setup",
+                subcommands: [
+                    SetupCommand.self, ValidateCommand.self, ActivateCommand.self, DeactivateCommand.self,
+                    MemberCommand.self, CertificateCommand.self,
+                ]),
+            CommandGroup(
+                name: "Maintenance",
+                subcommands: [
+                    TransferCommand.self, MaintenanceCommand.self, PauseCommand.self, ResumeCommand.self,
+                    AfterTurnCommand.self,
+                ]),
+            CommandGroup(
+                name: "Failover and recovery",
+                subcommands: [FailoverCommand.self, ConfirmCommand.self, SurviveCommand.self, RejoinCommand.self]),
+            CommandGroup(name: "Service", subcommands: [RunCommand.self, ReloadCommand.self]),
+            CommandGroup(name: "Evaluation", subcommands: [DemoCommand.self, BenchCommand.self]),
         ]
     )
 

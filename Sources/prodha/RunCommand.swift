@@ -63,9 +63,9 @@ struct RunCommand: ParsableCommand {
     func run() throws {
         let file = try file()
         guard let configuration = load(file) else { throw ExitCode.badConfiguration }
-        let code = Daemon.run(configuration, environment: Invocation.current.environment, overrides: overrides) {
-            load(file)
-        }
+        let code = Daemon.run(
+            configuration, environment: Invocation.current.environment, versions: Build.versions, overrides: overrides
+        ) { load(file) }
         throw ExitCode(code)
     }
 

@@ -26,6 +26,7 @@ extension Acceptance {
         private static let lines: [(String, Set<String>)] = [
             ("prodha tr", ["transfer"]), ("prodha transfer --config group.yaml --to ", ["1", "2", "3"]),
             ("prodha transfer --config=group.yaml --region ", ["east", "west"]),
+            ("prodha transfer --config group.yaml ", ["1", "2", "3"]),
             ("prodha transfer --config group.yaml --region w", ["west"]),
             ("prodha transfer --config group.yaml --region west --to ", ["4", "5"]),
             ("prodha transfer --config 'my group.yml' --to ", ["1", "2", "3"]),

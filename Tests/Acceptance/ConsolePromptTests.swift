@@ -21,7 +21,7 @@ extension Acceptance {
                         of: #"^prodha [^ ]+[.,] [Rr]ead-only.*enable.*\? shows what can be typed"#,
                         options: .regularExpression) != nil, "\(first)")
                 let version = try await Program.run(["--version"], in: cluster.directory).output
-                #expect(first.contains(version.split(separator: " ").last?.prefix { $0 != "\n" } ?? "?"), "\(first)")
+                #expect(first.contains(version.split(separator: " ").dropFirst().first ?? "?"), "\(first)")
 
                 let follower = try #require(cluster.others(than: leader).first)
                 try await session.run("connect \(follower.id)")

@@ -14,7 +14,8 @@ extension Acceptance {
         @Test func aGroupServesWhileItIsUpgraded() async throws {
             try await withCluster(.calm) { cluster in
                 try await cluster.start()
-                let old = try #require(try await version(of: cluster.peers[0]))
+                // Without the commit, which the next version does not have.
+                let old = try #require(try await version(of: cluster.peers[0])).prefix { $0 != "+" }
                 try await cluster.underLoad { load in
                     var upgraded: Set<Int> = []
                     // The leader last, as an operator would; its lease is handed over.

@@ -30,7 +30,7 @@ import Testing
 
     /// `FILE` stands for the configuration file; the last word is completed.
     private func suggestions(
-        _ words: String..., file: String = "group.yaml", environment: [String: String] = [:]
+        _ words: String..., file: String = "group.yaml", isUsual: Bool = false, environment: [String: String] = [:]
     ) throws -> (peers: [String], regions: [String], apis: [String]) {
         var result: (peers: [String], regions: [String], apis: [String]) = ([], [], [])
         try inFolder { folder in
@@ -39,12 +39,18 @@ import Testing
             let suggestions = Suggestions(
                 words: words, index: words.count - 1,
                 environment: environment.mapValues { $0.replacing("FILE", with: "\(folder)/\(file)") }.merging(
-                    ["HOME": folder]) { given, _ in given })
+                    ["HOME": folder]) { given, _ in given }, folder: isUsual ? folder : folder + "/none")
             result = (
                 suggestions.peers.map(\.word), suggestions.regions.map(\.word), suggestions.apis.map(\.word)
             )
         }
         return result
+    }
+
+    @Test func theMachinesOwnFileIsUsedIfNoneIsNamed() throws {
+        #expect(try suggestions("transfer", "", isUsual: true).peers == ["1", "2", "3"])
+        #expect(try suggestions("failover", "--region", "", isUsual: true).regions == ["east", "west"])
+        #expect(try suggestions("transfer", "--config", "missing.yaml", "", isUsual: true).peers.isEmpty)
     }
 
     @Test func peersAreThoseOfTheRegionThatIsAskedFor() throws {

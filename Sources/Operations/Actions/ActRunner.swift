@@ -289,7 +289,7 @@ public final class ActRunner: Sendable {
             case ErrorKind.unauthorized.name, ErrorKind.forbidden.name:
                 return run.outcome(
                     .denied, reason: error.error.name,
-                    "\(target.name): \(printable(error.message, limit: 400)); \(CredentialChoice.hint)")
+                    "\(target.name): \(clause(printable(error.message, limit: 400))); \(CredentialChoice.hint)")
             case ErrorKind.transferFailed.name:
                 return run.outcome(.failed, reason: error.error.name, printable(error.message, limit: 400))
             default:

@@ -50,6 +50,8 @@ public struct Listing {
         overflow = columns.dropFirst(fit).map(\.index)
     }
 
+    func shows(_ title: String) -> Bool { (visible.map(\.index) + overflow).contains { titles[$0] == title } }
+
     func header(_ style: Style) -> String { style.dim(aligned(titles)[0]) }
 
     public func lines(_ style: Style) -> [String] { [header(style)] + rows.flatMap(lines(of:)) }

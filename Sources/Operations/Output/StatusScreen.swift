@@ -40,6 +40,7 @@ public struct StatusScreen: Sendable {
             }
             if let running = region.openSwitch { lines += finding(running.unended, style.yellow) }
             for notice in region.notices { lines += finding(notice, style.yellow) }
+            if !table.showsVersions, let versions = region.versions { lines += bullet(versions) }
             for fact in facts(region, view) { lines += bullet(fact) }
             if let readiness = region.readiness {
                 lines += readiness.isReady ? bullet(readiness.text) : finding(readiness.text, style.yellow)
@@ -90,6 +91,13 @@ public struct StatusScreen: Sendable {
 }
 
 extension RegionView {
+    /// Which build of prodha the answering peers run.
+    fileprivate var versions: String? {
+        let answers = peers.compactMap { peer in peer.report.answer.map { (peer.id ?? 0, $0) } }
+        return versionDifference(answers) { peerNames($0) }
+            ?? answers.first.map { "prodha \(printable($0.1.status.peer.version, limit: 30))" }
+    }
+
     fileprivate var missedSlots: String? {
         guard let leading = peers.first(where: \.isLeader), let status = leading.status,
             let missed = status.production.missedSlots

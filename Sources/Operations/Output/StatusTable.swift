@@ -23,6 +23,9 @@ struct StatusTable {
         [peer.status == nil ? "x" : peer.isLeader ? "*" : ""] + StatusColumn.shown.map { $0.cell(peer, region) }
     }
 
+    /// False on a narrow terminal.
+    var showsVersions: Bool { listing.shows("version") }
+
     func header(_ style: Style) -> String { listing.header(style) }
 
     func lines(_ peer: PeerView, _ region: RegionView, _ style: Style) -> [String] {

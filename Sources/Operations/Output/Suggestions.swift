@@ -21,7 +21,7 @@ public struct Suggestion: Hashable, Sendable {
     }
 }
 
-/// Completion candidates from the configuration file that the command line or the environment names. This makes no
+/// Completion candidates from the configuration file that the command would use. This makes no
 /// requests and prints no errors: an unusable file gives no candidates.
 public struct Suggestions: Sendable {
     private let targets: [PeerTarget]
@@ -31,9 +31,11 @@ public struct Suggestions: Sendable {
     /// - Parameters:
     ///   - words: the command line as the shell splits it, including the program and any quotes.
     ///   - index: the word that is being completed, which is ignored.
-    public init(words: [String], index: Int, environment: [String: String]) {
+    ///   - folder: has the file that is used if none is named.
+    public init(words: [String], index: Int, environment: [String: String], folder: String = UsualFile.folder) {
         let line = CommandLineWords(words, completing: index, home: environment["HOME"])
-        let file = line.value(of: "--config") ?? line.checkedFile ?? environment["PRODHA_CONFIG"]
+        let variable = environment["PRODHA_CONFIG"].flatMap { $0.isEmpty ? nil : $0 }
+        let file = line.value(of: "--config") ?? line.checkedFile ?? variable ?? (try? UsualFile.find(in: folder))
         let directory = file.flatMap { Self.directory(of: $0, environment) }
         targets = directory?.targets ?? []
         own = directory?.peers ?? []
