@@ -284,7 +284,10 @@ public struct Replica: Sendable {
         // Blocks of earlier terms may be from before the region was away. So may those that a pre-vote shows to be
         // committed, while the term is still the old one.
         let isFromPresentLeader = entry.term == raft.term && raft.leader != nil
-        if block != nil, isFromPresentLeader { producesSince = state.region.activatedEpoch }
+        if block != nil, isFromPresentLeader {
+            producesSince = state.region.activatedEpoch
+            returnCheck.appliedBlock(of: raft.leader)
+        }
         guard let callers = waiting.removeValue(forKey: entry.index) else { return }
         invariant(applied == .accepted, "entry \(entry.index) was proposed as fitting and then refused")
         for caller in callers { actions.append(.answer { caller(entry.term) }) }

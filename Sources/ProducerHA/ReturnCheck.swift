@@ -31,6 +31,10 @@ public struct ReturnCheck: Sendable {
     private var hasListened = false
     /// Nil if the process has just started, and so has no old links.
     private var returnedAt: Instant?
+    /// The leader whose block this peer applied last.
+    private var blockSource: PeerID?
+    /// That block came over a link that had died meanwhile, so it may be from before the return.
+    fileprivate var isLastBlockStale = false
 
     mutating func begin(_ state: GroupState, others: [PeerID], isFirst: Bool, at now: Instant) {
         self = ReturnCheck()
@@ -49,7 +53,10 @@ public struct ReturnCheck: Sendable {
         guard let returnedAt, now - returnedAt < Self.staleLinkTime, unheard.insert(peer).inserted else { return }
         unasked.insert(peer)
         latest?.at = now
+        if peer == blockSource { isLastBlockStale = true }
     }
+
+    mutating func appliedBlock(of leader: PeerID?) { (blockSource, isLastBlockStale) = (leader, false) }
 
     /// An attempt to reach the peer has ended without word of a survivor.
     public mutating func failedToReach(_ peer: PeerID, attemptBegan: Instant) {
@@ -87,5 +94,8 @@ extension Replica {
     }
 
     /// A block since the return shows that a leader has made the check.
-    private var mayHaveSurvivor: Bool { producesSince != state.region.activatedEpoch && !possibleSurvivors.isEmpty }
+    private var mayHaveSurvivor: Bool {
+        let hasNewBlock = producesSince == state.region.activatedEpoch && !returnCheck.isLastBlockStale
+        return !hasNewBlock && !possibleSurvivors.isEmpty
+    }
 }

@@ -118,6 +118,26 @@ import Vocabulary
         #expect(restarted.state.head != nil && restarted.producesSince == nil)
     }
 
+    /// A peer that was frozen cannot tell old messages from new ones, except that their link ends soon afterwards.
+    @Test(arguments: [(linkLasts: 0, asks: true), (linkLasts: 7, asks: false)])
+    func blocksOverALinkThatEndsRightAfterAReturnDoNotShowThatTheGroupProduces(linkLasts: Int, asks: Bool) throws {
+        let trio = try Trio(checksReturn: true, listensToChain: true)
+        trio.elect(0)
+        trio.lead(for: .seconds(2))
+        trio.cut = [2]
+        trio.lead(for: .seconds(30))
+        trio.cut = []
+        trio.lead(for: .milliseconds(500))
+        _ = try trio.answer(to: try Chain.block(on: nil, slot: 1), at: 0)
+        trio.lead(for: .milliseconds(500) + .seconds(linkLasts))
+        try #require(trio.replicas[2].producesSince != nil)
+        trio.cut = [0]
+        trio.step(2, .linkDown(PeerID(0)))
+        trio.elect(2)
+        trio.lead(for: .seconds(3))
+        #expect(trio.obstacle(2) == (asks ? .askingMembers : nil))
+    }
+
     @Test func aLeaderRenewsItsTermWithoutWaitingForItsOwnLease() throws {
         let trio = try Trio.serving()
         let term = trio.replicas[0].raft.term
