@@ -167,15 +167,15 @@ def run(program, number, arguments):
 def hunt(soak, bug, seeds):
     """By what it was found: scenarios, and the first seed with what that broke. None: it was not."""
     scenarios = []
-    is_of_regions = bug.name.startswith("regions-")
-    for file in [] if is_of_regions else sorted(glob.glob(os.path.join(ROOT, "Tests/Scenarios/*.txt"))):
+    # The beginning of a bug's name can ask for another kind of run, which has no scenarios.
+    kind = [f"--{name}" for name in ("regions", "survivor") if bug.name.startswith(f"{name}-")]
+    for file in [] if kind else sorted(glob.glob(os.path.join(ROOT, "Tests/Scenarios/*.txt"))):
         if run(soak, bug.number, ["play", file])[0] != 0:
             scenarios.append(os.path.basename(file)[:-4])
     seed, broken = None, ""
     # What a scenario finds need not be found by chance, too.
     seeds = min(seeds, 50) if scenarios else seeds
-    code, output = run(soak, bug.number, ["run", "--seeds", str(seeds), "--threads", "1", "--quiet"]
-                       + (["--regions"] if is_of_regions else []))
+    code, output = run(soak, bug.number, ["run", "--seeds", str(seeds), "--threads", "1", "--quiet"] + kind)
     if code != 0:
         found = re.search(r"^seed (\d+): ([^:]*)", output, re.M)
         trapped = re.search(r"trapped while running seed (\d+)", output)
@@ -198,7 +198,7 @@ def simulate(bugs, tree, options):
     """The names of those that were not found."""
     build(options.swift, tree, ["-c", "release", "--product", "soak"])
     soak = os.path.join(PLACE, "build/release/soak")
-    for kind in [], ["--regions"]:
+    for kind in [], ["--regions"], ["--survivor"]:
         code, output = run(soak, 0, ["run", "--seeds", "20", "--threads", "2"] + kind)
         if code != 0:
             sys.exit(output + "\nthe planted copy fails with no bug switched on")

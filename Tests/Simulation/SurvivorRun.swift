@@ -25,6 +25,7 @@ public struct SurvivorReport: Sendable, CustomStringConvertible {
         [
             "terms renewed", "survivors that lagged", "returns from a freeze", "returns that heard a member",
             "returns that heard the chain", "returns that heard neither", "groups that outlived their survivor",
+            "changes of members", "hand-overs during a return",
         ].filter { counts[$0, default: 0] == 0 }
     }
 
@@ -74,6 +75,8 @@ final class SurvivorRun {
     private var survivor: Int?
     private var group: GroupID?
     private var hearsChain = false
+    /// The returning peers that are to lead once before the chain is heard.
+    private var untried: Set<PeerID> = []
     /// The old group can hear nothing of the survivor, so nothing is promised of it.
     private var isDeaf = false
     private var attempts: [Attempt] = []
@@ -106,6 +109,7 @@ final class SurvivorRun {
             self.world.hosts.allSatisfy { $0.replica?.raft.isVoter == true && $0.replica?.state.head != nil }
                 && self.producer != nil
         }
+        if world.random.chance(2, in: 3) { try changeMembers() }
         let survivor = world.random.pick(world.hosts.indices.filter { !world.plan.isWitness($0) })
         let lost = try loseQuorum(around: survivor)
         try survive(survivor)
@@ -115,6 +119,27 @@ final class SurvivorRun {
 
     // MARK: - The plot
 
+    /// From the first change on, pre-votes tell what is committed. So a peer that returns can apply blocks before it has a
+    /// leader.
+    private func changeMembers() throws {
+        let peer = world.random.pick(Array(world.hosts.indices))
+        let request = MemberRequest.place(PeerID(peer + 1), site: "oslo", isWitness: world.plan.isWitness(peer))
+        let act = OperatorAct(operation: "set", who: "simulator", from: "here", reason: "", at: world.timeOfDay)
+        var nextAttempt = world.time
+        try require("all peers know the change of members") {
+            if let host = self.producer, self.world.hosts[host].replica?.state.members == nil,
+                self.world.time >= nextAttempt
+            {
+                self.world.hand(.member(request, act), to: host, at: self.now(host))
+                nextAttempt = self.world.time + Self.tick
+            }
+            return self.world.hosts.allSatisfy { $0.replica?.state.members != nil }
+        }
+        count("changes of members")
+        // Some blocks follow.
+        try pass(world.random.milliseconds(500...1500))
+    }
+
     private func loseQuorum(around survivor: Int) throws -> [Int] {
         let others = world.hosts.indices.filter { $0 != survivor }.shuffled(using: &world.random)
         if world.random.chance(1, in: 2) {
@@ -122,9 +147,11 @@ final class SurvivorRun {
             world.cut(ways(survivor, others), "the survivor lags", for: length + Self.tick)
             try pass(length)
         }
-        let lost = Array(others.dropFirst(Int.random(in: 0...world.plan.quorum - 2, using: &world.random)))
+        let quorum = world.hosts[survivor].replica?.raft.members.quorum ?? world.plan.quorum
+        let lost = Array(others.dropFirst(Int.random(in: 0...quorum - 2, using: &world.random)))
         let isFrozen = world.random.chance(1, in: 3)
         if isFrozen { count("returns from a freeze") }
+        let isOneByOne = world.random.chance(2, in: 3)
         for host in lost {
             if isFrozen {
                 world.stop(host, for: 3600_000_000_000, isFrozen: world.random.chance(1, in: 2))
@@ -133,6 +160,8 @@ final class SurvivorRun {
                 world.crash(host, restartsAfter: nil)
             }
             world.hosts[host].isInService = false
+            // Then their disks differ in which blocks they know to be committed.
+            if isOneByOne { try pass(world.random.milliseconds(200...1000)) }
         }
         // No operator is faster than the longest absence that a peer could overlook.
         try pass((world.longestElection * 4 + world.longestLease * 2 + .seconds(3)).inNanoseconds)
@@ -166,6 +195,7 @@ final class SurvivorRun {
         let hearing = world.random.pick(Hearing.allCases)
         count("returns that heard \(hearing.rawValue)")
         (hearsChain, isDeaf) = (hearing == .chain, hearing == .neither)
+        if world.random.chance(3, in: 4) { untried = Set(lost.map { PeerID($0 + 1) }) }
         let length = world.recoveryBound.inNanoseconds / 2
         if hearing != .member {
             let rest = world.hosts.indices.filter { !lost.contains($0) }
@@ -329,6 +359,14 @@ final class SurvivorRun {
         let since = listeningSince[host] ?? world.time
         listeningSince[host] = since
         if hearsChain, replica.state.groupID != group {
+            guard replica.raft.transfer == nil else { return }
+            // A nodeos that fetches blocks may answer late, and its peer then hands over.
+            untried.remove(PeerID(host + 1))
+            if let successor = replica.bestSuccessor(among: untried, at: now(host)) {
+                untried.remove(successor)
+                count("hand-overs during a return")
+                return world.operate(host, .transfer(to: successor))
+            }
             let region = replica.state.region
             let change = RegionChange(
                 expects: region.epoch, epoch: region.epoch + 1, activity: .standby, isPaused: false)
