@@ -43,17 +43,21 @@ def wait_for_head(group, what, holds):
     group.until(what, look)
 
 
-def finalizer_policy(keys):
-    """Two of the keys make a block final."""
-    policy = struct.pack('<QB', 2, len(keys))
-    for number, (public, _) in enumerate(keys, 1):
+def numbered(keys):
+    return {f'finalizer{number}': public for number, (public, _) in enumerate(keys, 1)}
+
+
+def finalizer_policy(finalizers):
+    """Of public keys by their description. Two of them make a block final."""
+    policy = struct.pack('<QB', 2, len(finalizers))
+    for description, public in finalizers.items():
         key = base64.urlsafe_b64decode(public.removeprefix('PUB_BLS_') + '==')[:96]
-        policy += sized(b'finalizer%d' % number) + struct.pack('<Q', 1) + sized(key)
+        policy += sized(description.encode()) + struct.pack('<Q', 1) + sized(key)
     return policy
 
 
-def begin_savanna(group):
-    """The first three nodeos become finalizers, of which two make a block final."""
+def begin_savanna(group, finalizers=None):
+    """By default, the first three nodeos become the finalizers."""
     def active():
         answer = group.outside.ask('chain/get_activated_protocol_features', {'limit': 100})
         return {feature['feature_digest'] for feature in answer['activated_protocol_features']}
@@ -66,7 +70,7 @@ def begin_savanna(group):
         ready = [digest for digest, feature in features.items() if digest not in done and done.issuperset(feature['dependencies'])]
         push(group, *(('', bytes.fromhex(digest)) for digest in ready))
         group.until('protocol features are active', lambda: (active().issuperset(ready), ready))
-    push(group, contract('set_finalizers', [ZERO, ADDRESS, SIZE]), ('', finalizer_policy(FINALIZERS)))
+    push(group, contract('set_finalizers', [ZERO, ADDRESS, SIZE]), ('', finalizer_policy(finalizers or numbered(FINALIZERS))))
     wait_for_head(group, 'Savanna has begun', lambda block: block.get('schedule_version') == 1 << 31)
 
 
