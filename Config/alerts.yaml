@@ -12,7 +12,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "no peer of region {{ $labels.region }} may produce"
-          action: "prodha status says why; see 'can_produce reasons' in Documentation/operations.md"
+          action: "prodha status says why; see Documentation/incidents.md"
       # A target that does not answer has no series at all, so what was known last is asked.
       - alert: ProdhaActiveRegionSilent
         expr: max by (region) (last_over_time(prodha_region_active[1d])) == 1

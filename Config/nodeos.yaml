@@ -16,11 +16,11 @@ nodeos:
   http: "http://127.0.0.1:8888"   # http-server-address: loopback, with producer_api_plugin
   # producers: [yourbp]           # only on a chain with other producers too: the accounts of this group
   p2p:
-    node: "127.0.0.1:9876"        # p2p-listen-endpoint: loopback, and no p2p-peer-address there
-    listen: "0.0.0.0:9877"        # where the network dials; the port that it knew as nodeos's
+    node: "127.0.0.1:9877"        # p2p-listen-endpoint: loopback, and no p2p-peer-address there
+    listen: "0.0.0.0:9876"        # where the network dials; the port that it knew as nodeos's
     peers:                        # whom to dial: the gates of the other peers, and seeds
-      - "bp2.example.net:9877"
-      - "bp3.example.net:9877"
+      - "bp2.example.net:9876"
+      - "bp3.example.net:9876"
       - "seed.example.org:9876"   # with :blk or :trx after it, for blocks or transactions only
   signer:
     # signature-provider = EOS6MRy...=KEOSD:http://127.0.0.1:10988/v1/wallet/sign_digest/SECRET

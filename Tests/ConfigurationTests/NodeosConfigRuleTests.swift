@@ -21,7 +21,9 @@ import Vocabulary
         let start = try #require(page.range(of: "```ini\n"))
         let end = try #require(page[start.upperBound...].range(of: "```"))
         let example = page[start.upperBound..<end.lowerBound].replacing("EOS6MRy...", with: Samples.publicKey)
-        #expect(nodeosFindings(String(example), try Samples.guarding()) == [])
+        let peer = try Samples.guarding(
+            p2p: #""node": "127.0.0.1:9877", "listen": "0.0.0.0:9876", "peers": ["a:9876"]"#)
+        #expect(nodeosFindings(String(example), peer) == [])
     }
 
     /// A line of the sample is replaced; `nil` takes it out.
