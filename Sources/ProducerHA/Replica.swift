@@ -253,7 +253,7 @@ public struct Replica: Sendable {
                 let install = InstallSnapshot(term: term, round: round, snapshot: state.snapshot())
                 actions.append(.send(.installSnapshot(install), to: peer))
             case .commit(let entries):
-                for entry in entries { apply(entry) }
+                for entry in entries { apply(entry, at: now) }
                 // A leader that has applied an entry of its own term knows everything that was committed before.
                 if raft.role == .leader, proposed == nil, state.term == raft.term { proposed = state }
             case .restore(let snapshot): restore(snapshot)
@@ -274,7 +274,7 @@ public struct Replica: Sendable {
         keepSnapshotIfDue(at: now)
     }
 
-    private mutating func apply(_ entry: Entry) {
+    private mutating func apply(_ entry: Entry, at now: Instant) {
         let applied = state.apply(entry)
         if applied == .accepted { blocks.applied(entry, leaving: state.head) }
         let block = entry.kind == .block && applied == .accepted ? state.head?.block : nil
@@ -286,7 +286,7 @@ public struct Replica: Sendable {
         let isFromPresentLeader = entry.term == raft.term && raft.leader != nil
         if block != nil, isFromPresentLeader {
             producesSince = state.region.activatedEpoch
-            returnCheck.appliedBlock(of: raft.leader)
+            returnCheck.appliedBlock(at: entry.index, asLeader: raft.role == .leader, now: now)
         }
         guard let callers = waiting.removeValue(forKey: entry.index) else { return }
         invariant(applied == .accepted, "entry \(entry.index) was proposed as fitting and then refused")
@@ -314,7 +314,7 @@ public struct Replica: Sendable {
         // A group that this process has just begun has no survivor.
         if isAway || currentAt == nil && state.groupID != options.newGroupID, options.checksReturn {
             let others = raft.members.voters.filter { $0 != raft.id }
-            returnCheck.begin(state, others: others, isFirst: currentAt == nil, at: now)
+            returnCheck.begin(state, logEnd: raft.lastIndex, others: others, isFirst: currentAt == nil, at: now)
         }
         currentAt = now
         if flags.runsSince != state.region.activatedEpoch, isClearedByFiles {

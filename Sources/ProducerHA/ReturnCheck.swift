@@ -31,13 +31,16 @@ public struct ReturnCheck: Sendable {
     private var hasListened = false
     /// Nil if the process has just started, and so has no old links.
     private var returnedAt: Instant?
-    /// The leader whose block this peer applied last.
-    private var blockSource: PeerID?
-    /// That block came over a link that had died meanwhile, so it may be from before the return.
-    fileprivate var isLastBlockStale = false
+    /// Where this peer's log ended at the return.
+    private var logEnd: LogIndex = 0
+    /// When this peer first applied a block after the return.
+    private var firstBlockAt: Instant?
+    /// A block was certainly made after the return.
+    fileprivate var hasNewBlock = false
 
-    mutating func begin(_ state: GroupState, others: [PeerID], isFirst: Bool, at now: Instant) {
+    mutating func begin(_ state: GroupState, logEnd: LogIndex, others: [PeerID], isFirst: Bool, at now: Instant) {
         self = ReturnCheck()
+        self.logEnd = logEnd
         guard state.region.activity == .active else { return }
         latest = Return(at: now, activation: state.region.activatedEpoch, height: state.head?.block.number ?? 0)
         (unheard, unasked, returnedAt) = (Set(others), Set(others), isFirst ? nil : now)
@@ -53,10 +56,15 @@ public struct ReturnCheck: Sendable {
         guard let returnedAt, now - returnedAt < Self.staleLinkTime, unheard.insert(peer).inserted else { return }
         unasked.insert(peer)
         latest?.at = now
-        if peer == blockSource { isLastBlockStale = true }
     }
 
-    mutating func appliedBlock(of leader: PeerID?) { (blockSource, isLastBlockStale) = (leader, false) }
+    /// A leader knows which blocks it has made since the return. A follower may get old ones, from a dead link's buffer or
+    /// from a leader that was frozen. Those come all at once, so only blocks that keep coming are new.
+    mutating func appliedBlock(at index: LogIndex, asLeader: Bool, now: Instant) {
+        let first = firstBlockAt ?? now
+        firstBlockAt = first
+        if asLeader ? index > logEnd : now - first >= Self.staleLinkTime { hasNewBlock = true }
+    }
 
     /// An attempt to reach the peer has ended without word of a survivor.
     public mutating func failedToReach(_ peer: PeerID, attemptBegan: Instant) {
@@ -95,7 +103,7 @@ extension Replica {
 
     /// A block since the return shows that a leader has made the check.
     private var mayHaveSurvivor: Bool {
-        let hasNewBlock = producesSince == state.region.activatedEpoch && !returnCheck.isLastBlockStale
-        return !hasNewBlock && !possibleSurvivors.isEmpty
+        let isProducing = producesSince == state.region.activatedEpoch && returnCheck.hasNewBlock
+        return !isProducing && !possibleSurvivors.isEmpty
     }
 }

@@ -118,9 +118,9 @@ import Vocabulary
         #expect(restarted.state.head != nil && restarted.producesSince == nil)
     }
 
-    /// A peer that was frozen cannot tell old messages from new ones, except that their link ends soon afterwards.
-    @Test(arguments: [(linkLasts: 0, asks: true), (linkLasts: 7, asks: false)])
-    func blocksOverALinkThatEndsRightAfterAReturnDoNotShowThatTheGroupProduces(linkLasts: Int, asks: Bool) throws {
+    /// Peer 2 returns, never hears peer 1, and gets two blocks from peer 0 before it takes over.
+    @Test(arguments: [(secondsApart: 0, asks: true), (secondsApart: 7, asks: false)])
+    func onlyBlocksThatKeepComingShowAFollowerThatTheGroupProduces(secondsApart: Int, asks: Bool) throws {
         let trio = try Trio(checksReturn: true, listensToChain: true)
         trio.elect(0)
         trio.lead(for: .seconds(2))
@@ -128,12 +128,14 @@ import Vocabulary
         trio.lead(for: .seconds(30))
         trio.cut = []
         trio.lead(for: .milliseconds(500))
-        _ = try trio.answer(to: try Chain.block(on: nil, slot: 1), at: 0)
-        trio.lead(for: .milliseconds(500) + .seconds(linkLasts))
-        try #require(trio.replicas[2].producesSince != nil)
-        trio.cut = [0]
-        trio.step(2, .linkDown(PeerID(0)))
-        trio.elect(2)
+        trio.cut = [1]
+        let first = try Chain.block(on: nil, slot: 1)
+        _ = try trio.answer(to: first, at: 0)
+        trio.lead(for: .milliseconds(500) + .seconds(secondsApart))
+        _ = try trio.answer(to: try Chain.block(on: Chain.ref(first), slot: 2), at: 0)
+        trio.lead(for: .milliseconds(500))
+        trio.step(0, .transfer(to: PeerID(2)))
+        trio.deliver()
         trio.lead(for: .seconds(3))
         #expect(trio.obstacle(2) == (asks ? .askingMembers : nil))
     }
