@@ -43,11 +43,3 @@ struct LastingProblems {
         return warnings
     }
 }
-
-extension Node {
-    func logLastingProblems(at now: Instant) {
-        let due = lastingProblems.warnings(
-            members: replica.state.members, isBacklogged: replica.raft.isBacklogged, at: now)
-        for warning in due { logger.warning("\(warning)") }
-    }
-}

@@ -1,7 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Configuration
-import Glibc
 import ProducerHA
 import Raft
 import Vocabulary
@@ -46,38 +45,9 @@ extension Configuration {
     }
 }
 
-extension Node {
-    var peers: [Peer] { replica.state.members?.members.map(peer) ?? configuration.peers }
+extension Configuration {
+    /// - Parameter members: those of the log; nil until they change.
+    func peers(among members: GroupMembers?) -> [Peer] { members?.members.map(peer) ?? peers }
 
-    private func peer(_ member: GroupMembers.Member) -> Peer {
-        Peer(member, file: configuration.peers.first { $0.id == member.id.value })
-    }
-
-    /// Updates the peer links to match the current members.
-    /// - Parameter change: the change that has just been applied.
-    func followMembers(_ change: MemberChange? = nil) {
-        guard let members = replica.state.members else { return }
-        if members.wasRemoved(id) { return removedFromGroup() }
-        membership.holdBackLearners()
-        if change?.step == .release {
-            // The removed peer keeps its link until it has had time to store the change.
-            eventLoop.assumeIsolated().scheduleTask(in: .seconds(2)) { self.followMembers() }
-            return
-        }
-        var addresses: [PeerID: HostPort] = [id: settings.links.peers[id] ?? HostPort(host: "", port: 0)]
-        for peer in members.linked.map(peer) where peer.id != id.value {
-            addresses[PeerID(peer.id)] = peer.address
-        }
-        links?.take(addresses, quorum: quorum, highestID: members.highestID, at: replica.state.membersAt)
-    }
-
-    func removedFromGroup() {
-        guard !wasRemoved else { return }
-        wasRemoved = true
-        logger.error("\(configuration.adviceAfterRemoval)")
-        kill(getpid(), SIGTERM)
-    }
-
-    var others: [PeerID] { replica.raft.members.others(than: id) }
-    var quorum: Int { replica.raft.members.quorum }
+    func peer(_ member: GroupMembers.Member) -> Peer { Peer(member, file: peers.first { $0.id == member.id.value }) }
 }

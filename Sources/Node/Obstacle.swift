@@ -4,9 +4,9 @@ import Gate
 import Raft
 import Vocabulary
 
-extension Node {
+extension Group {
     /// Why this peer may not produce now, or nil if it may. Never cache the result: the lease can end at any time.
-    func obstacle(at now: Instant) -> CanProduceReason? {
+    func obstacle(with attachment: NodeosAttachment?, at now: Instant) -> CanProduceReason? {
         if let attachment { return attachment.obstacleToProducing }
         let obstacle = replica.obstacle(at: now)
         // A new group is waiting for a nodeos to report the chain's head.
@@ -14,8 +14,8 @@ extension Node {
     }
 
     /// The obstacle that the API and the log show. It also covers a nodeos that may produce but has not resumed yet.
-    func visibleObstacle(at now: Instant) -> CanProduceReason? {
-        if let obstacle = obstacle(at: now) { return obstacle }
+    func visibleObstacle(with attachment: NodeosAttachment?, at now: Instant) -> CanProduceReason? {
+        if let obstacle = obstacle(with: attachment, at: now) { return obstacle }
         guard let attachment else { return nil }
         let status = attachment.driver.status
         if attachment.hasSignerTrouble(now) { return .nodeosSignerFailed }

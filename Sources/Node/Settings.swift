@@ -14,6 +14,8 @@ struct NodeSettings: Sendable {
     var replica: Replica.Options
     /// A random number that identifies this run of the process.
     let session = UInt64.random(in: .min ... .max)
+    /// When the store had been read.
+    var startedAt = Clock.now()
     var links: LinkSettings
     let versions: Versions
     /// The names that requests may have in their `Host` header.

@@ -222,12 +222,12 @@ import Vocabulary
 }
 
 extension [UInt8] {
-    fileprivate static func block(on previous: BlockID, slot: UInt32) throws -> [UInt8] {
+    static func block(on previous: BlockID, slot: UInt32) throws -> [UInt8] {
         try BlockBuilder(previous: previous, timestamp: BlockTimestamp(slot: slot), producer: Name(rawValue: 1)).build()
     }
 
     /// A block of that number which no log of these tests made.
-    fileprivate static func other(_ number: UInt32) throws -> [UInt8] {
+    static func other(_ number: UInt32) throws -> [UInt8] {
         try BlockBuilder(
             startingAt: number, timestamp: BlockTimestamp(slot: number), producer: Name(rawValue: 1)
         ).build()

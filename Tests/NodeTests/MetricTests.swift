@@ -12,7 +12,7 @@ import Testing
         let text = try String(contentsOf: page, encoding: .utf8)
         let documented = try #require(text.firstMatch(of: /(?s)<!-- metrics -->\n(.*?)<!-- end -->/)).1
         let subjects = ["region", "raft", "store", "http", "nodeos", "p2p", "transaction", "queue"]
-        let names = Dictionary(grouping: Node.metrics.map(\.name)) { name in
+        let names = Dictionary(grouping: Scrape.metrics.map(\.name)) { name in
             subjects.first { name.hasPrefix("prodha_" + $0) } ?? "general"
         }
         let list = (["general"] + subjects).map { "- \($0): `\(names[$0, default: []].joined(separator: "`, `"))`\n" }

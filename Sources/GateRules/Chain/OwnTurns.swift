@@ -32,19 +32,18 @@ extension NodeosGuard {
     /// Other producers build the chain, too, or are about to. A group with `nodeos.producers` may also be alone.
     package var isAmongOthers: Bool { turns.active?.keys.keys.contains { !producers.contains($0) } ?? false }
 
-    /// The producer is in the schedule, and its next turn is further away than `OwnTurns.margin`.
-    package var isBetweenTurns: Bool {
-        isScheduled == true
-            && turns.schedule?.wait(
-                of: producers.contains, at: wallClock, room: OwnTurns.margin) == 0
+    /// In milliseconds, until the first moment that is outside the guarded producers' turns and their margin.
+    private var timeUntilGap: Int64? {
+        turns.schedule?.wait(of: producers.contains, at: wallClock, room: OwnTurns.margin)
     }
+
+    /// The producer is in the schedule, and its next turn is further away than `OwnTurns.margin`.
+    package var isBetweenTurns: Bool { isScheduled == true && timeUntilGap == 0 }
 
     /// How long it takes until leadership can be handed over without an empty slot. Nil: there is nothing to wait for.
     package var turnEndsIn: Duration? {
-        guard producers != .all, obstacleToProducing == nil, isHealthy, let schedule = turns.schedule else {
-            return nil
-        }
-        return schedule.wait(of: producers.contains, at: wallClock, room: OwnTurns.margin).map { .milliseconds($0) }
+        guard producers != .all, obstacleToProducing == nil, isHealthy else { return nil }
+        return timeUntilGap.map { .milliseconds($0) }
     }
 
     /// Whether the cached schedule is so old that nodeos is asked now. Report the answer with `scheduleWasRead`.

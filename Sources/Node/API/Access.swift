@@ -153,7 +153,7 @@ extension NodeAPI {
                 if need == .operating, request.isFromABrowser {
                     throw Rejection(.forbidden, "browsers may not make this call; nothing was done")
                 }
-                switch node.access.verdict(need, request) {
+                switch local.live.access.verdict(need, request) {
                 // The router serves HEAD wherever it serves GET.
                 case .permitted where need == .operating && request.method == .HEAD:
                     throw Rejection(.forbidden, "a HEAD request must not change anything; nothing was done")
@@ -185,14 +185,18 @@ extension NodeAPI {
 
     private func refuseToken(_ request: Request) -> EventLoopFuture<Response> {
         let response = Response.error(.unauthorized, message: "the token is none of this peer's; nothing was done")
-        if let times = node.wrongTokens.countToReport(at: .now) {
+        if let times = local.apiTraffic.wrongTokens.countToReport(at: .now) {
             node.logger.warning(
                 "a call of the API with a wrong token, \(printable(request.path)) from \(request.originText)\(times > 1 ? "; \(times) in all lately" : "")"
             )
         }
-        guard node.wrongTokens.begin() else { return answer(.error(.overloaded, message: "too many wrong tokens")) }
-        return node.eventLoop.assumeIsolated().scheduleTask(in: WrongTokens.delay) { node.wrongTokens.end() }
-            .futureResult.map { response }
+        guard local.apiTraffic.wrongTokens.begin() else {
+            return answer(.error(.overloaded, message: "too many wrong tokens"))
+        }
+        return node.eventLoop.assumeIsolated().scheduleTask(in: WrongTokens.delay) {
+            local.apiTraffic.wrongTokens.end()
+        }
+        .futureResult.map { response }
     }
 }
 

@@ -15,10 +15,10 @@ extension NodeAPI {
     func commitBlock(_ request: Request) throws -> Answer {
         let (block, bytes) = try parseBlock(request)
         let isNew = block.number > node.replica.state.head?.block.number ?? 0
-        if isNew, node.isLeader, let attachment = node.attachment, !attachment.gave(bytes) {
+        if isNew, node.isLeader, let attachment = local.attachment, !attachment.gave(bytes) {
             throw rejection(CommitBlockReason.notSignedHere.error)
         }
-        if let ahead = node.attachment?.secondsAhead(block.slot) {
+        if let ahead = local.attachment?.secondsAhead(block.slot) {
             throw Rejection(.malformedBlock, "the block is stamped \(ahead) s ahead of this machine's clock")
         }
         return node.commit(block, bytes: bytes).assumeIsolated().flatMap { result in
@@ -57,7 +57,7 @@ extension NodeAPI {
     }
 
     private func refused(_ reason: CommitBlockReason) -> Response {
-        var details: [String: JSONValue] = ["leader_id": .integer(node.leaderID)]
+        var details: [String: JSONValue] = ["leader_id": .integer(node.replica.leaderID)]
         if reason == CommitBlockReason(.leaseWait), case .waiting(let rest) = node.replica.raft.lease(at: Clock.now()) {
             details["lease_wait_ms"] = .number(rest.inMilliseconds)
         }
@@ -100,7 +100,7 @@ extension NodeAPI {
             throw Rejection.malformed("give num=, a block number, or id=, 64 hex digits")
         }
         let asBytes = request.headers.first(name: "accept")?.lowercased().contains("application/octet-stream") ?? false
-        let ofOtherRegion = wanted.flatMap { node.beacon?.block($0) }
+        let ofOtherRegion = wanted.flatMap { local.regions.beacon?.block($0) }
         return node.committedBlock(number).map { own in
             guard let id = wanted ?? own?.block.id, let bytes = own?.block.id == id ? own?.bytes : ofOtherRegion else {
                 return .error(.blockNotFound)
@@ -124,8 +124,8 @@ extension NodeAPI {
             }
         }
         if isCommitted() { return committed() }
-        guard !node.blockWaiters.isFull else { throw Rejection(.overloaded) }
-        return node.blockWaiters.wait(on: node.eventLoop, atMost: timeout, fallback: false, isReady: isCommitted)
+        guard !local.head.waiters.isFull else { throw Rejection(.overloaded) }
+        return local.head.waiters.wait(on: node.eventLoop, atMost: timeout, fallback: false, isReady: isCommitted)
             .assumeIsolated().flatMap { $0 ? committed() : answer(.error(.waitTimeout)) }.nonisolated()
     }
 }

@@ -72,7 +72,7 @@ extension Forwarding {
     /// A follower asks its own nodeos. If that may show an uncommitted block, or this peer leads or is a witness, the
     /// request goes to another follower.
     func readChain(_ request: Request) -> EventLoopFuture<Response> {
-        guard let attachment = node.attachment else {
+        guard let attachment = local.attachment else {
             guard node.replica.groupMembers.isWitness(node.id) else { return noNodeos("this peer has none") }
             return readElsewhere(request, because: "this peer is a witness")
         }
@@ -117,20 +117,21 @@ extension Forwarding {
 
 extension NodeosAttachment {
     /// nodeos makes no block, so only the feed and the p2p gate can change its head.
-    fileprivate var isAtRest: Bool { !node.isLeader && driver.isKnownPaused }
+    fileprivate var isAtRest: Bool { !group.isLeader && driver.isKnownPaused }
 
     /// Fails if the answer could show an uncommitted block. The head is read anew, because the status may be older than
     /// nodeos's last block.
     fileprivate func read(_ request: Request, about subject: ChainReads.Subject) -> EventLoopFuture<Response> {
         let signed = signatures?.counters.signed
         return client.call(.info).assumeIsolated().flatMapThrowing { [self] answer in
-            guard case .info(let info) = answer, node.replica.state.chainID.map({ $0 == info.chainID }) ?? true,
+            guard case .info(let info) = answer, group.replica.state.chainID.map({ $0 == info.chainID }) ?? true,
                 mayShow(info.head, madeBy: info.headProducer, at: info.headTime)
             else { throw PlainError("its head is neither committed nor public") }
         }.flatMap { [self] in
             guard case .block(let id) = subject else { return proxy(request) }
             return client.call(.blockID(id.blockNumber)).assumeIsolated().flatMap { [self] found in
-                found == .blockID(id) ? proxy(request) : node.eventLoop.makeSucceededFuture(ChainReads.unknownBlock(id))
+                found == .blockID(id)
+                    ? proxy(request) : group.eventLoop.makeSucceededFuture(ChainReads.unknownBlock(id))
             }.nonisolated()
         }.flatMapThrowing { [self] (response: Response) in
             guard isAtRest, signatures?.counters.signed == signed else {

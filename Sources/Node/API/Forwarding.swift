@@ -37,6 +37,7 @@ struct Forwarding {
 
     let api: NodeAPI
     let router: Routes
+    var local: RunningPeer { api.local }
     var node: Node { api.node }
 
     /// Serves the request, or forwards it if its path names another peer.
@@ -55,7 +56,7 @@ struct Forwarding {
             guard node.others.contains(PeerID(target.id)) else { return unknown(target) }
             return api.guarded(need) { forward($0, to: PeerID(target.id)) }.handle(request)
         }
-        guard let beacon = node.beacon, let region = beacon.regions.first(where: { $0.name == target.region }),
+        guard let beacon = local.regions.beacon, let region = beacon.regions.first(where: { $0.name == target.region }),
             let peer = region.peers.first(where: { $0.id == target.id })
         else { return unknown(target) }
         // Try the peer itself first, and then reach it through the other peers of its region.
@@ -71,7 +72,7 @@ struct Forwarding {
     }
 
     private func unknown(_ target: ForwardedPath) -> EventLoopFuture<Response> {
-        let regions = [node.settings.region] + (node.beacon?.regions.map(\.name) ?? [])
+        let regions = [node.settings.region] + (local.regions.beacon?.regions.map(\.name) ?? [])
         let why =
             "peer \(node.id) of \(node.settings.region) knows no peer \(target.id) of region "
             + "\(printable(target.region)), but regions \(regions.joined(separator: ", "))"
@@ -86,7 +87,7 @@ struct Forwarding {
 
     func forward(_ request: Request, to peer: PeerID, timeout: Duration = timeout) -> EventLoopFuture<Response> {
         guard let links = node.links else { return api.answer(.error(.peerUnreachable)) }
-        let (permission, caller) = node.access.permission(of: request)
+        let (permission, caller) = local.live.access.permission(of: request)
         var call = ForwardedCall(
             method: request.method.rawValue, path: request.path,
             query: request.query.items,

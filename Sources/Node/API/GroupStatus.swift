@@ -2,7 +2,6 @@
 
 import API
 import Raft
-import Transactions
 
 /// Caches the status of the other peers. Each is polled over its link once a second.
 struct GroupStatus {
@@ -40,28 +39,5 @@ struct GroupStatus {
             status.schemaVersion == .current, status.peer.id == peer.value, status.peer.region == region
         else { return KnownStatus(id: peer.value) }
         return KnownStatus(id: peer.value, ageMS: Milliseconds(now - known.at), status: status)
-    }
-}
-
-extension Node {
-    func pollPeerStatuses() {
-        for peer in others where isLinked(to: peer) && groupStatus.ask(peer) {
-            links?.call(PeerCall.status.encoded(), to: peer, timeout: GroupStatus.timeout).assumeIsolated()
-                .whenComplete { self.groupStatus.take(try? $0.get(), from: peer, at: Clock.now()) }
-        }
-    }
-
-    func groupDocument() -> GroupDocument {
-        GroupDocument(region: settings.region, peer: id.value, peers: knownStatuses())
-    }
-
-    /// The last known status of every member.
-    func knownStatuses() -> [KnownStatus] {
-        let now = Clock.now()
-        return peers.map { peer in
-            peer.id == id.value
-                ? KnownStatus(id: peer.id, ageMS: 0, status: status())
-                : groupStatus.status(of: PeerID(peer.id), in: settings.region, at: now)
-        }
     }
 }

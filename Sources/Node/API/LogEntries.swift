@@ -2,8 +2,6 @@
 
 import API
 import Antelope
-import HTTP
-import NIOCore
 import ProducerHA
 import Raft
 import Storage
@@ -149,48 +147,5 @@ extension HistoryEntry {
             }
             return entry
         }
-    }
-}
-
-extension Node {
-    /// Publishes the event for an applied record.
-    func note(_ record: Record) {
-        switch record {
-        case .maintenance(let peer, let isOn, let act):
-            if peer == replica.raft.id { handOverPolicy.sawOperatorChange() }
-            announce(
-                .maintenance, "maintenance of peer \(peer) \(isOn ? "begins" : "ends")",
-                act.details.merging(["peer": JSONValue(peer), "on": .bool(isOn)]) { $1 })
-        case .transfer(let peer, let act):
-            announce(
-                .transfer, "leadership is to go to peer \(peer)",
-                act.details.merging(["peer": JSONValue(peer)]) { $1 })
-        case .confirm(_, let act):
-            announce(.region, "an operator confirms that no other region is active", act.details)
-        case .switchBegins(let begun):
-            announce(
-                .region, "a switch begins: \(begun.summary)",
-                begun.act.details.merging(["switch": .string(begun.id)]) { $1 })
-        case .switchEnds(let end):
-            announce(
-                .region, "the switch is \(end.isDone ? "done" : "rolled back"): \(end.summary)",
-                ["switch": .string(end.id)])
-        case .leftBehind(let report, _, _):
-            announce(
-                .region, "region \(settings.region) was left behind: \(report.forkText)",
-                ["by": .string(report.name), "their_epoch": JSONValue(report.activatedEpoch)])
-        case .leads, .transferFailed: break
-        }
-    }
-
-    /// Completes the few entries of a page that need their whole payload.
-    func fill(_ page: LogDocument, with outlines: [EntryOutline]) -> EventLoopFuture<Response> {
-        guard let outline = outlines.first, let at = page.entries.firstIndex(where: { $0.index == outline.entry.index })
-        else { return eventLoop.makeSucceededFuture(.document(page)) }
-        return readEntry(outline.entry.index).assumeIsolated().flatMap { entry in
-            var page = page
-            if let entry { page.entries[at] = LogEntryDocument(entry, size: entry.payload.count) }
-            return self.fill(page, with: Array(outlines.dropFirst()))
-        }.nonisolated()
     }
 }

@@ -19,7 +19,7 @@ extension NodeAPI {
     }
 
     var members: Response {
-        var document = MembersDocument(node.status())
+        var document = MembersDocument(local.snapshot().status)
         for index in document.members.indices {
             document.members[index].problem = problem(of: PeerID(document.members[index].id))
         }
@@ -29,7 +29,7 @@ extension NodeAPI {
     private func problem(of peer: PeerID) -> String? {
         guard let link = node.links?.links[peer] else { return nil }
         guard link.connectedSince != nil else { return link.lastFailure }
-        guard node.replica.raft.members.learners.contains(peer), let missing = node.membership.missingLinks(of: peer),
+        guard node.replica.raft.members.learners.contains(peer), let missing = local.membership.missingLinks(of: peer),
             !missing.isEmpty
         else { return nil }
         return "it has no link to peer \(idList(missing.map(\.value))); its log says why"
@@ -49,7 +49,7 @@ extension NodeAPI {
     }
 
     private func addMember(_ body: MemberAddRequest, _ act: OperatorAct) throws -> Answer {
-        let peer = try Peer(body, hasTLS: node.configuration.apiTLS != nil)
+        let peer = try Peer(body, hasTLS: local.live.configuration.apiTLS != nil)
         try requireCurrentVersions(except: nil)
         if let other = node.replica.groupMembers.members.first(where: { $0.address == peer.address.description }) {
             throw memberRefused(

@@ -4,16 +4,27 @@ import API
 import Checks
 import Glibc
 import HTTP
+import NIOCore
 import NIOHTTP1
 import ProducerHA
+import Raft
 import Storage
 import Transactions
+
+/// What the API has seen since the process started.
+final class APITraffic {
+    var requests: UInt64 = 0
+    var wrongTokens = WrongTokens()
+}
 
 /// The HTTP API of one peer. Everything runs on the node's event loop.
 struct NodeAPI {
     typealias Handler = (Request) throws -> Answer
 
-    let node: Node
+    let local: RunningPeer
+    var node: Node { local.node }
+
+    init(_ local: RunningPeer) { self.local = local }
 
     /// Limit for a packed block.
     static let maxBlockBytes = 8 << 20
@@ -38,9 +49,9 @@ struct NodeAPI {
             eventLoop: node.eventLoop, limits: limits, logger: node.logger, errorDocument: Self.refusalDocument,
             failureDocument: Self.failureDocument, security: security
         ) { request in
-            node.counters.requests += 1
+            local.apiTraffic.requests += 1
             if let refusal = rejectForeign(request) { return answer(refusal) }
-            return node.forwarding.handle(request)
+            return local.forwarding.handle(request)
         }
     }
 
@@ -58,15 +69,17 @@ struct NodeAPI {
         }
         check("live") { health(true) }
         check("ready") {
-            let obstacle = node.obstacleToReadiness
+            let obstacle = local.snapshot().facts.peerResults.obstacle
             return health(obstacle == nil, check: obstacle?.check.name)
         }
-        check("leader") { health(node.visibleObstacle(at: Clock.now()) == nil) }
-        show("/v1/producer_ha/get_info", node.getInfo)
-        show("/v1/prodha/group", node.groupDocument)
-        show("/v1/prodha/configuration", needs: .inspecting) { node.configurationDocument }
-        show("/v1/prodha/daemon_log", needs: .inspecting) { node.daemonLogDocument }
-        show("/v1/prodha/can_produce", node.canProduceDocument)
+        check("leader") { health(local.visibleObstacle(at: Clock.now()) == nil) }
+        show("/v1/producer_ha/get_info") { node.replica.getInfo(peers: local.membership.peers) }
+        show("/v1/prodha/group") {
+            GroupDocument(region: node.settings.region, peer: node.id.value, peers: knownStatuses())
+        }
+        show("/v1/prodha/configuration", needs: .inspecting) { configurationDocument }
+        show("/v1/prodha/daemon_log", needs: .inspecting) { daemonLogDocument }
+        show("/v1/prodha/can_produce", canProduceDocument)
         read("/metrics", metrics)
         read("/v1/prodha/status", status)
         read("/v1/prodha/log", log)
@@ -101,15 +114,49 @@ struct NodeAPI {
     func answer(_ response: Response) -> Answer { node.eventLoop.makeSucceededFuture(response) }
 
     private func health(_ isHealthy: Bool, check: String? = nil) -> Answer {
-        let reason = isHealthy ? nil : node.visibleObstacle(at: Clock.now())
+        let reason = isHealthy ? nil : local.visibleObstacle(at: Clock.now())
         let document = HealthDocument(healthy: isHealthy, reason: reason, check: check)
         return answer(.document(document, status: isHealthy ? .ok : .serviceUnavailable))
     }
 
     private func status(_ request: Request) -> Answer {
-        var status = node.status()
-        if request.query["group"] == "true" { status.group = node.knownStatuses() }
+        var status = local.snapshot().status
+        if request.query["group"] == "true" { status.group = knownStatuses() }
         return answer(.document(status))
+    }
+
+    /// The last known status of every member.
+    private func knownStatuses() -> [KnownStatus] {
+        let now = Clock.now()
+        return local.membership.peers.map { peer in
+            peer.id == node.id.value
+                ? KnownStatus(id: peer.id, ageMS: 0, status: local.snapshot().status)
+                : local.reports.statuses.status(of: PeerID(peer.id), in: node.settings.region, at: now)
+        }
+    }
+
+    private func canProduceDocument() -> CanProduceDocument {
+        let now = Clock.now()
+        return CanProduceDocument(node.replica, obstacle: local.visibleObstacle(at: now), at: now)
+    }
+
+    private func metrics(_ request: Request) -> Answer {
+        let type = "text/plain; version=0.0.4; charset=utf-8"
+        let text = Scrape(local.snapshot()).text
+        return answer(Response(status: .ok, headers: ["content-type": type], body: Array(text.utf8)))
+    }
+
+    private var configurationDocument: ConfigurationDocument {
+        let configuration = local.live.configuration
+        return ConfigurationDocument(
+            region: node.settings.region, peer: node.id.value, file: configuration.file,
+            configuration: configuration.shown)
+    }
+
+    private var daemonLogDocument: DaemonLogDocument {
+        let recent = LineLogHandler.recent.withLockedValue { $0 }
+        return DaemonLogDocument(
+            region: node.settings.region, peer: node.id.value, dropped: recent.dropped, lines: Array(recent.lines))
     }
 
     private static let logPage: UInt64 = 100
@@ -129,12 +176,23 @@ struct NodeAPI {
         let outlines = node.outlines(from: first, through: last, prefix: LogEntryDocument.prefixBytes)
         return outlines.assumeIsolated().flatMap { outlines in
             document.entries = outlines.map { LogEntryDocument($0.entry, size: $0.size) }
-            return node.fill(document, with: outlines.filter(LogEntryDocument.needsWhole))
+            return fill(document, with: outlines.filter(LogEntryDocument.needsWhole))
+        }.nonisolated()
+    }
+
+    /// Completes the few entries of a page that need their whole payload.
+    private func fill(_ page: LogDocument, with outlines: [EntryOutline]) -> EventLoopFuture<Response> {
+        guard let outline = outlines.first, let at = page.entries.firstIndex(where: { $0.index == outline.entry.index })
+        else { return node.eventLoop.makeSucceededFuture(.document(page)) }
+        return node.readEntry(outline.entry.index).assumeIsolated().flatMap { entry in
+            var page = page
+            if let entry { page.entries[at] = LogEntryDocument(entry, size: entry.payload.count) }
+            return self.fill(page, with: Array(outlines.dropFirst()))
         }.nonisolated()
     }
 
     private func takeLeadership(_ request: Request, _ caller: Access.Caller) -> Answer {
-        node.takeLeadership(act(request, caller)).assumeIsolated().map { outcome in
+        local.transfers.takeLeadership(act(request, caller)).assumeIsolated().map { outcome in
             let info =
                 switch (outcome, node.replica.raft.leader) {
                 case (.leads, _): "peer \(node.id) leads"

@@ -12,14 +12,21 @@ extension NodeAPI {
     func routeOperators(_ router: inout Routes) {
         router.on([.POST], "/v1/prodha/maintenance", operation(maintenance))
         router.on([.POST], "/v1/prodha/transfer", operation(transfer))
-        router.on([.GET, .POST], "/v1/prodha/history", guarded(.reading) { _ in answer(.document(node.history())) })
+        router.on([.GET, .POST], "/v1/prodha/history", guarded(.reading) { _ in answer(.document(history)) })
+    }
+
+    private var history: HistoryDocument {
+        HistoryDocument(
+            node.replica, region: node.settings.region, departures: local.leaders.departures, missed: local.slots.list,
+            at: UTCInstant(unixMilliseconds: Clock.unixMilliseconds()))
     }
 
     private func maintenance(_ body: MaintenanceRequest, _ act: OperatorAct) throws -> Answer {
         func done(at index: LogIndex?) -> Response {
             .document(
                 MaintenanceDocument(
-                    changed: index != nil, peer: body.peer, on: body.on, index: index, leaderID: Int(node.leaderID)))
+                    changed: index != nil, peer: body.peer, on: body.on, index: index,
+                    leaderID: Int(node.replica.leaderID)))
         }
         try requireLeadership()
         let peer = PeerID(body.peer)
@@ -28,16 +35,18 @@ extension NodeAPI {
         if let item = earlier(act) { return answer(done(at: item.index)) }
         if node.replica.isInMaintenance(peer) == body.on { return answer(done(at: nil)) }
         let others = voters.filter { $0 != peer && !node.replica.isInMaintenance($0) }
-        guard !body.on || others.contains(where: { node.obstacleToLeading($0) == nil }) else {
-            let why = others.isEmpty ? "all others are in maintenance" : node.obstaclesToLeading(others)
+        guard !body.on || others.contains(where: { local.transfers.obstacleToLeading($0) == nil }) else {
+            let why = others.isEmpty ? "all others are in maintenance" : local.transfers.obstaclesToLeading(others)
             throw rejection(.maintenanceRefused, "no other peer could lead: \(why)")
         }
         return node.change(.record(.maintenance(peer, isOn: body.on, act))).assumeIsolated().flatMap { result in
             switch result {
             case .applied(let index, _):
                 // A leader in maintenance starts its handover after the current step, so wait from the next one.
-                node.eventLoop.submit {}.assumeIsolated().flatMap { node.handedOver() }.map { done(at: index) }
-                    .nonisolated()
+                node.eventLoop.submit {}.assumeIsolated().flatMap { local.transfers.handedOver() }.map {
+                    done(at: index)
+                }
+                .nonisolated()
             case .refused(let refusal): answer(rejection(for: refusal).response)
             case .leadershipLost: answer(outcomeUnknown(act))
             }
@@ -58,10 +67,10 @@ extension NodeAPI {
         let target = try transferTarget(body)
         func done() -> Response { .document(TransferDocument(leaderID: target.value, term: node.replica.raft.term)) }
         if target == node.id { return answer(done()) }
-        if let obstacle = node.obstacleToLeading(target) {
+        if let obstacle = local.transfers.obstacleToLeading(target) {
             throw rejection(.transferRefused, "peer \(target) could not take over: \(obstacle)")
         }
-        return node.transfer(to: target, act).assumeIsolated().map { recorded, outcome in
+        return local.transfers.transfer(to: target, act).assumeIsolated().map { recorded, outcome in
             switch (recorded, outcome) {
             case (.refused(let refusal), _): rejection(for: refusal).response
             case (.leadershipLost, _), (.applied, .unknown), (.applied, nil): outcomeUnknown(act)
@@ -75,37 +84,19 @@ extension NodeAPI {
     /// The peer that the request names, or else the best one in the requested site or in the group.
     private func transferTarget(_ body: TransferRequest) throws -> PeerID {
         let raft = node.replica.raft
-        let peers = node.peers.filter { body.site == nil || $0.site == body.site }.map { PeerID($0.id) }
+        let peers = local.membership.peers.filter { body.site == nil || $0.site == body.site }.map { PeerID($0.id) }
         guard !peers.isEmpty else {
             throw rejection(.unknownPeer, "no peer of this group stands in site \(body.site ?? "")")
         }
         let isInSite = body.site != nil && peers.contains(raft.id)
-        guard let target = body.to.map({ PeerID($0) }) ?? (isInSite ? raft.id : node.successor(among: peers)) else {
-            let why = node.obstaclesToLeading(peers.filter { $0 != raft.id })
+        guard let target = body.to.map({ PeerID($0) }) ?? (isInSite ? raft.id : local.transfers.successor(among: peers))
+        else {
+            let why = local.transfers.obstaclesToLeading(peers.filter { $0 != raft.id })
             throw rejection(.transferRefused, "no peer could take over: \(why)")
         }
         guard raft.members.voters.contains(target) else {
             throw rejection(.unknownPeer, "peer \(target) is not in this group")
         }
         return target
-    }
-}
-
-extension Node {
-    func history() -> HistoryDocument {
-        var entries = HistoryEntry.entries(of: replica.state.history)
-        explainLeaders(in: &entries)
-        return HistoryDocument(region: settings.region, entries: entries, missedSlots: missedSlotEntries)
-    }
-
-    var maintenanceDocuments: [StatusDocument.Maintenance] {
-        replica.state.maintenance.sorted { $0.key < $1.key }
-            .map { .init(peer: $0.key.value, act: $0.value) }
-    }
-
-    /// Completes when no handover is in progress. A handover has its own deadlines.
-    func handedOver() -> EventLoopFuture<Void> {
-        guard isHandingOver else { return eventLoop.makeSucceededVoidFuture() }
-        return transferWaiters.wait(on: eventLoop).map { _ in }
     }
 }

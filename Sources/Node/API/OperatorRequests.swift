@@ -54,7 +54,7 @@ extension NodeAPI {
 
     /// A rejection that also tells the caller which peer leads.
     func rejection(_ kind: ErrorKind, _ message: String? = nil) -> Rejection {
-        Rejection(kind, message, details: ["leader_id": .integer(node.leaderID)])
+        Rejection(kind, message, details: ["leader_id": .integer(node.replica.leaderID)])
     }
 
     func rejection(for refusal: ChangeRefusal) -> Rejection {
@@ -75,7 +75,7 @@ extension NodeAPI {
         .error(
             .outcomeUnknown,
             message: "whether it was done is unknown; the history tells, under the operation \(act.operation)",
-            details: ["leader_id": .integer(node.leaderID), "operation": .string(act.operation)])
+            details: ["leader_id": .integer(node.replica.leaderID), "operation": .string(act.operation)])
     }
 
     private var openSwitchDetails: [String: JSONValue] {

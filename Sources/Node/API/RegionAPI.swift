@@ -15,7 +15,9 @@ extension NodeAPI {
         router.on([.GET, .POST], "/v1/prodha/region", guarded(.nothing) { _ in answer(regionReport()) })
         // These blocks are broadcast to the chain anyway, and a superseded region serves none.
         router.on([.GET], "/v1/prodha/region/head", guarded(.nothing, lateBlock))
-        router.on([.GET, .POST], "/v1/prodha/loss", guarded(.reading) { _ in node.loss().map { .document($0) } })
+        router.on(
+            [.GET, .POST], "/v1/prodha/loss",
+            guarded(.reading) { _ in LostBlocks(group: node).loss().map { .document($0) } })
         let changes: KeyValuePairs = [
             "pause": once { try setPaused(true, $0, $1) },
             "resume": once { try setPaused(false, $0, $1) },
@@ -38,7 +40,7 @@ extension NodeAPI {
         var report = RegionReportDocument(state, peer: node.id)
         report.paused = region.isPaused
         report.base = region.base.map { BlockReference($0) }
-        report.leaderID = Int(node.leaderID)
+        report.leaderID = Int(node.replica.leaderID)
         report.term = node.replica.raft.term
         report.switch = region.openSwitch
         // This route needs no token, so it must not reveal who began the switch, or why.
@@ -67,7 +69,7 @@ extension NodeAPI {
         try requireBootstrap()
         let change = RegionChange(
             expects: region.epoch, epoch: region.epoch + 1, activity: region.activity, isPaused: isPaused, act: act)
-        return answer(to: act, node.changeRegion(change))
+        return answer(to: act, local.regions.change(change))
     }
 
     private func deactivate(_ body: RegionRequest, _ act: OperatorAct) throws -> Answer {
@@ -76,7 +78,7 @@ extension NodeAPI {
         guard [.standby, .activating].contains(change.activity) else {
             throw Rejection.malformed("state is standby or activating")
         }
-        return answer(to: act, node.changeRegion(change))
+        return answer(to: act, local.regions.change(change))
     }
 
     private func activate(_ body: RegionRequest, _ act: OperatorAct) throws -> Answer {
@@ -87,23 +89,23 @@ extension NodeAPI {
         if isForced { change.givenUp = try givenUp(body.givenUp) }
         if body.epoch == nil { change.epoch = node.replica.regions.epochOfActivation(region) }
         // A switch skips this check: it has stopped the other region, whose last report may be a second old.
-        if body.switch == nil, !isForced, let refusal = node.objectionToActivation() {
+        if body.switch == nil, !isForced, let refusal = node.replica.objectionToActivation(at: Clock.now()) {
             throw rejection(refusal.kind, refusal.why)
         }
         if let hex = body.base {
             let (bytes, header) = try parseBase(hex)
             if !isForced { try requireContinuation(from: header) }
             change.base = bytes
-        } else if body.switch == nil || isForced, let attachment = node.attachment {
+        } else if body.switch == nil || isForced, let bootstrap = local.bootstrap {
             // With a nodeos, the region starts at the chain's head. Only a rollback continues from the region's own.
-            let begun = attachment.begin(with: change, isForced: isForced, hasProducerEnded: body.producerEnded == true)
+            let begun = bootstrap.begin(with: change, isForced: isForced, hasProducerEnded: body.producerEnded == true)
             return answer(to: act, begun)
         } else if body.switch == nil {
-            do { change.base = try node.baseWithoutNodeos() } catch {
+            do { change.base = try local.regions.baseWithoutNodeos() } catch {
                 if !isForced { throw rejection(.baseRefused, "\(error)") }
             }
         }
-        return answer(to: act, node.changeRegion(change))
+        return answer(to: act, local.regions.change(change))
     }
 
     /// Makes the given block the head, regardless of what was committed.
@@ -114,8 +116,8 @@ extension NodeAPI {
         }
         change.base = try parseBase(hex).bytes
         // A rebase raises the epoch. A switch that has stopped this region could then neither continue nor roll back.
-        if body.switch == nil, let open = node.openSwitchText { throw rejection(.switchRunning, open) }
-        return answer(to: act, node.changeRegion(change))
+        if body.switch == nil, let open = node.replica.openSwitchText { throw rejection(.switchRunning, open) }
+        return answer(to: act, local.regions.change(change))
     }
 
     private func confirm(_ body: RegionRequest, _ act: OperatorAct) -> Answer {
@@ -216,7 +218,7 @@ extension NodeAPI {
                 "\(block), is not on top of this region's last block, \(head.number), \(head.id.hex): "
                     + "see which of the two is the chain's; only a forced switch or a rebase goes back")
         }
-        if let attachment = node.attachment, !attachment.recentBlocks.contains(base.id) {
+        if let attachment = local.attachment, !attachment.recentBlocks.contains(base.id) {
             throw rejection(.baseRefused, "the nodeos of peer \(node.id) has not come to \(block)")
         }
     }
@@ -272,11 +274,4 @@ extension GroupState {
         guard region.superseded == nil, let head = head?.block.number, id.blockNumber <= head else { return false }
         return head - id.blockNumber <= Self.lateBlocks
     }
-}
-
-extension Node {
-    var openSwitchText: String? {
-        replica.state.region.openSwitch.map { "the switch \($0.id), \($0.summary), has begun and not ended" }
-    }
-
 }

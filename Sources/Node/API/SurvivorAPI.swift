@@ -20,14 +20,14 @@ extension NodeAPI {
             throw refusal == .hasQuorum ? rejection(.busy, refusal.message) : memberRefused(refusal.message)
         }
         // The survivor keeps only the last block of its log.
-        if let attachment = node.attachment, let head = node.replica.state.head?.block,
+        if let attachment = local.attachment, let head = node.replica.state.head?.block,
             attachment.driver.status.head?.blockNumber ?? 0 < head.number || !attachment.driver.status.isReachable
         {
             throw memberRefused("the nodeos of peer \(node.id) must run and have block \(head.number) first")
         }
         // The request may have come over one of the links that end now, so the answer goes first.
-        node.eventLoop.assumeIsolated().scheduleTask(in: .milliseconds(100)) { [node] in
-            if node.replica.refusalOfSurvival(at: Clock.now()) == nil { node.survivors.survive(act) }
+        node.eventLoop.assumeIsolated().scheduleTask(in: .milliseconds(100)) {
+            if node.replica.refusalOfSurvival(at: Clock.now()) == nil { local.survivors.survive(act) }
         }
         return answer(members)
     }
@@ -42,7 +42,7 @@ extension NodeAPI {
                     ? "peer \(node.id) is part of an active group"
                     : "peer \(node.id) has heard of no survivor: start that one, and check the network")
         }
-        do { try node.survivors.rejoin() } catch { throw memberRefused("\(error)") }
+        do { try local.survivors.rejoin() } catch { throw memberRefused("\(error)") }
         return answer(members)
     }
 

@@ -29,7 +29,7 @@ extension NodeAPI {
             let (least, most) = (Self.transactionWait.lowerBound, Self.transactionWait.upperBound)
             throw Rejection.malformed("timeout_ms is a number of milliseconds from \(least) to \(most)")
         }
-        return node.transactions.handIn(
+        return local.transactions.handIn(
             call, body, wait: wait, timeout: .milliseconds(timeout), over: request.over
         ).map { Response($0) }
     }
@@ -38,12 +38,12 @@ extension NodeAPI {
         guard let id = request.query["id"].flatMap({ TransactionID(hex: $0) }) else {
             throw Rejection.malformed("give id=, a transaction's id of 64 hex digits")
         }
-        return answer(.document(node.transactions.tracker.lookUp(id)))
+        return answer(.document(local.transactions.tracker.lookUp(id)))
     }
 
     /// Stops or starts consuming the queue. As in EOSIO-Taurus's `amqp_trx_api_plugin`, this affects only this peer.
     func holdQueue(_ isHeld: Bool) throws -> Answer {
-        guard let queue = node.transactions.queue else {
+        guard let queue = local.transactions.queue else {
             throw Rejection(.notFound, "no message queue is configured at this peer (amqp)")
         }
         queue.hold(isHeld)
@@ -56,7 +56,7 @@ extension Forwarding {
     func needsOtherPeer(_ request: Request) -> Bool {
         let isAboutTransaction =
             request.path == "/v1/prodha/transaction" || TransactionCall.allCases.contains { $0.path == request.path }
-        return isAboutTransaction && node.hasOtherProducers && node.replica.groupMembers.isWitness(node.id)
+        return isAboutTransaction && node.replica.hasOtherProducers && node.replica.groupMembers.isWitness(node.id)
     }
 
     /// Always asks the same peer while that is healthy, so that a look-up finds a waiting transaction.

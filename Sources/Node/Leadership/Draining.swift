@@ -14,17 +14,17 @@ extension NodeosAttachment {
     /// is not producing.
     func drainAfterNextBlock() -> EventLoopFuture<Void> {
         let now = Clock.now()
-        let isProducing = node.obstacle(at: now) == nil && driver.status.isReadyToProduce
+        let isProducing = group.obstacle(with: self, at: now) == nil && driver.status.isReadyToProduce
         guard drainState.waitsForNextBlock(isProducing: isProducing, at: now) else { return drain() }
         return nextBlockWaiters.wait(
-            on: node.eventLoop, atMost: TimeAmount(Drain.longestWaitForNextBlock), fallback: ()
+            on: group.eventLoop, atMost: TimeAmount(Drain.longestWaitForNextBlock), fallback: ()
         )
         .assumeIsolated().flatMap { self.drain() }.nonisolated()
     }
 
     /// Call this after each commit of a block.
     func resumeDrains() {
-        drainState.sawBlock(asLeader: node.isLeader, at: Clock.now())
+        drainState.sawBlock(asLeader: group.isLeader, at: Clock.now())
         nextBlockWaiters.resume(with: ())
         if signatures?.permit.outstanding == nil { drainWaiters.resume(with: ()) }
     }
@@ -35,8 +35,8 @@ extension NodeosAttachment {
             hasUncommittedSignature: signatures?.permit.outstanding != nil,
             canDeliver: !hangs && driver.status.isReachable)
         follow(Clock.now())
-        guard mustWait else { return node.eventLoop.makeSucceededVoidFuture() }
-        return drainWaiters.wait(on: node.eventLoop, atMost: TimeAmount(Drain.longestWaitForCommit), fallback: ())
+        guard mustWait else { return group.eventLoop.makeSucceededVoidFuture() }
+        return drainWaiters.wait(on: group.eventLoop, atMost: TimeAmount(Drain.longestWaitForCommit), fallback: ())
     }
 
     func undrain() {

@@ -5,7 +5,72 @@ import Leadership
 import ProducerHA
 import Raft
 
-// Gives `HandOverPolicy` its facts, and carries out its decisions.
+/// Gives `HandOverPolicy` its facts, and carries out its decisions.
+final class HandOvers {
+    private let group: any Group
+    private let attachment: NodeosAttachment?
+    private let transfers: Transfers
+    private let survivors: SurvivorWatch
+    private let leaders: LeaderHistory
+    private var policy: HandOverPolicy
+
+    init(
+        _ group: any Group, attachment: NodeosAttachment?, transfers: Transfers, survivors: SurvivorWatch,
+        leaders: LeaderHistory
+    ) {
+        self.group = group
+        self.attachment = attachment
+        self.transfers = transfers
+        self.survivors = survivors
+        self.leaders = leaders
+        policy = HandOverPolicy(preferredSite: PreferredSite(group.settings.atStart))
+    }
+
+    func sawBlock() { policy.sawBlock() }
+
+    func sawOperatorChange() { policy.sawOperatorChange() }
+
+    /// Must be called after anything that may have given a leader a reason to hand over.
+    func consider(at now: Instant) {
+        guard group.isLeader else { return }
+        let isOverdue = attachment?.isBlockOverdue ?? false
+        var facts = HandOverPolicy.Facts(wallClock: Clock.unixMilliseconds())
+        facts.isHandingOver = transfers.isHandingOver
+        facts.hasNodeos = attachment != nil
+        facts.hasNodeosFault = (isOverdue || attachment?.isHealthy == false) && !survivors.holdsProof
+        facts.isInTurn = policy.preferredSite != nil && attachment?.turnEndsIn ?? .zero != .zero
+        switch policy.decide(group.replica, facts, at: now) {
+        case nil: break
+        case .stayInMaintenance:
+            group.logger.warning("is in maintenance and leads nevertheless: no other peer could take over")
+        case .handOver(let successor, .nodeos):
+            guard let attachment else { return }
+            let fault = attachment.faultText(isOverdue: isOverdue)
+            group.logger.warning("hands leadership to peer \(successor), whose nodeos is well: \(fault)")
+            leaders.intendHandOver(because: fault, at: now)
+            transfers.handOver(to: successor, after: attachment.drain(hangs: isOverdue))
+        case .handOver(let successor, .file):
+            group.logger.notice("may not produce, since its file says false: hands leadership to peer \(successor)")
+            leaders.intendHandOver(because: "its file says is_active_raft_cluster: false", at: now)
+            transfers.handOver(to: successor)
+        case .handOver(let successor, .maintenance):
+            group.logger.notice("is in maintenance: hands leadership to peer \(successor)")
+            leaders.intendHandOver(because: "it is in maintenance", at: now)
+            transfers.handOver(to: successor)
+        case .handOver(let successor, .preferredSite):
+            guard let home = policy.preferredSite else { return }
+            group.logger.notice("leadership returns to site \(home.site): peer \(successor) takes over")
+            _ = transfers.transfer(
+                to: successor, home.act(of: group.id, term: group.replica.raft.term, at: facts.wallClock))
+        }
+    }
+
+    /// Call this once a second.
+    func watchPreferredSite(among peers: [Peer], at now: Instant) {
+        guard let home = policy.preferredSite?.peers(among: peers) else { return }
+        policy.watchPreferredSite(peers: home, group.replica, hasNodeos: attachment != nil, at: now)
+    }
+}
 
 extension PreferredSite {
     /// Nil if no site is preferred, or if this peer is in that site.
@@ -17,47 +82,6 @@ extension PreferredSite {
     /// The members in the site that are not witnesses.
     func peers(among members: [Peer]) -> Set<PeerID> {
         Set(members.filter { $0.site == site && !$0.isWitness }.map { PeerID($0.id) })
-    }
-}
-
-extension Node {
-    /// Must be called after anything that may have given a leader a reason to hand over.
-    func considerHandOver(at now: Instant) {
-        guard isLeader else { return }
-        let isOverdue = attachment?.isBlockOverdue ?? false
-        var facts = HandOverPolicy.Facts(wallClock: Clock.unixMilliseconds())
-        facts.isHandingOver = isHandingOver
-        facts.hasNodeos = attachment != nil
-        facts.hasNodeosFault = (isOverdue || attachment?.isHealthy == false) && !survivors.holdsProof
-        facts.isInTurn = handOverPolicy.preferredSite != nil && turnEndsIn ?? .zero != .zero
-        switch handOverPolicy.decide(replica, facts, at: now) {
-        case nil: break
-        case .stayInMaintenance:
-            logger.warning("is in maintenance and leads nevertheless: no other peer could take over")
-        case .handOver(let successor, .nodeos):
-            guard let attachment else { return }
-            let fault = attachment.faultText(isOverdue: isOverdue)
-            logger.warning("hands leadership to peer \(successor), whose nodeos is well: \(fault)")
-            departures.intend(fault, at: now)
-            handOver(to: successor, after: attachment.drain(hangs: isOverdue))
-        case .handOver(let successor, .file):
-            logger.notice("may not produce, since its file says false: hands leadership to peer \(successor)")
-            departures.intend("its file says is_active_raft_cluster: false", at: now)
-            handOver(to: successor)
-        case .handOver(let successor, .maintenance):
-            logger.notice("is in maintenance: hands leadership to peer \(successor)")
-            departures.intend("it is in maintenance", at: now)
-            handOver(to: successor)
-        case .handOver(let successor, .preferredSite):
-            guard let home = handOverPolicy.preferredSite else { return }
-            logger.notice("leadership returns to site \(home.site): peer \(successor) takes over")
-            _ = transfer(to: successor, home.act(of: id, term: replica.raft.term, at: facts.wallClock))
-        }
-    }
-
-    func watchPreferredSite(at now: Instant) {
-        guard let home = handOverPolicy.preferredSite?.peers(among: peers) else { return }
-        handOverPolicy.watchPreferredSite(peers: home, replica, hasNodeos: attachment != nil, at: now)
     }
 }
 

@@ -6,8 +6,6 @@ import ProducerHA
 import Raft
 import Transactions
 
-// Leadership transfers: choosing a successor, and handing over to it.
-
 /// The result of this peer's request to become the leader.
 enum LeadershipOutcome: Equatable {
     case leads
@@ -15,12 +13,25 @@ enum LeadershipOutcome: Equatable {
     case refused(by: PeerID, why: String)
 }
 
-extension Node {
+/// Leadership transfers: chooses a successor, hands over to it, and answers those who wait for the outcome.
+final class Transfers {
+    private let group: any Group
+    private let attachment: NodeosAttachment?
+    private let leadershipWaiters = Waiters<LeadershipOutcome>()
+    private let transferWaiters = Waiters<TransferOutcome>()
+    /// The operation id of the recorded transfer that is in progress.
+    private(set) var transferOperation: String?
+
+    init(_ group: any Group, attachment: NodeosAttachment?) {
+        self.group = group
+        self.attachment = attachment
+    }
+
     // MARK: - Choosing a successor
 
     /// Why the peer could not take over at once, or nil if it could.
     func obstacleToLeading(_ peer: PeerID) -> String? {
-        replica.obstacleToLeading(peer, hasNodeos: attachment != nil)?.description
+        group.replica.obstacleToLeading(peer, hasNodeos: attachment != nil)?.description
     }
 
     /// Lists the obstacle of each peer that has one.
@@ -30,33 +41,35 @@ extension Node {
 
     /// The best of these peers that could take over now.
     func successor(among peers: [PeerID]) -> PeerID? {
-        replica.readySuccessor(among: peers, hasNodeos: attachment != nil, at: Clock.now())
+        group.replica.readySuccessor(among: peers, hasNodeos: attachment != nil, at: Clock.now())
     }
 
     // MARK: - Handing over
 
     var isHandingOver: Bool {
-        replica.raft.transfer != nil || attachment.map { $0.isDraining || !$0.nextBlockWaiters.isEmpty } ?? false
+        group.replica.raft.transfer != nil || attachment.map { $0.isDraining || !$0.nextBlockWaiters.isEmpty } ?? false
     }
 
     /// Transfers leadership after all signed blocks are committed.
     /// - Parameter drained: a drain that has already begun. Without it, draining begins after the next block.
     func handOver(to peer: PeerID, after drained: EventLoopFuture<Void>? = nil) {
-        guard let attachment, isLeader else { return handle(.transfer(to: peer)) }
+        guard let attachment, group.isLeader else { return group.handle(.transfer(to: peer)) }
         let drained = drained ?? attachment.drainAfterNextBlock()
-        drained.assumeIsolated().whenComplete { _ in self.handle(.transfer(to: peer)) }
+        drained.assumeIsolated().whenComplete { _ in self.group.handle(.transfer(to: peer)) }
     }
 
     /// Records the request in the log, and then transfers leadership. The outcome is nil if recording failed.
     func transfer(to peer: PeerID, _ act: OperatorAct) -> EventLoopFuture<(ChangeAnswer, TransferOutcome?)> {
         var isBusy: Bool { !transferWaiters.isEmpty || isHandingOver }
-        guard !isBusy, transferOperation == nil else { return eventLoop.makeSucceededFuture((.refused(.busy), nil)) }
+        guard !isBusy, transferOperation == nil else {
+            return group.eventLoop.makeSucceededFuture((.refused(.busy), nil))
+        }
         transferOperation = act.operation
-        let recorded = change(.record(.transfer(to: peer, act)), within: .seconds(2))
+        let recorded = group.change(.record(.transfer(to: peer, act)), within: .seconds(2))
         return recorded.assumeIsolated().flatMap { [self] answer -> EventLoopFuture<(ChangeAnswer, TransferOutcome?)> in
-            guard case .applied = answer else { return eventLoop.makeSucceededFuture((answer, nil)) }
-            guard !isBusy else { return eventLoop.makeSucceededFuture((answer, .busy)) }
-            let outcome = transferWaiters.wait(on: eventLoop)
+            guard case .applied = answer else { return group.eventLoop.makeSucceededFuture((answer, nil)) }
+            guard !isBusy else { return group.eventLoop.makeSucceededFuture((answer, .busy)) }
+            let outcome = transferWaiters.wait(on: group.eventLoop)
             handOver(to: peer)
             return outcome.map { (answer, $0) }
         }.always { _ in self.transferOperation = nil }.nonisolated()
@@ -64,21 +77,22 @@ extension Node {
 
     /// Asks the leader to hand over to this peer, and to record who requested it.
     func takeLeadership(_ act: OperatorAct) -> EventLoopFuture<LeadershipOutcome> {
-        if isLeader { return eventLoop.makeSucceededFuture(.leads) }
-        guard let leader = replica.raft.leader, let links, !replica.isInMaintenance(id), !leadershipWaiters.isFull
-        else { return eventLoop.makeSucceededFuture(.stillFollows) }
+        if group.isLeader { return group.eventLoop.makeSucceededFuture(.leads) }
+        guard let leader = group.replica.raft.leader, let links = group.links, !group.replica.isInMaintenance(group.id),
+            !leadershipWaiters.isFull
+        else { return group.eventLoop.makeSucceededFuture(.stillFollows) }
         // The leader may take one election timeout to drain, and this peer one to be elected.
-        let timeout = settings.raft.electionTimeout.upperBound * 3
+        let timeout = group.settings.raft.electionTimeout.upperBound * 3
         // One more second leaves time for the second attempt below.
         let outcome = leadershipWaiters.wait(
-            on: eventLoop, atMost: TimeAmount(timeout + .seconds(1)), fallback: .stillFollows)
-        let call = PeerCall.handOver(record: Record.transfer(to: id, act).encoded())
+            on: group.eventLoop, atMost: TimeAmount(timeout + .seconds(1)), fallback: .stillFollows)
+        let call = PeerCall.handOver(record: Record.transfer(to: group.id, act).encoded())
         links.call(call.encoded(), to: leader, timeout: timeout).assumeIsolated().whenComplete { [self] result in
             switch (try? result.get()).flatMap(HandOverReply.init) {
             case .done: break
             case .refused(let why): leadershipWaiters.resume(with: .refused(by: leader, why: why))
             // The leader did not answer, or runs an older version. Ask with a Raft message, which records nothing.
-            case nil: handle(.requestLeadership)
+            case nil: group.handle(.requestLeadership)
             }
         }
         return outcome
@@ -86,11 +100,11 @@ extension Node {
 
     /// Serves another peer's `takeLeadership`. `record` is the encoded log record of the request.
     func handOver(to peer: PeerID, asRecorded record: [UInt8]) -> EventLoopFuture<HandOverReply> {
-        let refused = { self.eventLoop.makeSucceededFuture(HandOverReply.refused($0)) }
+        let refused = { self.group.eventLoop.makeSucceededFuture(HandOverReply.refused($0)) }
         guard case .transfer(let target, let act) = Record(encoded: record), target == peer else {
             return refused("the request is not understood")
         }
-        guard isLeader else { return refused("it does not lead") }
+        guard group.isLeader else { return refused("it does not lead") }
         if let obstacle = obstacleToLeading(peer) { return refused(obstacle) }
         return transfer(to: peer, act).map { recorded, outcome in
             switch (recorded, outcome) {
@@ -103,29 +117,41 @@ extension Node {
     }
 
     /// After a failed transfer there is no new leader whose record would close it in the history.
-    func recordFailedTransfer(_ outcome: TransferOutcome) {
-        guard let operation = transferOperation, isLeader else { return }
+    private func recordFailedTransfer(_ outcome: TransferOutcome) {
+        guard let operation = transferOperation, group.isLeader else { return }
         if case .leaderIs = outcome { return }
-        change(.record(.transferFailed(operation: operation, why: outcome.text, at: Clock.unixMilliseconds())))
+        group.change(.record(.transferFailed(operation: operation, why: outcome.text, at: Clock.unixMilliseconds())))
     }
 
-    /// Adds this peer's leadership to the history, once for each term.
-    func recordLeadership(of term: Term) {
-        guard isLeader, replica.raft.term == term, recordedTerm < term else { return }
-        recordedTerm = term
-        change(.record(.leads(id, at: Clock.unixMilliseconds())))
+    /// Completes when no handover is in progress. A handover has its own deadlines.
+    func handedOver() -> EventLoopFuture<Void> {
+        guard isHandingOver else { return group.eventLoop.makeSucceededVoidFuture() }
+        return transferWaiters.wait(on: group.eventLoop).map { _ in }
+    }
+
+    /// The replica reports that this peer has won an election.
+    func becameLeader() { leadershipWaiters.resume(with: .leads) }
+
+    /// The replica reports the end of a transfer.
+    func transferEnded(_ outcome: TransferOutcome) {
+        // A second transfer that was refused says nothing about the first.
+        if case .busy = outcome { return }
+        recordFailedTransfer(outcome)
+        transferWaiters.resume(with: outcome)
+        if let attachment, attachment.isDraining, group.replica.raft.transfer == nil, !group.replica.isShuttingDown {
+            attachment.undrain()
+        }
     }
 
     // MARK: - Stepping down
 
     /// Stops this peer's part in the group. A leader hands over first, within the deadlines of a transfer.
     func shutDown() -> EventLoopFuture<Void> {
-        blockWaiters.resume(with: false, readyOrNot: true)
-        let done = eventLoop.makeSucceededVoidFuture()
-        let drained = isLeader ? attachment?.drainAfterNextBlock() ?? done : done
+        let done = group.eventLoop.makeSucceededVoidFuture()
+        let drained = group.isLeader ? attachment?.drainAfterNextBlock() ?? done : done
         return drained.assumeIsolated().flatMap { [self] in
-            perform { $0.shutDown(at: $1) }
-            return replica.raft.transfer == nil ? done : transferWaiters.wait(on: eventLoop).map { _ in }
+            group.perform { $0.shutDown(at: $1) }
+            return group.replica.raft.transfer == nil ? done : transferWaiters.wait(on: group.eventLoop).map { _ in }
         }.nonisolated()
     }
 }

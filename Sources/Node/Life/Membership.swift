@@ -1,8 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import Antelope
 import Configuration
 import Gate
+import Glibc
 import NIOCore
 import ProducerHA
 import Raft
@@ -14,36 +14,80 @@ final class Membership {
     private static let linkingTime = Duration.seconds(2)
     private static let joiningPatience = Duration.seconds(10)
 
-    private unowned let node: Node
+    private let group: any Group
+    private let live: LiveSettings
+    private let attachment: NodeosAttachment?
+    private let transfers: Transfers
+    private let bootstrap: GroupBootstrap?
+    /// This peer is no longer a member, and its process is ending.
+    private(set) var wasRemoved = false
     private var news: [PeerID: MemberNews] = [:]
     private var gates = MemberGates()
     /// Since when a member has been waiting for the next term.
     private var awaitsTermSince: Instant?
     /// The last term that a standby leader ended for a member's vote.
     private var endedTerm: Term?
-    private var reportedHead: BlockID?
     private var joinWarnings = OnceAMinute()
 
-    init(_ node: Node) {
-        self.node = node
-        gates.note(node.configuration.peers)
+    init(
+        _ group: any Group, live: LiveSettings, attachment: NodeosAttachment?, transfers: Transfers,
+        bootstrap: GroupBootstrap?
+    ) {
+        self.group = group
+        self.live = live
+        self.attachment = attachment
+        self.transfers = transfers
+        self.bootstrap = bootstrap
+        gates.note(live.configuration.peers)
+    }
+
+    /// The present members, with this peer.
+    var peers: [Peer] { live.configuration.peers(among: group.replica.state.members) }
+
+    /// Updates the peer links to match the current members.
+    /// - Parameter change: the change that has just been applied.
+    func followMembers(_ change: MemberChange? = nil) {
+        guard let members = group.replica.state.members else { return }
+        if members.wasRemoved(group.id) { return removedFromGroup() }
+        holdBackLearners()
+        if change?.step == .release {
+            // The removed peer keeps its link until it has had time to store the change.
+            group.eventLoop.assumeIsolated().scheduleTask(in: .seconds(2)) { self.followMembers() }
+            return
+        }
+        var addresses: [PeerID: HostPort] = [
+            group.id: group.settings.links.peers[group.id] ?? HostPort(host: "", port: 0)
+        ]
+        for peer in members.linked.map(live.configuration.peer) where peer.id != group.id.value {
+            addresses[PeerID(peer.id)] = peer.address
+        }
+        group.links?.take(
+            addresses, quorum: group.quorum, highestID: members.highestID, at: group.replica.state.membersAt)
+    }
+
+    func removedFromGroup() {
+        guard !wasRemoved else { return }
+        wasRemoved = true
+        group.logger.error("\(live.configuration.adviceAfterRemoval)")
+        kill(getpid(), SIGTERM)
     }
 
     func runPeriodicTasks(_ now: Instant) {
-        let p2p = node.attachment?.settings.p2p
+        let p2p = attachment?.settings.p2p
         let listener = p2p?.groupListen ?? p2p?.listeners.first { $0.traffic == .all }?.address
         let own = MemberNews(
-            isClearedByFiles: node.replica.isClearedByFiles, gatePort: listener?.port,
-            linked: Set(node.others.filter(node.isLinked)))
-        for peer in own.linked { node.links?.send(report: own.encoded(), to: peer) }
+            isClearedByFiles: group.replica.isClearedByFiles, gatePort: listener?.port,
+            linked: Set(group.others.filter(group.isLinked)))
+        for peer in own.linked { group.links?.send(report: own.encoded(), to: peer) }
         news = news.filter { own.linked.contains($0.key) }
         holdBackLearners()
         renewTermIfAwaited(now)
         followWithGate()
-        if node.settings.raft.joins, node.replica.raft.hasEmptyDisk, now - node.startedAt >= Self.joiningPatience,
-            node.replica.raft.leader == nil, joinWarnings.isDue(now)
+        if group.settings.raft.joins, group.replica.raft.hasEmptyDisk,
+            now - group.settings.startedAt >= Self.joiningPatience,
+            group.replica.raft.leader == nil, joinWarnings.isDue(now)
         {
-            node.logger.warning(
+            group.logger.warning(
                 """
                 this peer has no data and waits for a running group, as joins: true or prodha rejoin demands. If no peer has \
                 the group's data any more, take joins out of the files, empty the data directories, and restart the peers
@@ -55,28 +99,18 @@ final class Membership {
         news[peer] = new
         gates.note(gatePort: new.gatePort, of: peer)
         guard new.isClearedByFiles else { return }
-        node.perform { replica, _ in
+        group.perform { replica, _ in
             replica.hearThatFilesPermit(from: peer)
             return []
         }
     }
 
-    /// An activation needs the heads of a quorum, and each second that it waits for them costs a sole producer two blocks.
-    func reportNewHeadOfStandby(_ head: BlockID?) {
-        guard node.replica.state.region.activity == .standby, head != reportedHead,
-            let leader = node.replica.raft.leader,
-            leader != node.id
-        else { return }
-        reportedHead = head
-        node.links?.send(report: node.ownReport().encoded(), to: leader)
-    }
-
     /// A file that has caught up with the group's log describes what runs, so its list needs no restart.
     func adoptList(of file: Configuration) {
         let addresses = { (peers: [Peer]) in Dictionary(peers.map { ($0.id, $0.address) }) { $1 } }
-        guard node.replica.state.members != nil, addresses(file.peers) == addresses(node.peers) else { return }
-        (node.configuration.peers, node.configuration.quorumSize) = (file.peers, file.quorumSize)
-        if let hosts = file.nodeos.p2p?.memberHosts { node.configuration.nodeos.p2p?.memberHosts = hosts }
+        guard group.replica.state.members != nil, addresses(file.peers) == addresses(peers) else { return }
+        (live.configuration.peers, live.configuration.quorumSize) = (file.peers, file.quorumSize)
+        if let hosts = file.nodeos.p2p?.memberHosts { live.configuration.nodeos.p2p?.memberHosts = hosts }
     }
 
     // MARK: - Votes
@@ -85,19 +119,19 @@ final class Membership {
     /// does not exist. Nil until the learner has reported; empty for versions that never do.
     func missingLinks(of learner: PeerID) -> [PeerID]? {
         guard let linked = news[learner]?.linked else {
-            let version = node.links?.links[learner]?.wireVersion ?? 0
-            return node.isLinked(to: learner) && version < Self.firstWireWithNews ? [] : nil
+            let version = group.links?.links[learner]?.wireVersion ?? 0
+            return group.isLinked(to: learner) && version < Self.firstWireWithNews ? [] : nil
         }
-        return node.replica.raft.members.voters.filter { node.isLinked(to: $0) && !linked.contains($0) }
+        return group.replica.raft.members.voters.filter { group.isLinked(to: $0) && !linked.contains($0) }
     }
 
     private static let firstWireWithNews: UInt16 = 6
 
     /// Call this also when a learner is added.
     func holdBackLearners() {
-        let held = Set(node.replica.raft.members.learners.filter { missingLinks(of: $0) != [] })
-        guard held != node.replica.poorlyLinkedLearners else { return }
-        node.perform { replica, _ in
+        let held = Set(group.replica.raft.members.learners.filter { missingLinks(of: $0) != [] })
+        guard held != group.replica.poorlyLinkedLearners else { return }
+        group.perform { replica, _ in
             replica.poorlyLinkedLearners = held
             return []
         }
@@ -106,27 +140,27 @@ final class Membership {
     /// A standby region has no block to wait for, and may be activated in a moment. So its leader begins the next term at
     /// once. Call this after each step of the replica.
     func follow(_ now: Instant) {
-        guard node.replica.state.region.activity == .standby, node.replica.voterAwaitsNextTerm else { return }
-        let raft = node.replica.raft
+        guard group.replica.state.region.activity == .standby, group.replica.voterAwaitsNextTerm else { return }
+        let raft = group.replica.raft
         let canRenew = raft.commitIndex == raft.lastIndex && raft.lease(at: now).isHeld
         let isBusy =
-            node.isHandingOver || node.transferOperation != nil || node.attachment?.activation != nil
-            || node.replica.state.region.openSwitch != nil
+            transfers.isHandingOver || transfers.transferOperation != nil || bootstrap?.isActivating == true
+            || group.replica.state.region.openSwitch != nil
         guard canRenew, !isBusy, endedTerm != raft.term else { return }
         endedTerm = raft.term
-        node.handle(.renewTerm)
+        group.handle(.renewTerm)
     }
 
     /// A peer that came without data votes from the next term on. The leader begins it between two blocks or turns.
     private func renewTermIfAwaited(_ now: Instant) {
-        awaitsTermSince = node.replica.voterAwaitsNextTerm ? awaitsTermSince ?? now : nil
-        guard let since = awaitsTermSince, now - since >= Self.linkingTime, !node.isHandingOver,
-            node.transferOperation == nil, node.turnEndsIn ?? .zero == .zero
+        awaitsTermSince = group.replica.voterAwaitsNextTerm ? awaitsTermSince ?? now : nil
+        guard let since = awaitsTermSince, now - since >= Self.linkingTime, !transfers.isHandingOver,
+            transfers.transferOperation == nil, attachment?.turnEndsIn ?? .zero == .zero
         else { return }
         awaitsTermSince = nil
-        guard let attachment = node.attachment else { return node.handle(.renewTerm) }
-        attachment.drainAfterNextBlock().assumeIsolated().whenComplete { [node] _ in
-            node.handle(.renewTerm)
+        guard let attachment else { return group.handle(.renewTerm) }
+        attachment.drainAfterNextBlock().assumeIsolated().whenComplete { [group] _ in
+            group.handle(.renewTerm)
             attachment.undrain()
         }
     }
@@ -134,13 +168,15 @@ final class Membership {
     // MARK: - The p2p gate
 
     func followWithGate() {
-        guard let gate = node.attachment?.p2p, let file = node.configuration.nodeos.p2p else { return }
-        guard node.replica.state.members != nil else { return gate.setPeers(file.peers, memberHosts: file.memberHosts) }
-        let members = node.peers
+        guard let gate = attachment?.p2p, let file = live.configuration.nodeos.p2p else { return }
+        guard group.replica.state.members != nil else {
+            return gate.setPeers(file.peers, memberHosts: file.memberHosts)
+        }
+        let members = peers
         gates.note(members)
-        let abroad = node.configuration.otherRegions.flatMap(\.peers).map(\.api.host)
+        let abroad = live.configuration.otherRegions.flatMap(\.peers).map(\.api.host)
         gate.setPeers(
-            gates.peers(listed: file.peers, members: Set(members.map { PeerID($0.id) }), own: node.id),
-            memberHosts: members.filter { $0.id != node.id.value && !$0.isWitness }.map(\.address.host) + abroad)
+            gates.peers(listed: file.peers, members: Set(members.map { PeerID($0.id) }), own: group.id),
+            memberHosts: members.filter { $0.id != group.id.value && !$0.isWitness }.map(\.address.host) + abroad)
     }
 }

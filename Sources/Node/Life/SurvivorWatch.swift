@@ -18,7 +18,9 @@ final class SurvivorWatch {
     /// A survivor's nodeos asks again when its stall is over (see `ChainListening`), and has until the second time.
     private static let (secondRequest, longestFetch) = (Duration.milliseconds(5200), Duration.seconds(7))
 
-    private unowned let node: Node
+    private let group: any Group
+    private let attachment: NodeosAttachment?
+    private let regions: RegionService
     private var unlinkedSince: [PeerID: Instant] = [:]
     private var askedAtReturn: ReturnCheck.Return?
     var listening = ChainListening()
@@ -28,24 +30,28 @@ final class SurvivorWatch {
     /// The process ends in order to start again without its data.
     private(set) var isRejoining = false
 
-    init(_ node: Node) { self.node = node }
+    init(_ group: any Group, attachment: NodeosAttachment?, regions: RegionService) {
+        self.group = group
+        self.attachment = attachment
+        self.regions = regions
+    }
 
-    private var marks: DataMarks { DataMarks(directory: node.settings.atStart.dataDirectory) }
+    private var marks: DataMarks { DataMarks(directory: group.settings.atStart.dataDirectory) }
 
     /// Call this after each step of the replica.
     func follow() {
-        let check = node.replica.returnCheck
+        let check = group.replica.returnCheck
         guard check.latest != askedAtReturn else { return }
         askedAtReturn = check.latest
         listening.stop()
-        for peer in check.unasked { node.links?.ask(peer) }
+        for peer in check.unasked { group.links?.ask(peer) }
     }
 
     func runPeriodicTasks(_ now: Instant) {
         askUnlinkedMembers(now)
         listenToChain(now)
-        if node.replica.supersededBy != nil, warnings.isDue(now) {
-            node.logger.error("\(CanProduceReason.groupSuperseded.message)")
+        if group.replica.supersededBy != nil, warnings.isDue(now) {
+            group.logger.error("\(CanProduceReason.groupSuperseded.message)")
         }
     }
 
@@ -54,62 +60,73 @@ final class SurvivorWatch {
     private func askUnlinkedMembers(_ now: Instant) {
         let known = unlinkedSince
         unlinkedSince = [:]
-        for peer in node.others where !node.isLinked(to: peer) {
+        for peer in group.others where !group.isLinked(to: peer) {
             let isDue = known[peer].map { now - $0 >= Self.askingInterval } ?? false
             unlinkedSince[peer] = isDue ? now : known[peer] ?? now
             // Lower ids are dialled all the time.
-            if isDue, peer > node.id { node.links?.ask(peer) }
+            if isDue, peer > group.id { group.links?.ask(peer) }
         }
     }
 
+    func failedToReach(_ peer: PeerID, after length: Duration) {
+        guard group.replica.returnCheck.unasked.contains(peer) else { return }
+        group.perform { replica, now in
+            replica.returnCheck.failedToReach(peer, attemptBegan: now + (.zero - length))
+            return []
+        }
+        // The attempt was older than the return.
+        if group.replica.returnCheck.unasked.contains(peer) { group.links?.ask(peer) }
+    }
+
     func refusal(of greeting: Greeting) -> String? {
-        let (own, latest) = (node.replica.state.groupID, node.replica.supersededBy)
-        if let group = latest ?? own, let theirs = greeting.group, group.supersedes(theirs) {
+        let (own, latest) = (group.replica.state.groupID, group.replica.supersededBy)
+        if let newest = latest ?? own, let theirs = greeting.group, newest.supersedes(theirs) {
             // The released version knows only this way to stop.
             if greeting.wireVersion == LinkSettings.firstWithMembers {
                 return LinkSettings.removalNotice(for: greeting.sender)
             }
-            return SurvivorNotice(group: group, takesAlong: latest == nil && takenAlong.contains(greeting.sender)).text
+            return SurvivorNotice(group: newest, takesAlong: latest == nil && takenAlong.contains(greeting.sender)).text
         }
-        return latest == nil ? nil : "peer \(node.id) has data that a survivor has superseded: run prodha rejoin there"
+        return latest == nil ? nil : "peer \(group.id) has data that a survivor has superseded: run prodha rejoin there"
     }
 
     func refused(by peer: PeerID, reason: String) {
-        guard let notice = SurvivorNotice(text: reason), node.replica.state.groupID.map(notice.group.supersedes) == true
+        guard let notice = SurvivorNotice(text: reason),
+            group.replica.state.groupID.map(notice.group.supersedes) == true
         else { return }
-        node.perform { [self] replica, _ in
+        group.perform { [self] replica, _ in
             guard replica.supersede(by: notice.group) else { return [] }
-            node.eventLoop.assumeIsolated().execute { self.wasSuperseded(by: notice.group, source: peer) }
+            group.eventLoop.assumeIsolated().execute { self.wasSuperseded(by: notice.group, source: peer) }
             return []
         }
         guard notice.takesAlong else { return }
-        do { try rejoin() } catch { node.logger.error("\(error)") }
+        do { try rejoin() } catch { group.logger.error("\(error)") }
     }
 
-    private func wasSuperseded(by group: GroupID, source: PeerID) {
-        node.announce(
+    private func wasSuperseded(by successor: GroupID, source: PeerID) {
+        group.announce(
             .member, "peer \(source) reports that a survivor continues the group; this peer stops until prodha rejoin",
             ["peer": .integer(Int64(source.value))], level: .critical)
-        do { try marks.markSuperseded(by: group) } catch { node.logger.error("\(error)") }
-        node.links?.closeAll(because: "a survivor continues the group")
+        do { try marks.markSuperseded(by: successor) } catch { group.logger.error("\(error)") }
+        group.links?.closeAll(because: "a survivor continues the group")
     }
 
     // MARK: - Blocks
 
     /// The gate lets blocks of the group's producers in that the log lacks, for the paused nodeos to verify.
     var admitsUncommittedBlocks: Bool {
-        listening.isListening && node.replica.obstacle(at: Clock.now()) == .askingMembers
+        listening.isListening && group.replica.obstacle(at: Clock.now()) == .askingMembers
     }
 
     /// nodeos has accepted a survivor's block, and the region is about to become standby. That is no fault of nodeos.
     var holdsProof: Bool {
-        guard let attachment = node.attachment, admitsUncommittedBlocks else { return false }
+        guard let attachment, admitsUncommittedBlocks else { return false }
         return survivorsBlock(attachment, isListening: true) != nil
     }
 
     private func listenToChain(_ now: Instant) {
-        let replica = node.replica
-        guard let attachment = node.attachment, node.isLeader, replica.isCurrent(at: now),
+        let replica = group.replica
+        guard let attachment, group.isLeader, replica.isCurrent(at: now),
             !replica.possibleSurvivors.isEmpty
         else {
             listening.stop()
@@ -127,7 +144,7 @@ final class SurvivorWatch {
         case .relink: attachment.p2p?.relink()
         case .wait: break
         case .done:
-            node.perform { replica, _ in
+            group.perform { replica, _ in
                 replica.returnCheck.listened()
                 return []
             }
@@ -137,7 +154,7 @@ final class SurvivorWatch {
     /// A block of the group's producers that came from outside, that the local nodeos has accepted, and that is above
     /// all that the group had committed when it returned.
     private func survivorsBlock(_ attachment: NodeosAttachment, isListening: Bool) -> BlockID? {
-        let height = node.replica.returnCheck.latest?.height ?? 0
+        let height = group.replica.returnCheck.latest?.height ?? 0
         if let id = attachment.signedElsewhere.finding(at: Clock.now()), id.blockNumber > height { return id }
         let status = attachment.driver.status
         guard isListening, let head = status.head, head.blockNumber > height,
@@ -149,16 +166,16 @@ final class SurvivorWatch {
     }
 
     private func standBy(because block: BlockID) {
-        let region = node.replica.state.region
-        let absent = idList(node.replica.possibleSurvivors.map(\.value))
+        let region = group.replica.state.region
+        let absent = idList(group.replica.possibleSurvivors.map(\.value))
         let reason =
             "another nodeos signed block \(block.blockNumber) while peers were absent (\(absent)). When it is behind "
             + "its gates again or stopped, run prodha activate"
-        node.logger.critical("the region becomes standby: \(reason)")
+        group.logger.critical("the region becomes standby: \(reason)")
         let act = OperatorAct(
-            operation: "survivor-\(region.epoch)", who: OperatorAct.prodha, from: "peer \(node.id)", reason: reason,
+            operation: "survivor-\(region.epoch)", who: OperatorAct.prodha, from: "peer \(group.id)", reason: reason,
             at: Clock.unixMilliseconds())
-        node.changeRegion(
+        regions.change(
             RegionChange(
                 expects: region.epoch, epoch: region.epoch + 1, activity: .standby, isPaused: region.isPaused, act: act)
         )
@@ -168,15 +185,15 @@ final class SurvivorWatch {
 
     /// `Replica.refusalOfSurvival` must be nil.
     func survive(_ act: OperatorAct) {
-        takenAlong = Set(node.others.filter(node.isLinked))
-        node.links?.closeAll(because: "peer \(node.id) goes on alone")
-        node.perform { $0.survive(act, at: $1) }
-        node.announce(.member, "peer \(node.id) continues the group as its only voter", act.details, level: .warning)
+        takenAlong = Set(group.others.filter(group.isLinked))
+        group.links?.closeAll(because: "peer \(group.id) goes on alone")
+        group.perform { $0.survive(act, at: $1) }
+        group.announce(.member, "peer \(group.id) continues the group as its only voter", act.details, level: .warning)
         survivedAt = Clock.now()
         guard awaitsBlocks else { return }
-        node.attachment?.p2p?.relink()
-        node.eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(Self.secondRequest)) { [self] in
-            if awaitsBlocks { node.attachment?.p2p?.relink() }
+        attachment?.p2p?.relink()
+        group.eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(Self.secondRequest)) { [self] in
+            if awaitsBlocks { attachment?.p2p?.relink() }
         }
     }
 
@@ -185,30 +202,14 @@ final class SurvivorWatch {
     var awaitsBlocks: Bool {
         let now = Clock.now()
         guard let survivedAt, now - survivedAt < Self.longestFetch else { return false }
-        return listening.hasOffer(above: node.attachment?.driver.status.head?.blockNumber ?? 0, at: now)
+        return listening.hasOffer(above: attachment?.driver.status.head?.blockNumber ?? 0, at: now)
     }
 
     func rejoin() throws {
         guard !isRejoining else { return }
         try marks.markForRejoining()
         isRejoining = true
-        node.logger.warning("starts again without data, which moves to \(marks.directory)/\(DataMarks.formerFolder)")
+        group.logger.warning("starts again without data, which moves to \(marks.directory)/\(DataMarks.formerFolder)")
         kill(getpid(), SIGTERM)
-    }
-}
-
-extension Node {
-    func refusal(of greeting: Greeting) -> String? { survivors.refusal(of: greeting) }
-
-    func refused(by peer: PeerID, reason: String) { survivors.refused(by: peer, reason: reason) }
-
-    func failedToReach(_ peer: PeerID, after length: Duration) {
-        guard replica.returnCheck.unasked.contains(peer) else { return }
-        perform { replica, now in
-            replica.returnCheck.failedToReach(peer, attemptBegan: now + (.zero - length))
-            return []
-        }
-        // The attempt was older than the return.
-        if replica.returnCheck.unasked.contains(peer) { links?.ask(peer) }
     }
 }

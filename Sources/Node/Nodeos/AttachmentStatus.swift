@@ -42,7 +42,8 @@ extension NodeosStatus {
 }
 
 extension NodeosAttachment {
-    var document: StatusDocument.Nodeos {
+    /// - Parameter isBootstrapping: see `GroupBootstrap`.
+    func document(isBootstrapping: Bool) -> StatusDocument.Nodeos {
         let status = driver.status
         // If there are several problems, the last one below is reported.
         var document = StatusDocument.Nodeos(
@@ -69,7 +70,7 @@ extension NodeosAttachment {
                 "another nodeos votes with the finalizer key \(shared.publicKey), too: two nodes with one key can vote against each "
                 + "other; give each nodeos a key of its own"
         }
-        if isOrphaned, let superseder = node.replica.state.region.superseded?.by {
+        if isOrphaned, let superseder = group.replica.state.region.superseded?.by {
             document.condition = .diverged
             document.problem =
                 "\(superseder.name) went on without what is irreversible here, and nodeos never undoes that: stop it, remove "

@@ -15,10 +15,10 @@ extension NodeosAttachment {
             guard let self, schedule != turns.active else { return }
             let hasEnteredOrLeft = scheduleWasRead(schedule)
             if settings.producers != .all {
-                node.missedSlots.watch.ownTurns = schedule.turns.producers.map(settings.producers.contains)
+                observer?.scheduleChanged(ownTurns: schedule.turns.producers.map(settings.producers.contains))
             }
             if hasEnteredOrLeft {
-                node.announce(.nodeos, "the producer is \(isScheduled == true ? "in" : "not in") the chain's schedule")
+                group.announce(.nodeos, "the producer is \(isScheduled == true ? "in" : "not in") the chain's schedule")
             }
             follow(Clock.now())
         }
@@ -36,7 +36,7 @@ extension NodeosAttachment {
 
     func lookForBlocksSignedElsewhere() {
         guard let id = findBlockSignedElsewhere() else { return }
-        node.announce(
+        group.announce(
             .nodeos,
             """
             the chain has built on block \(id.blockNumber) of this producer, which the group did not commit: another \
@@ -47,14 +47,9 @@ extension NodeosAttachment {
     /// Lets the log take blocks with gaps once every member's file has `nodeos.producers`. No version that would
     /// ignore the entry reports that.
     func widenLogIfAllAgree() {
-        let isLogNarrowerThanFile = settings.producers != .all && node.replica.state.producers == .sole
-        guard node.isLeader, isLogNarrowerThanFile else { return }
-        guard node.others.allSatisfy({ peerChains[$0]?.acceptsOtherProducers == true }) else { return }
-        node.perform { $0.admitOtherProducers(at: $1) }
+        let isLogNarrowerThanFile = settings.producers != .all && group.replica.state.producers == .sole
+        guard group.isLeader, isLogNarrowerThanFile else { return }
+        guard group.others.allSatisfy({ peerChains[$0]?.acceptsOtherProducers == true }) else { return }
+        group.perform { $0.admitOtherProducers(at: $1) }
     }
-}
-
-extension Node {
-    /// How long it takes until leadership can be handed over without an empty slot. Nil: there is nothing to wait for.
-    var turnEndsIn: Duration? { attachment?.turnEndsIn }
 }

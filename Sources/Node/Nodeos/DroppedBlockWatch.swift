@@ -15,8 +15,8 @@ struct DroppedBlockWatch {
 extension NodeosAttachment {
     /// Asks nodeos once for each turn, when other producers have passed the group's last block.
     func lookForDroppedBlock() {
-        verifyBlocks()
-        let (status, state) = (driver.status, node.replica.state)
+        observer?.verifyOwnBlocks()
+        let (status, state) = (driver.status, group.replica.state)
         guard settings.producers != .all, let own = state.head?.block.id, own != droppedBlocks.askedAbout,
             own != state.region.base, status.headProducer.map(settings.producers.contains) == false,
             status.head?.blockNumber ?? 0 > own.blockNumber + 1
@@ -26,12 +26,12 @@ extension NodeosAttachment {
             // A nodeos without a block log may no longer have any block of that height.
             guard let self, case .blockID(let found?) = answer, found != own else { return }
             droppedBlocks.dropped = (own, Clock.now())
-            if node.isLeader, let text = droppedBlockText { node.announce(.nodeos, text) }
+            if group.isLeader, let text = droppedBlockText { group.announce(.nodeos, text) }
         }
     }
 
     var droppedBlockText: String? {
-        guard let (id, at) = droppedBlocks.dropped, id == node.replica.state.head?.block.id,
+        guard let (id, at) = droppedBlocks.dropped, id == group.replica.state.head?.block.id,
             Clock.now() - at < DroppedBlockWatch.memory
         else { return nil }
         return "the chain has gone on without the group's block \(id.blockNumber), \(id.hex)"

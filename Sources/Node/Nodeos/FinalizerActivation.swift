@@ -43,21 +43,24 @@ final class FinalizerActivation {
     }
 
     private let settings: FinalizerSettings
-    private unowned let node: Node
+    private let group: any Group
+    /// The owner of this object.
+    private unowned let attachment: NodeosAttachment
     /// Nil if this peer does not lead.
     private var leadership: Leadership?
     private var isReading = false
     private(set) var document: StatusDocument.FinalizerActivation
 
-    init(_ settings: FinalizerSettings, node: Node) {
+    init(_ settings: FinalizerSettings, attachment: NodeosAttachment) {
         self.settings = settings
-        self.node = node
+        group = attachment.group
+        self.attachment = attachment
         document = .init(finalizerKey: "\(settings.finalizerKey)", state: .waiting)
     }
 
     /// Must be called after anything that may have changed the leader.
     func follow() {
-        let raft = node.replica.raft
+        let raft = group.replica.raft
         let term = raft.role == .leader ? raft.hardState.term : nil
         guard term != leadership?.term else { return }
         let now = Clock.now()
@@ -69,11 +72,10 @@ final class FinalizerActivation {
 
     /// Call this once a second.
     func check(_ now: Instant) {
-        guard let leadership, now >= leadership.readAt, !isReading, node.obstacle(at: now) == nil,
-            let client = node.attachment?.client
+        guard let leadership, now >= leadership.readAt, !isReading, group.obstacle(with: attachment, at: now) == nil
         else { return }
         isReading = true
-        client.activeFinalizerKey(of: settings.account, contract: settings.systemAccount).assumeIsolated()
+        attachment.client.activeFinalizerKey(of: settings.account, contract: settings.systemAccount).assumeIsolated()
             .whenComplete { [weak self] result in
                 guard let self else { return }
                 isReading = false
@@ -91,12 +93,13 @@ final class FinalizerActivation {
     }
 
     private var keysOfLivingPeers: [[FinalizerKey.Fingerprint]?] {
-        node.others.filter(node.isLinked).map { node.attachment?.peerChains[$0]?.finalizerKeys }
+        group.others.filter(group.isLinked).map { attachment.peerChains[$0]?.finalizerKeys }
     }
 
     private func send(in term: Term, at now: Instant) {
         // The group's head is no reference: it may be weeks old, or dropped by a fork.
-        guard let nodeos = node.attachment?.driver.status, let reference = nodeos.irreversible,
+        let nodeos = attachment.driver.status
+        guard let reference = nodeos.irreversible,
             let chain = nodeos.chainID
         else { return }
         leadership?.sendAt = now + Self.retry
@@ -112,10 +115,8 @@ final class FinalizerActivation {
                 permission: settings.permission, data: data, chainID: chain, reference: reference,
                 expiration: UInt32(clamping: time / 1000 + 60))
             document.state = .sent
-            node.transactions.handIn(
-                .sendTransaction, Array(transaction.utf8),
-                wait: .committed, timeout: Self.retry, over: nil
-            ).assumeIsolated().whenSuccess { [weak self] answer in
+            let answer = attachment.observer?.submit(transaction: Array(transaction.utf8), timeout: Self.retry)
+            answer?.assumeIsolated().whenSuccess { [weak self] answer in
                 if self?.leadership?.term == term { self?.ended(answer) }
             }
         } catch {
@@ -140,7 +141,7 @@ final class FinalizerActivation {
         leadership?.readAt = Clock.now() + Self.recheck
         guard document.state != .active else { return }
         (document.state, document.problem) = (.active, nil)
-        node.logger.notice(
+        group.logger.notice(
             "the finalizer key of this peer's nodeos is active", metadata: ["finalizer_key": "\(settings.finalizerKey)"]
         )
     }
@@ -149,7 +150,7 @@ final class FinalizerActivation {
     private func failed(_ why: String) {
         guard document.state != .active else { return }
         if document.problem != why {
-            node.logger.error(
+            group.logger.error(
                 "the finalizer key of this peer's nodeos was not activated: \(why)",
                 metadata: ["finalizer_key": "\(settings.finalizerKey)"])
         }

@@ -9,7 +9,7 @@ import ProducerHA
 extension NodeosAttachment: SignatureGateOwner {
     func obstacleToSigning() -> SigningObstacle? { obstacleToProducing.map(SigningObstacle.init) }
 
-    func keepsQueueOrder() -> Bool { node.transactions.queue?.overtaking.maySign() ?? true }
+    func keepsQueueOrder() -> Bool { observer?.queue?.overtaking.maySign() ?? true }
 
     func askForHead(_ question: SignaturePermit.Question) { driver.handle(.confirm(question)) }
 
@@ -19,7 +19,7 @@ extension NodeosAttachment: SignatureGateOwner {
         overdue.sawSigningRequest(at: now)
         if !isRefused { lastSignedAt = Clock.unixMilliseconds() }
         if signatures?.trouble == nil { troubleSeen = nil } else { troubleSeen = (troubleSeen?.first ?? now, now) }
-        if isRefused { node.transactions.queue?.signatureRefused() } else { halt?.at(.signed) }
+        if isRefused { observer?.queue?.signatureRefused() } else { halt?.at(.signed) }
     }
 }
 
@@ -35,28 +35,28 @@ extension NodeosAttachment: P2PGateOwner {
     func outgoing(voteFor id: BlockID, wasHeld: Bool) -> P2PVoteVerdict { judgeOutgoing(voteFor: id, wasHeld: wasHeld) }
 
     func incoming(block: SignedBlockView) -> P2PIncomingVerdict {
-        if mayBeOfSurvivor(height: block.number) { node.survivors.listening.wasOffered(height: block.number, at: now) }
+        if mayBeOfSurvivor(height: block.number) { observer?.wasOffered(height: block.number, at: now) }
         // The group's own blocks come from its log.
         let isNew = !producers.contains(block.header.producer) && !publicBlocks.hasArrived(block.id)
         let verdict = judgeIncoming(block.header, signature: block.signature)
-        if verdict == .pass, isNew { node.transactions.arrived(block) }
+        if verdict == .pass, isNew { observer?.arrived(block) }
         return verdict
     }
 
-    var mayWithholdTransactions: Bool { node.transactions.queue != nil }
+    var mayWithholdTransactions: Bool { observer?.queue != nil }
 
-    func withholds(packed: Checksum256) -> Bool { node.transactions.queue?.given.contains(packed) ?? false }
+    func withholds(packed: Checksum256) -> Bool { observer?.queue?.given.contains(packed) ?? false }
 
     func nodeosLeft() { driver.handle(.linksLost) }
 
     func held(block: SignedBlockView) {
         halt?.at(.held)
         // Blocks signed before this process started, or elsewhere, are proposed by the driver if they fit.
-        guard node.isLeader, let signature = block.signature, signatures?.gave(signature) ?? true
+        guard group.isLeader, let signature = block.signature, signatures?.gave(signature) ?? true
         else { return }
         let bytes = block.packed
         guard (try? SignedBlock(parsing: bytes)) != nil else {
-            return node.logger.error("nodeos made an unreadable block, number \(block.number)")
+            return group.logger.error("nodeos made an unreadable block, number \(block.number)")
         }
         // Only a block that was signed here shows the driver that it need not read that block over HTTP.
         if signatures != nil { driver.handle(.proposed(block.id)) }

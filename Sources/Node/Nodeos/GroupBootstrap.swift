@@ -5,11 +5,30 @@ import NIOCore
 import ProducerHA
 import Raft
 
-// Finds the block at which a new group, or a region that becomes active, continues the chain.
+/// Finds the block at which a new group, or a region that becomes active, continues the chain.
+final class GroupBootstrap {
+    private let group: any Group
+    private let attachment: NodeosAttachment
+    private let regions: RegionService
+    private let reports: PeerReports
+    private let survivors: SurvivorWatch
+    private var progress = BootstrapProgress()
+    private var activation: Activation?
+    private var isFetchingBase = false
 
-extension NodeosAttachment {
+    init(_ attachment: NodeosAttachment, regions: RegionService, reports: PeerReports, survivors: SurvivorWatch) {
+        group = attachment.group
+        self.attachment = attachment
+        self.regions = regions
+        self.reports = reports
+        self.survivors = survivors
+    }
+
+    /// The region is to become active, but its first block is not known yet.
+    var isActivating: Bool { activation != nil }
+
     /// The group or the region must start, but the first block is not known yet.
-    var isBootstrapping: Bool { node.replica.need != nil || activation != nil }
+    var isBootstrapping: Bool { group.replica.need != nil || activation != nil }
 
     /// How long a region may search for the chain's head: longer than the heads must stand still and peers are waited
     /// for.
@@ -31,11 +50,11 @@ extension NodeosAttachment {
         end(.refused(.busy))
         let new = Activation(
             change: change, isForced: isForced, isByFiles: limit == nil, hasProducerEnded: hasProducerEnded,
-            promise: node.eventLoop.makePromise(of: ChangeAnswer.self))
+            promise: group.eventLoop.makePromise(of: ChangeAnswer.self))
         activation = new
-        bootstrapGroup(Clock.now())
+        follow(Clock.now())
         guard let limit else { return new.promise.futureResult }
-        let timer = node.eventLoop.assumeIsolated().scheduleTask(in: limit) { [weak self] in
+        let timer = group.eventLoop.assumeIsolated().scheduleTask(in: limit) { [weak self] in
             if self?.activation?.change == change { self?.end(.refused(.busy)) }
         }
         new.promise.futureResult.whenComplete { _ in timer.cancel() }
@@ -51,34 +70,38 @@ extension NodeosAttachment {
         ended?.promise.succeed(answer)
     }
 
-    /// The leader looks for the block at which the group starts: the highest one that a quorum's nodeos have.
-    func bootstrapGroup(_ now: Instant) {
-        let state = node.replica.state
-        node.membership.reportNewHeadOfStandby(driver.status.head)
+    private func start(_ first: Replica.Bootstrap) { group.perform { $0.bootstrap(first, at: $1) } }
+
+    /// The leader looks for the block at which the group starts: the highest one that a quorum's nodeos have. Call
+    /// this after anything that may have changed a nodeos's head, and once a second.
+    func follow(_ now: Instant) {
+        let state = group.replica.state
+        reports.reportNewHeadOfStandby(attachment.driver.status.head)
         if let change = activation?.change {
-            if !node.isLeader {
+            if !group.isLeader {
                 end(.refused(.notLeader))
             } else if change.expects != state.region.epoch {
                 end(.refused(.doesNotFit(.epochChanged(state.region.epoch))))
             }
         }
-        guard isBootstrapping, case .well = driver.status.condition,
-            let chainID = driver.status.chainID
+        guard isBootstrapping, case .well = attachment.driver.status.condition,
+            let chainID = attachment.driver.status.chainID
         else {
-            bootstrap = BootstrapProgress()
+            progress = BootstrapProgress()
             return
         }
-        if node.replica.need == .chain { return node.bootstrap(.init(chainID: chainID, base: nil)) }
-        let others = node.nodeosReports.values.filter { $0.chainID == chainID }
-        let irreversible = (others.map(\.irreversible) + [driver.status.irreversible?.blockNumber ?? 0]).max() ?? 0
-        let heads = others.compactMap(\.recentBlocks.first) + [driver.status.head].compactMap { $0 }
-        bootstrap.observe(Set(heads), at: now)
-        guard driver.isKnownPaused, !node.survivors.awaitsBlocks else { return }
+        if group.replica.need == .chain { return start(.init(chainID: chainID, base: nil)) }
+        let others = reports.nodeos.values.filter { $0.chainID == chainID }
+        let irreversible =
+            (others.map(\.irreversible) + [attachment.driver.status.irreversible?.blockNumber ?? 0]).max() ?? 0
+        let heads = others.compactMap(\.recentBlocks.first) + [attachment.driver.status.head].compactMap { $0 }
+        progress.observe(Set(heads), at: now)
+        guard attachment.driver.isKnownPaused, !survivors.awaitsBlocks else { return }
         // All nodeos of the group are paused. If heads still move, somebody else makes blocks.
-        let isStill = bootstrap.areHeadsStable(now) || activation?.hasProducerEnded == true && Set(heads).count == 1
-        guard settings.producers != .all || activation?.isForced == true || isStill else {
-            if bootstrap.shouldWarn(now) {
-                node.logger.warning(
+        let isStill = progress.areHeadsStable(now) || activation?.hasProducerEnded == true && Set(heads).count == 1
+        guard attachment.settings.producers != .all || activation?.isForced == true || isStill else {
+            if progress.shouldWarn(now) {
+                group.logger.warning(
                     """
                     the group cannot start while another nodeos makes blocks: pause that nodeos. If the chain has other \
                     producers, write "producers: [YOUR_PRODUCER]" under nodeos in every peer's file instead
@@ -86,21 +109,22 @@ extension NodeosAttachment {
             }
             return
         }
-        guard others.count >= node.linkedPeers || activation?.isForced == true || bootstrap.isReportWaitOver(now),
-            others.count + 1 >= node.quorum
+        guard others.count >= group.linkedPeers || activation?.isForced == true || progress.isReportWaitOver(now),
+            others.count + 1 >= group.quorum
         else { return }
         // A start below the chain's head would sign its last heights again. Among other producers, it would only lag.
-        if settings.producers == .all, activation?.isForced != true,
+        if attachment.settings.producers == .all, activation?.isForced != true,
             BootstrapProgress.isBehind(
-                ownHeight: driver.status.head?.blockNumber ?? 0, others: others.map(\.recentBlocks), quorum: node.quorum
+                ownHeight: attachment.driver.status.head?.blockNumber ?? 0, others: others.map(\.recentBlocks),
+                quorum: group.quorum
             )
         {
-            if bootstrap.shouldRelink(now) { p2p?.relink() }
+            if progress.shouldRelink(now) { attachment.p2p?.relink() }
             return
         }
-        let base = recentBlocks.latestFirst.filter { id in
+        let base = attachment.recentBlocks.latestFirst.filter { id in
             id.blockNumber >= irreversible
-                && others.count { $0.recentBlocks.contains(id) } + 1 >= node.quorum
+                && others.count { $0.recentBlocks.contains(id) } + 1 >= group.quorum
         }.max { $0.blockNumber < $1.blockNumber }
         guard let base else { return }
         // The group never abandons its own committed blocks.
@@ -110,32 +134,34 @@ extension NodeosAttachment {
         }
         guard !isFetchingBase else { return }
         isFetchingBase = true
-        client.call(.rawBlock(base)).assumeIsolated().whenComplete { [weak self] result in
+        attachment.client.call(.rawBlock(base)).assumeIsolated().whenComplete { [weak self] result in
             guard let self else { return }
             isFetchingBase = false
             switch result {
             case .success(.rawBlock(let block)):
-                node.logger.notice("the group starts at block \(base.blockNumber)", metadata: ["id": "\(base.hex)"])
-                if node.replica.need == .base {
-                    node.bootstrap(.init(chainID: chainID, base: block.bytes))
+                group.logger.notice("the group starts at block \(base.blockNumber)", metadata: ["id": "\(base.hex)"])
+                if group.replica.need == .base {
+                    start(.init(chainID: chainID, base: block.bytes))
                 } else if let begun = activation {
                     // The situation may have changed since the request.
-                    guard begun.isForced || node.objectionToActivation() == nil else { return end(.refused(.busy)) }
+                    guard begun.isForced || group.replica.objectionToActivation(at: Clock.now()) == nil else {
+                        return end(.refused(.busy))
+                    }
                     activation = nil
                     var change = begun.change
                     change.base = block.bytes
-                    begun.promise.completeWith(node.changeRegion(change))
+                    begun.promise.completeWith(regions.change(change))
                 }
             case .success: break
             case .failure(let error):
-                node.logger.warning("the group cannot start at block \(base.blockNumber): \(error)")
+                group.logger.warning("the group cannot start at block \(base.blockNumber): \(error)")
             }
         }
     }
 }
 
 /// A region that becomes active once the chain's head is known.
-struct Activation {
+private struct Activation {
     var change: RegionChange
     var isForced: Bool
     var isByFiles: Bool

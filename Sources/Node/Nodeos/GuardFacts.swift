@@ -12,15 +12,15 @@ extension NodeosAttachment: NodeosGuard {
     var now: Instant { Clock.now() }
     var wallClock: Int64 { Clock.unixMilliseconds() }
 
-    var groupState: GroupState { node.replica.state }
-    var groupObstacle: CanProduceReason? { node.replica.obstacle(at: now) }
-    var groupNeedsChain: Bool { node.replica.need != nil }
-    var isCommitting: Bool { node.replica.raft.commitIndex < node.replica.raft.lastIndex }
-    var admitsUncommittedBlocks: Bool { node.survivors.admitsUncommittedBlocks }
+    var groupState: GroupState { group.replica.state }
+    var groupObstacle: CanProduceReason? { group.replica.obstacle(at: now) }
+    var groupNeedsChain: Bool { group.replica.need != nil }
+    var isCommitting: Bool { group.replica.raft.commitIndex < group.replica.raft.lastIndex }
+    var admitsUncommittedBlocks: Bool { observer?.admitsUncommittedBlocks == true }
 
-    var peersWithHealthyNodeos: Set<PeerID> { node.replica.peersWithHealthyNodeos }
+    var peersWithHealthyNodeos: Set<PeerID> { group.replica.peersWithHealthyNodeos }
     var peerClockOffsets: [Duration] {
-        node.links?.links.values.compactMap { $0.connectedSince == nil ? nil : $0.clockOffset } ?? []
+        group.links?.links.values.compactMap { $0.connectedSince == nil ? nil : $0.clockOffset } ?? []
     }
     func reportedHead(of peer: PeerID) -> ChainHead? { peerChains[peer]?.head }
 

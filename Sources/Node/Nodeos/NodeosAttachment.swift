@@ -14,14 +14,16 @@ import Raft
 /// the group. Runs on the node's event loop.
 final class NodeosAttachment: NodeosDriverOwner {
     let settings: AttachmentSettings
-    unowned let node: Node
+    let group: any Group
+    /// Must be set before `start`.
+    weak var observer: (any NodeosObserver)?
     let http: HTTPClient
     let client: NodeosClient
     private let feed: BlockFeedSession
     private let lock: NodeosLock
     let halt: DebugHalt?
     private(set) lazy var driver = NodeosDriver(
-        eventLoop: node.eventLoop, client: client, producers: settings.producers, owner: self, now: Clock.now,
+        eventLoop: group.eventLoop, client: client, producers: settings.producers, owner: self, now: Clock.now,
         wallClock: Clock.unixMilliseconds)
     private(set) var signatures: SignatureGate?
     private(set) var p2p: P2PGate?
@@ -35,14 +37,11 @@ final class NodeosAttachment: NodeosDriverOwner {
     let nextBlockWaiters = Waiters<Void>()
     var overdue: OverdueBlockWatch
     var lastSigningConnection: UInt64 = 0
+    var signingTime = Histogram(bounds: [0.00005, 0.0001, 0.0002, 0.0005, 0.001, 0.002, 0.005, 0.01, 0.05, 0.25])
     var committedIDs = CommittedIDs()
     /// The latest blocks that nodeos reported as its head or as irreversible.
     private(set) var recentBlocks = RecentIDs<BlockID>(limit: PeerReport.mostBlocks)
     var publicBlocks = PublicBlockSearch()
-    var bootstrap = BootstrapProgress()
-    /// The region is to become active, but its first block is not known yet.
-    var activation: Activation?
-    var isFetchingBase = false
     /// When signing failed for the first time since the last success, and for the last time.
     var troubleSeen: (first: Instant, last: Instant)?
     var agreedClock = AgreedClock()
@@ -66,15 +65,15 @@ final class NodeosAttachment: NodeosDriverOwner {
     private var lastRefused: BlockID?
 
     /// Fails if another process on this machine uses the same nodeos.
-    init(_ settings: AttachmentSettings, node: Node, halt: DebugHalt?) throws {
+    init(_ settings: AttachmentSettings, group: any Group, halt: DebugHalt?) throws {
         self.settings = settings
-        self.node = node
+        self.group = group
         self.halt = halt
         overdue = OverdueBlockWatch(producers: settings.producers)
         lock = try NodeosLock(settings.http)
-        http = HTTPClient(eventLoop: node.eventLoop)
+        http = HTTPClient(eventLoop: group.eventLoop)
         feed = BlockFeedSession(
-            eventLoop: node.eventLoop, node: settings.p2pAddress, key: settings.p2pKey,
+            eventLoop: group.eventLoop, node: settings.p2pAddress, key: settings.p2pKey,
             wallClock: Clock.unixMilliseconds)
         client = NodeosClient(
             url: settings.http, producerURL: settings.producerHTTP, client: http, feed: feed)
@@ -82,19 +81,19 @@ final class NodeosAttachment: NodeosDriverOwner {
         soleCheck = SoleProducerCheck(ownKeys: Set(signers.flatMap { [$0.publicKey.text, "\($0.publicKey)"] }))
         if settings.signer != nil {
             signatures = SignatureGate(
-                eventLoop: node.eventLoop, signers: signers, longestWait: TimeAmount(SigningWait.usualLimit),
+                eventLoop: group.eventLoop, signers: signers, longestWait: TimeAmount(SigningWait.usualLimit),
                 owner: self)
             signatures?.commitWait = CommitWait(longest: SigningWait.usualCommitLimit)
             signatures?.isCommitting = { [unowned self] in isCommitting }
         }
         if let settings = settings.p2p {
             p2p = P2PGate(
-                eventLoop: node.eventLoop, settings: settings, key: self.settings.p2pKey, owner: self,
-                logger: node.logger,
+                eventLoop: group.eventLoop, settings: settings, key: self.settings.p2pKey, owner: self,
+                logger: group.logger,
                 wallClock: Clock.unixMilliseconds)
             p2p?.now = Clock.now
         }
-        finalizerActivation = settings.finalizer.map { FinalizerActivation($0, node: node) }
+        finalizerActivation = settings.finalizer.map { FinalizerActivation($0, attachment: self) }
     }
 
     // MARK: - Start and end
@@ -103,7 +102,7 @@ final class NodeosAttachment: NodeosDriverOwner {
     func start() -> EventLoopFuture<Void> {
         driver.start()
         follow(Clock.now())
-        let started = p2p?.start() ?? node.eventLoop.makeSucceededVoidFuture()
+        let started = p2p?.start() ?? group.eventLoop.makeSucceededVoidFuture()
         guard let signer = settings.signer, let signatures else { return started }
         return started.assumeIsolated().flatMap { self.startSigningServer(signer, signatures: signatures) }
             .nonisolated()
@@ -113,7 +112,7 @@ final class NodeosAttachment: NodeosDriverOwner {
     func stop() -> EventLoopFuture<Void> {
         leaseCheck?.cancel()
         finalizerActivation = nil
-        let loop = node.eventLoop
+        let loop = group.eventLoop
         return waitUntilPaused(deadline: .now() + .seconds(1)).assumeIsolated().flatMap { [self] in
             driver.stop()
             feed.stop()
@@ -124,9 +123,9 @@ final class NodeosAttachment: NodeosDriverOwner {
 
     private func waitUntilPaused(deadline: NIODeadline) -> EventLoopFuture<Void> {
         guard !driver.isKnownPaused, driver.status.isReachable, NIODeadline.now() < deadline else {
-            return node.eventLoop.makeSucceededVoidFuture()
+            return group.eventLoop.makeSucceededVoidFuture()
         }
-        return node.eventLoop.scheduleTask(in: .milliseconds(10)) {}.futureResult.assumeIsolated()
+        return group.eventLoop.scheduleTask(in: .milliseconds(10)) {}.futureResult.assumeIsolated()
             .flatMap { self.waitUntilPaused(deadline: deadline) }.nonisolated()
     }
 
@@ -144,23 +143,26 @@ final class NodeosAttachment: NodeosDriverOwner {
         finalizerActivation?.follow()
     }
 
+    /// Call this once a second.
+    func updateAgreedClock(_ now: Instant) {
+        agreedClock.update(wall: Clock.unixMilliseconds(), isOff: isClockOff, at: now)
+    }
+
     /// Checks the conditions that no event announces. Call this once a second.
     func runPeriodicTasks(_ now: Instant) {
-        agreedClock.update(wall: Clock.unixMilliseconds(), isOff: isClockOff, at: now)
-        bootstrapGroup(now)
         readSchedule()
         widenLogIfAllAgree()
         lookForBlocksSignedElsewhere()
         finalizerActivation?.check(now)
         if let unexpectedProducersText, unexpectedProducerErrors.isDue(now) {
-            node.announce(.nodeos, unexpectedProducersText, level: .error)
+            group.announce(.nodeos, unexpectedProducersText, level: .error)
         }
     }
 
     /// No event announces the end of a lease.
     private func checkWhenLeaseEnds(_ now: Instant) {
-        guard leaseCheck == nil, case .held(let rest) = node.replica.raft.lease(at: now) else { return }
-        leaseCheck = node.eventLoop.assumeIsolated().scheduleTask(in: .nanoseconds(rest.inNanoseconds + 1_000_000)) {
+        guard leaseCheck == nil, case .held(let rest) = group.replica.raft.lease(at: now) else { return }
+        leaseCheck = group.eventLoop.assumeIsolated().scheduleTask(in: .nanoseconds(rest.inNanoseconds + 1_000_000)) {
             [weak self] in
             self?.leaseCheck = nil
             self?.follow(Clock.now())
@@ -171,14 +173,13 @@ final class NodeosAttachment: NodeosDriverOwner {
     func applied(_ bytes: [UInt8], _ block: BlockRef) {
         halt?.at(.committed)
         noteCommitted(block.id)
-        node.handOverPolicy.sawBlock()
         do {
             try p2p?.release(bytes)
         } catch {
-            node.logger.critical("block \(block.number) was committed but cannot be sent: \(error)")
+            group.logger.critical("block \(block.number) was committed but cannot be sent: \(error)")
         }
         if let signatures, let signature = (try? FeedBlock(bytes))?.signature {
-            if signatures.gave(signature) { node.transactions.queue?.overtaking.ownBlockCommitted() }
+            if signatures.gave(signature) { observer?.queue?.overtaking.ownBlockCommitted() }
             signatures.committed(signature)
         }
         halt?.at(.released)
@@ -197,10 +198,10 @@ final class NodeosAttachment: NodeosDriverOwner {
         if let head, let signature = (try? FeedBlock(head.bytes))?.signature { signatures?.committed(signature) }
     }
 
-    func loadBlock(_ number: UInt32) -> EventLoopFuture<[UInt8]?> { node.committedBlock(number).map { $0?.bytes } }
+    func loadBlock(_ number: UInt32) -> EventLoopFuture<[UInt8]?> { group.committedBlock(number).map { $0?.bytes } }
 
     func confirmed(_ question: UInt64, head: BlockID?) {
-        signatures?.answered(question, head: head, committed: node.replica.state.head?.block.id)
+        signatures?.answered(question, head: head, committed: group.replica.state.head?.block.id)
     }
 
     // MARK: - Proposals
@@ -210,14 +211,14 @@ final class NodeosAttachment: NodeosDriverOwner {
         if let signature = block.signature { signatures?.sawInBlock(signature) }
         // The block came as JSON. It must be identical to the one that nodeos has.
         guard let whole = try? SignedBlock(checking: block.bytes)
-        else { return node.logger.error("nodeos's block \(block.number) cannot be read") }
+        else { return group.logger.error("nodeos's block \(block.number) cannot be read") }
         propose(BlockRef(whole.header), block.bytes)
     }
 
     func propose(_ block: BlockRef, _ bytes: [UInt8]) {
         if let ahead = secondsAhead(block.slot) {
             if stampedAhead != block.id {
-                node.logger.error(
+                group.logger.error(
                     """
                     nodeos's block \(block.number) is stamped \(ahead) s ahead of this machine's clock and is not proposed: set \
                     nodeos's clock
@@ -226,15 +227,15 @@ final class NodeosAttachment: NodeosDriverOwner {
             stampedAhead = block.id
             return
         }
-        node.commit(block, bytes: bytes).assumeIsolated().whenSuccess { [unowned self] answer in
+        group.commit(block, bytes: bytes).assumeIsolated().whenSuccess { [unowned self] answer in
             guard case .refused(let refusal) = answer else { return }
             driver.handle(.notCommitted(block.id))
             guard lastRefused != block.id else { return }
             lastRefused = block.id
             let message = "nodeos's block \(block.number) was not committed: \(refusal)"
             // The id of an uncommitted block is not shown.
-            node.events.emit(.nodeos, message, ["block_num": .integer(Int64(block.number)), "block_id": .null])
-            node.logger.warning("\(message)")
+            group.events.emit(.nodeos, message, ["block_num": .integer(Int64(block.number)), "block_id": .null])
+            group.logger.warning("\(message)")
         }
         halt?.at(.proposed)
     }
@@ -258,8 +259,7 @@ final class NodeosAttachment: NodeosDriverOwner {
         searchPublicBlocks()
         readSchedule()
         lookForDroppedBlock()
-        node.nodeosChanged(to: status)
-        node.considerHandOver(at: Clock.now())
+        observer?.nodeosChanged(to: status)
     }
 
     /// Signing failed recently. A peer that does not lead gets no signing requests, so it cannot notice that the

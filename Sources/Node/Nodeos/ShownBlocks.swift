@@ -26,7 +26,7 @@ struct ShownBlock {
 extension NodeosAttachment {
     /// - Parameter producer: nil if it is not known.
     func mayShow(_ id: BlockID, madeBy producer: Name?, at slot: BlockTimestamp?) -> Bool {
-        let state = node.replica.state
+        let state = group.replica.state
         let isSole = settings.producers == .all
         let isOrphaned = committedIDs.height(of: id, in: state, ofAllProducers: isSole) == .orphaned
         return ShownBlock(
@@ -40,7 +40,7 @@ extension NodeosAttachment {
     }
 
     private func isBeyondOwnBlocks(_ id: BlockID, at slot: BlockTimestamp?) -> Bool {
-        guard let last = node.replica.state.head?.block else { return true }
+        guard let last = group.replica.state.head?.block else { return true }
         // The signature gate allows only one uncommitted block.
         if settings.producers == .all, id.blockNumber > last.number &+ 1 { return true }
         guard let slot, signatures != nil, id != stampedAhead else { return false }

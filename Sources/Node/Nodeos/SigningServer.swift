@@ -32,8 +32,8 @@ extension NodeosAttachment {
     func startSigningServer(_ signer: SignerSettings, signatures: SignatureGate) -> EventLoopFuture<Void> {
         let access = SigningAccess(names: HostNames([signer.listen.host]), secret: signer.secret)
         let server = makeSigningServer(signatures, access: access)
-        server.onAbandonedRequest = { [weak self] in self?.node.transactions.queue?.signatureRefused() }
-        signatures.onUnusedSignature = { [logger = node.logger] digest in
+        server.onAbandonedRequest = { [weak self] in self?.observer?.queue?.signatureRefused() }
+        signatures.onUnusedSignature = { [logger = group.logger] digest in
             logger.warning(
                 """
                 a signature appeared in no block of the local nodeos: either nodeos stopped waiting for it (see its log and \
@@ -46,7 +46,7 @@ extension NodeosAttachment {
 
     private func makeSigningServer(_ signatures: SignatureGate, access: SigningAccess) -> HTTPServer {
         let errorDocument: (HTTPRefusal) -> Response = { Response.plainError($0) }
-        var router = Router(eventLoop: node.eventLoop, errorDocument: errorDocument)
+        var router = Router(eventLoop: group.eventLoop, errorDocument: errorDocument)
         router.on([.POST], SigningSecret.route) { [unowned self] in sign($0, with: signatures) }
         var limits = HTTPLimits()
         limits.maxBodyBytes = { _, _ in 4096 }
@@ -54,7 +54,7 @@ extension NodeosAttachment {
         limits.idleTime = .hours(24)
         var warnings = WarningLimiter(interval: .seconds(60))
         return HTTPServer(
-            eventLoop: node.eventLoop, limits: limits, logger: node.logger, errorDocument: errorDocument
+            eventLoop: group.eventLoop, limits: limits, logger: group.logger, errorDocument: errorDocument
         ) { [unowned self] request in
             guard let refusal = access.refusal(of: request) else {
                 // A gate without a secret ignores one, so that nodeos can be given its secret first.
@@ -64,7 +64,7 @@ extension NodeosAttachment {
             }
             signatures.countRefusal(refusal.rawValue)
             if refusal == .wrongSecret, let suppressed = warnings.pass(refusal.rawValue, at: .now) {
-                node.logger.warning(
+                group.logger.warning(
                     """
                     refused a signing request without the right secret: if it came from nodeos, compare the end of the URL in \
                     its signature-provider with nodeos.signer.secret_file\(suppressed > 0 ? " (and \(suppressed) more like it)" : "")
@@ -72,7 +72,7 @@ extension NodeosAttachment {
             }
             var answer = Response.text(.forbidden, "this gate signs for its nodeos only")
             answer.closesConnection = true
-            return node.eventLoop.makeSucceededFuture(answer)
+            return group.eventLoop.makeSucceededFuture(answer)
         }
     }
 
@@ -84,7 +84,7 @@ extension NodeosAttachment {
         let started = Clock.now()
         let answer = signatures.answer(request)
         answer.assumeIsolated().whenComplete { [unowned self] _ in
-            node.counters.signingTime.note((Clock.now() - started).inSeconds)
+            signingTime.note((Clock.now() - started).inSeconds)
         }
         return answer
     }

@@ -78,13 +78,14 @@ public struct Daemon {
                 logger.error("\(configuration.adviceAfterRemoval)")
                 return Exit.badConfiguration
             }
+            settings.startedAt = Clock.now()
             let eventLoop = MultiThreadedEventLoopGroup(numberOfThreads: 1).next()
             // The store's thread reports to the node, which can only be created after it.
             let receiver = NIOLoopBoundBox.makeEmptyBox(valueType: Node.self, eventLoop: eventLoop)
             let thread = StoreThread(store: store) { report in eventLoop.execute { receiver.value?.stored(report) } }
             let services = try eventLoop.submit { [settings] in
                 let node = Node(
-                    eventLoop: eventLoop, settings: settings, access: security.access, replica: recovery.replica,
+                    eventLoop: eventLoop, settings: settings, replica: recovery.replica,
                     store: thread, logger: logger)
                 receiver.value = node
                 let origin = FileProbe.Origin(overrides: overrides, environment: environment)
@@ -103,14 +104,14 @@ public struct Daemon {
             try onEventLoop { $0.start() }.wait()
             handleSignalsUntilShutdown(reload)
             // For systemd, a peer that rejoins keeps running.
-            if try !onEventLoop({ $0.node.survivors.isRejoining }) { try onEventLoop { $0.systemd }.stopping() }
+            if try !onEventLoop({ $0.peer.survivors.isRejoining }) { try onEventLoop { $0.systemd }.stopping() }
             logger.notice("shutting down")
             try onEventLoop { $0.stop() }.wait()
         }
         logger.notice("stopped")
-        if try onEventLoop({ $0.node.survivors.isRejoining }) { throw Self.startAgain() }
+        if try onEventLoop({ $0.peer.survivors.isRejoining }) { throw Self.startAgain() }
         // After this exit code, systemd does not start the peer again.
-        return try onEventLoop { $0.node.wasRemoved } ? Exit.badConfiguration : 0
+        return try onEventLoop { $0.peer.membership.wasRemoved } ? Exit.badConfiguration : 0
     }
 
     /// Replaces this process with a new one of the same id and arguments. Returns only if that fails.
@@ -167,12 +168,12 @@ public struct Daemon {
         } catch {
             logger.error("\(error); the previous signing keys remain in force")
         }
-        services.eventLoop.execute { [services] in services.value.node.reload(configuration) }
+        services.eventLoop.execute { [services] in services.value.peer.reload(configuration) }
     }
 
     /// Lets the producer finish its turn, so that restarting the leader costs no block. Another signal ends the wait.
     private func waitForEndOfTurn() {
-        var remaining: Duration { (try? onEventLoop { $0.node.turnEndsIn }) ?? .zero }
+        var remaining: Duration { (try? onEventLoop { $0.peer.attachment?.turnEndsIn }) ?? .zero }
         let seconds = Int(remaining.inSeconds.rounded(.up))
         guard seconds > 0 else { return }
         logger.notice("ends in \(seconds) s, after the turn of its producer; another signal ends it now")

@@ -91,11 +91,3 @@ struct RecentLines {
         }
     }
 }
-
-extension Node {
-    var daemonLogDocument: DaemonLogDocument {
-        let recent = LineLogHandler.recent.withLockedValue { $0 }
-        return DaemonLogDocument(
-            region: settings.region, peer: id.value, dropped: recent.dropped, lines: Array(recent.lines))
-    }
-}

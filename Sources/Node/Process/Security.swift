@@ -85,6 +85,10 @@ struct OwnCertificates {
         byUse = certificates.compactMap { use, certificate in certificate.map { (use, $0) } }
     }
 
+    init(_ security: Security) {
+        self.init([(.peers, security.links?.certificate), (.api, security.api?.certificate)])
+    }
+
     /// Warnings for the log, once a day.
     mutating func warnings(atUnixSeconds now: Int64) -> [String] {
         guard now / 86400 > lastWarning else { return [] }

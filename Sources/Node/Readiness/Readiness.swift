@@ -23,7 +23,14 @@ final class Readiness {
         var others: [StatusDocument] = []
     }
 
-    private unowned let node: Node
+    /// The peer's state with the results of the last round, for the findings in the log.
+    var currentFacts: () -> Facts? = { nil }
+
+    private let group: any Group
+    private let live: LiveSettings
+    private let attachment: NodeosAttachment?
+    private let reports: PeerReports
+    private let head: CommittedHead
     private let thread = NIOThreadPool(numberOfThreads: 1)
     private(set) var probes: Probes
     private(set) var progress = ChainProgress()
@@ -34,12 +41,20 @@ final class Readiness {
     private var log = FindingLog()
     private var inquiries = 0
 
-    init(_ node: Node, origin: FileProbe.Origin) {
-        self.node = node
-        keys = node.attachment?.settings.signer?.keys ?? []
+    init(
+        _ group: any Group, live: LiveSettings, attachment: NodeosAttachment?, reports: PeerReports,
+        head: CommittedHead,
+        origin: FileProbe.Origin
+    ) {
+        self.group = group
+        self.live = live
+        self.attachment = attachment
+        self.reports = reports
+        self.head = head
+        keys = attachment?.settings.signer?.keys ?? []
         probes = Probes(
             files: FileProbe(origin),
-            nodeos: node.attachment.map {
+            nodeos: attachment.map {
                 NodeosProbe(
                     $0.settings, client: HTTPClient(eventLoop: MultiThreadedEventLoopGroup(numberOfThreads: 1).next()))
             })
@@ -49,7 +64,7 @@ final class Readiness {
     /// Call this once a second.
     func runPeriodicTasks(_ now: Instant) {
         inquiries = 0
-        if let attachment = node.attachment {
+        if let attachment {
             let status = attachment.driver.status
             progress.saw(
                 head: status.isReachable ? status.head?.blockNumber : nil,
@@ -80,23 +95,23 @@ final class Readiness {
 
     private var fileInput: FileProbe.Input {
         FileProbe.Input(
-            running: node.configuration, hasChangedMembers: node.replica.state.members != nil, reloads: reloads)
+            running: live.configuration, hasChangedMembers: group.replica.state.members != nil, reloads: reloads)
     }
 
     private func probe(_ now: Instant) {
         guard !isProbing else { return }
         (isProbing, probedAt) = (true, now)
         let files = fileInput
-        let nodeos = node.attachment.map { attachment in
+        let nodeos = attachment.map { attachment in
             let status = attachment.driver.status
             return NodeosProbe.Input(
                 keys: keys, isReachable: status.isReachable, head: status.head?.blockNumber ?? 0,
                 node: attachment.p2p?.localNode,
                 gatedNodes: Set(attachment.p2p?.outsideNodes.all ?? []),
-                isSigning: node.isLeader && node.headAppliedAt.map { Clock.unixMilliseconds() - $0 < 1000 } ?? false)
+                isSigning: group.isLeader && head.appliedAt.map { Clock.unixMilliseconds() - $0 < 1000 } ?? false)
         }
-        let statuses = node.others.filter(node.isLinked).compactMap { node.groupStatus.json(of: $0, at: now) }
-        thread.runIfActive(eventLoop: node.eventLoop) { [probes] in
+        let statuses = group.others.filter(group.isLinked).compactMap { reports.statuses.json(of: $0, at: now) }
+        thread.runIfActive(eventLoop: group.eventLoop) { [probes] in
             var probes = probes
             probes.files.run(files)
             if let nodeos { probes.nodeos?.run(nodeos) }
@@ -110,14 +125,13 @@ final class Readiness {
     }
 
     private func logFindings() {
-        guard !node.replica.isShuttingDown else { return }
-        let facts = node.facts()
-        let findings = (facts.peerResults + (node.isLeader ? facts.groupResults : [])).findings
+        guard !group.replica.isShuttingDown, let facts = currentFacts() else { return }
+        let findings = (facts.peerResults + (group.isLeader ? facts.groupResults : [])).findings
         let changes = log.changes(findings.filter { $0.check.severity >= .warning }, at: Clock.now())
         for finding in changes.begun {
-            node.logger.notice("check \(finding.check.name) fails: \(finding.text); \(finding.remedy)")
+            group.logger.notice("check \(finding.check.name) fails: \(finding.text); \(finding.remedy)")
         }
-        for name in changes.ended { node.logger.notice("check \(name) no longer fails") }
+        for name in changes.ended { group.logger.notice("check \(name) no longer fails") }
     }
 }
 

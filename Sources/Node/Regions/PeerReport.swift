@@ -118,11 +118,11 @@ extension PeerReport {
 }
 
 extension PeerReport.Chain {
-    init(_ node: Node) {
+    init(_ group: any Group, attachment: NodeosAttachment?) {
         self.init(
-            acceptsOtherProducers: node.replica.options.producers == .several
-                || node.replica.groupMembers.isWitness(node.id))
-        guard let attachment = node.attachment, attachment.driver.status.isReachable else { return }
+            acceptsOtherProducers: group.replica.options.producers == .several
+                || group.replica.groupMembers.isWitness(group.id))
+        guard let attachment, attachment.driver.status.isReachable else { return }
         head = attachment.chainHead
         let configured = attachment.settings.finalizer.map { [$0.finalizerKey] } ?? []
         finalizerKeys = (configured + (attachment.p2p?.ownFinalizerKeys ?? [])).map(\.fingerprint)
@@ -157,7 +157,7 @@ extension PeerReport.Nodeos {
         guard let chainID = status.chainID else { return nil }
         self.init(
             // A peer with `is_active_raft_cluster: false` must not be chosen as a successor.
-            isHealthy: attachment.isHealthy && status.isReachable && !attachment.node.replica.isForbidden(),
+            isHealthy: attachment.isHealthy && status.isReachable && !attachment.group.replica.isForbidden(),
             chainID: chainID,
             irreversible: status.irreversible?.blockNumber ?? 0, recentBlocks: attachment.recentBlocks.latestFirst)
     }

@@ -22,7 +22,11 @@ final class RegionBeacon {
         var id: Int
     }
 
-    unowned let node: Node
+    private let group: any Group
+    /// Where a nodeos is attached, it has the last blocks of the other regions.
+    private let fetchesHeads: Bool
+    /// Called for each answer, with the peer that gave it.
+    var onReport: (RegionReport, PeerID) -> Void = { _, _ in }
     let regions: [Region]
     private var client: HTTPClient
     private var isStopped = false
@@ -37,14 +41,15 @@ final class RegionBeacon {
     /// First-hand reports only; the replica also has second-hand ones.
     private(set) var watch: RegionWatch
 
-    init(_ regions: [Region], security: ClientSecurity?, node: Node) {
+    init(_ regions: [Region], security: ClientSecurity?, fetchesHeads: Bool, group: any Group) {
         self.regions = regions
         watch = RegionWatch(others: regions.map(\.name))
-        self.node = node
-        client = HTTPClient(eventLoop: node.eventLoop, security: security)
+        self.fetchesHeads = fetchesHeads
+        self.group = group
+        client = HTTPClient(eventLoop: group.eventLoop, security: security)
     }
 
-    func start() { node.eventLoop.assumeIsolated().execute(poll) }
+    func start() { group.eventLoop.assumeIsolated().execute(poll) }
 
     func stop() -> EventLoopFuture<Void> {
         isStopped = true
@@ -57,15 +62,15 @@ final class RegionBeacon {
     /// Replaces the trusted certificate authorities.
     func renew(_ security: ClientSecurity?) {
         let old = client
-        client = HTTPClient(eventLoop: node.eventLoop, security: security)
+        client = HTTPClient(eventLoop: group.eventLoop, security: security)
         _ = old.close()
     }
 
     /// The last block of another region, in case this one has to go on from there.
-    func block(_ id: BlockID) -> [UInt8]? { heads.block(id, as: node.replica.regions) }
+    func block(_ id: BlockID) -> [UInt8]? { heads.block(id, as: group.replica.regions) }
 
     /// The id of that region's last block, if it was fetched.
-    func held(of region: String) -> BlockID? { heads.held(of: region, as: node.replica.regions) }
+    func held(of region: String) -> BlockID? { heads.held(of: region, as: group.replica.regions) }
 
     /// For each peer of that region: when it last answered, and why the last request failed.
     func contacts(with region: String, at now: Instant) -> [StatusDocument.OtherRegion.Contact] {
@@ -80,7 +85,7 @@ final class RegionBeacon {
     /// Polls now, and again after each `interval` until `stop`.
     private func poll() {
         guard !isStopped else { return }
-        node.eventLoop.assumeIsolated().scheduleTask(in: Self.interval, poll)
+        group.eventLoop.assumeIsolated().scheduleTask(in: Self.interval, poll)
         for region in regions {
             for peer in region.peers {
                 let member = Member(region: region.name, id: peer.id)
@@ -112,14 +117,14 @@ final class RegionBeacon {
         guard document.region == member.region else {
             throw PlainError("a peer of \(printable(document.region)) answers there")
         }
-        let state = node.replica.state
+        let state = group.replica.state
         guard let report = RegionReport(document, heardBy: state.region, on: state.head?.block.id) else {
             throw PlainError("its report cannot be read")
         }
         note(nil, member)
         contacts[member] = Clock.now()
         watch.hear(report, from: PeerID(member.id), at: Clock.now())
-        node.hear(report, from: PeerID(member.id))
+        onReport(report, PeerID(member.id))
         fetchHead(of: report, at: api)
     }
 
@@ -128,13 +133,13 @@ final class RegionBeacon {
         guard trouble[member] != why else { return }
         trouble[member] = why
         let peer = "peer \(member.id) of region \(member.region)"
-        guard let why else { return node.logger.info("\(peer) reports its region's state again") }
-        node.logger.info("\(peer) does not report its region's state: \(printable(why, limit: 300))")
+        guard let why else { return group.logger.info("\(peer) reports its region's state again") }
+        group.logger.info("\(peer) does not report its region's state: \(printable(why, limit: 300))")
     }
 
     private func fetchHead(of report: RegionReport, at api: ServiceURL) {
-        guard node.attachment == nil, node.replica.state.region.activity == .standby, let head = report.head,
-            heads.wants(report, as: node.replica.regions), fetching.insert(report.name).inserted
+        guard fetchesHeads, group.replica.state.region.activity == .standby, let head = report.head,
+            heads.wants(report, as: group.replica.regions), fetching.insert(report.name).inserted
         else { return }
         let path = "/v1/prodha/region/head?id=\(head.hex)"
         client.send(call(api, path, accept: "application/octet-stream", maxBytes: NodeAPI.maxBlockBytes))
@@ -144,7 +149,7 @@ final class RegionBeacon {
                 guard let answer = try? result.get(), answer.status == .ok,
                     case let bytes = Array(answer.body.readableBytesView),
                     let block = try? SignedBlock(checking: bytes), block.id == head
-                else { return node.logger.info("the last block of region \(report.name) could not be fetched") }
+                else { return group.logger.info("the last block of region \(report.name) could not be fetched") }
                 heads.keep(bytes, head, of: report)
             }
     }

@@ -81,7 +81,7 @@ final class ChainFollower {
     }
 
     private func isOnTheChain(_ status: NodeosStatus) -> Bool {
-        let isRightChain = attachment.node.replica.state.chainID.map { $0 == status.chainID } ?? true
+        let isRightChain = attachment.group.replica.state.chainID.map { $0 == status.chainID } ?? true
         guard status.isReachable, isRightChain, !attachment.isOrphaned, let time = status.headTime else { return false }
         return Clock.unixMilliseconds() - time.unixMilliseconds < Self.oldestHead
     }
@@ -92,14 +92,14 @@ final class ChainFollower {
         guard !isFetching, let id = blocks.wanted, pausedUntil.map({ Clock.now() >= $0 }) ?? true else { return }
         isFetching = true
         guard let offered = shelf.take(id) else { return fetch(id) }
-        parser.runIfActive(eventLoop: attachment.node.eventLoop) { Block(checking: offered.packed) }
+        parser.runIfActive(eventLoop: attachment.group.eventLoop) { Block(checking: offered.packed) }
             .assumeIsolated().whenSuccess { [weak self] found in
                 found == nil ? self?.fetch(id) : self?.fetched(id, .success(found))
             }
     }
 
     private func fetch(_ id: BlockID) {
-        let (loop, parser) = (attachment.node.eventLoop, parser)
+        let (loop, parser) = (attachment.group.eventLoop, parser)
         let call = HTTPCall(
             .POST, attachment.settings.http.appending("/v1/chain/get_raw_block"),
             headers: ["content-type": "application/json"],
@@ -129,7 +129,7 @@ final class ChainFollower {
         case .success(let found?): add(found)
         case .failure(let error) where !Self.mayPass(error):
             if warnings.isDue(Clock.now()) {
-                attachment.node.logger.info(
+                attachment.group.logger.info(
                     "cannot read block \(id.blockNumber) from nodeos, so waiting transactions may end as unknown: \(error)"
                 )
             }

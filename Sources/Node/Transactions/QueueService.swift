@@ -30,7 +30,10 @@ final class QueueService {
         var isReported = false
     }
 
-    unowned let node: Node
+    private let group: any Group
+    private let attachment: NodeosAttachment?
+    /// The owner of this service.
+    private unowned let transactions: TransactionService
     private let settings: QueueSettings
     private var brokerSettings: AMQPSettings
     private var session: Session?
@@ -59,12 +62,14 @@ final class QueueService {
     var overtaking = OvertakingWatch()
     private let events = EventQueue<OrderedQueue.Event>()
 
-    init(_ settings: QueueSettings, node: Node) {
-        self.node = node
+    init(_ settings: QueueSettings, transactions: TransactionService, attachment: NodeosAttachment?) {
+        group = transactions.group
+        self.attachment = attachment
+        self.transactions = transactions
         self.settings = settings
         isHeld = settings.startsStopped
         brokerSettings = AMQPSettings(
-            settings, connectionName: "prodha \(node.settings.region)/\(node.id)")
+            settings, connectionName: "prodha \(group.settings.region)/\(group.id)")
         queue = OrderedQueue(mode: settings.ackMode, limit: settings.queueSize)
     }
 
@@ -74,7 +79,7 @@ final class QueueService {
     func follow() {
         guard !isStopped else { return }
         let now = Clock.now()
-        let mayConsume = !isHeld && node.visibleObstacle(at: now) == nil && !node.transactions.isLoading
+        let mayConsume = !isHeld && group.visibleObstacle(with: attachment, at: now) == nil && !transactions.isLoading
         if mayConsume, overtaking.isInOrder { return open(now) }
         // Not consuming is intended now, so it is no failure.
         failure = nil
@@ -85,7 +90,7 @@ final class QueueService {
     func hold(_ isHeld: Bool) {
         guard isHeld != self.isHeld else { return }
         self.isHeld = isHeld
-        node.logger.notice(
+        group.logger.notice(
             isHeld
                 ? "the queue \(settings.queue) is not consumed here until amqp_trx/start is called"
                 : "the queue \(settings.queue) is consumed while this peer produces")
@@ -95,7 +100,7 @@ final class QueueService {
     private func open(_ now: Instant) {
         guard session == nil else { return }
         if let nextAttempt, now < nextAttempt { return wake(in: nextAttempt - now) }
-        let consumer = AMQPConsumer(brokerSettings, eventLoop: node.eventLoop, logger: node.logger, handler: received)
+        let consumer = AMQPConsumer(brokerSettings, eventLoop: group.eventLoop, logger: group.logger, handler: received)
         queue = OrderedQueue(mode: queue.mode, limit: queue.limit, counters: queue.counters)
         session = Session(consumer: consumer, counters: queue.counters)
     }
@@ -109,7 +114,7 @@ final class QueueService {
 
     private func wake(in pause: Duration) {
         guard timer == nil else { return }
-        timer = node.eventLoop.assumeIsolated().scheduleTask(in: .nanoseconds(pause.inNanoseconds)) { [weak self] in
+        timer = group.eventLoop.assumeIsolated().scheduleTask(in: .nanoseconds(pause.inNanoseconds)) { [weak self] in
             self?.timer = nil
             self?.follow()
         }
@@ -120,8 +125,8 @@ final class QueueService {
     func stop() -> EventLoopFuture<Void> {
         isStopped = true
         timer?.cancel()
-        guard session != nil else { return node.eventLoop.makeSucceededVoidFuture() }
-        let promise = node.eventLoop.makePromise(of: Void.self)
+        guard session != nil else { return group.eventLoop.makeSucceededVoidFuture() }
+        let promise = group.eventLoop.makePromise(of: Void.self)
         stopped = promise
         close()
         return promise.futureResult
@@ -134,12 +139,12 @@ final class QueueService {
             session?.isOpen = true
             guard session?.isClosing == false else { return }
             failure = nil
-            node.logger.notice("consumes the queue \(settings.queue) of \(settings.address)")
+            group.logger.notice("consumes the queue \(settings.queue) of \(settings.address)")
         case .delivered(let delivery): handle(.delivered(delivery))
         case .repliesLost(let queues, let why):
             lostReplies += UInt64(queues.count)
             guard let queue = queues.last, lossWarnings.isDue(Clock.now()) else { return }
-            node.logger.warning(
+            group.logger.warning(
                 "lost \(queues.count) replies, the last one to the queue \(printable(queue)): \(why)",
                 metadata: ["in_all": "\(lostReplies)"])
         case .closed(let reason): ended(reason)
@@ -172,7 +177,7 @@ final class QueueService {
         }
         brokerSettings.isExclusive = true
         if reason == .asked {
-            if wasOpen { node.logger.notice("stopped consuming the queue \(settings.queue)") }
+            if wasOpen { group.logger.notice("stopped consuming the queue \(settings.queue)") }
         } else {
             recordFailure(reason, now)
         }
@@ -189,7 +194,7 @@ final class QueueService {
         if isLasting { failure.isReported = true }
         self.failure = failure
         if isLasting {
-            node.logger.error(
+            group.logger.error(
                 """
                 the queue \(settings.queue) has not been consumed for \(Int(time.inSeconds)) s: \(reason). This peer goes on \
                 trying; transactions wait in the queue
@@ -197,9 +202,10 @@ final class QueueService {
         } else if isNew {
             // The session of the previous leader may still be open.
             let isUsual = if case .queueBusy = reason { true } else { false }
-            node.logger.log(level: isUsual ? .info : .warning, "the queue \(settings.queue) is not consumed: \(reason)")
+            group.logger.log(
+                level: isUsual ? .info : .warning, "the queue \(settings.queue) is not consumed: \(reason)")
         } else {
-            node.logger.debug("the queue \(settings.queue) is not consumed: \(reason)")
+            group.logger.debug("the queue \(settings.queue) is not consumed: \(reason)")
         }
     }
 
@@ -207,7 +213,7 @@ final class QueueService {
 
     /// Blocks must be passed in the order of the chain.
     func handle(_ event: OrderedQueue.Event) {
-        node.eventLoop.preconditionInEventLoop()
+        group.eventLoop.preconditionInEventLoop()
         if case .committed(let block) = event { for receipt in block.receipts { overtaking.finished(receipt.id) } }
         guard let session, !session.isClosing else { return }
         events.process(event) { event in
@@ -222,17 +228,17 @@ final class QueueService {
     }
 
     private var facts: OrderedQueue.Facts {
-        let service = node.transactions
+        let service = transactions
         var facts = OrderedQueue.Facts { service.tracker.index[$0] }
         facts.covers = { service.tracker.covers($0) }
-        facts.lastOwnSlot = node.replica.state.head?.block.slot
+        facts.lastOwnSlot = group.replica.state.head?.block.slot
         facts.mayExecute = isOwnTurn
         return facts
     }
 
     private var isOwnTurn: Bool {
-        guard let attachment = node.attachment, attachment.settings.producers != .all else { return true }
-        guard let schedule = attachment.turns.schedule, let last = node.replica.state.head?.block.slot else {
+        guard let attachment, attachment.settings.producers != .all else { return true }
+        guard let schedule = attachment.turns.schedule, let last = group.replica.state.head?.block.slot else {
             return false
         }
         return schedule.isOpenToQueue(
@@ -245,7 +251,7 @@ final class QueueService {
             carryOut(.end(why: "nodeos got no signature and has discarded a block"), session)
         }
         // No block is signed while a call to nodeos is open, so no response may wait for one.
-        node.transactions.giveUpWaitingForCommit()
+        transactions.giveUpWaitingForCommit()
     }
 
     private func carryOut(_ action: OrderedQueue.Action, _ session: Session) {
@@ -253,9 +259,9 @@ final class QueueService {
         case .execute(let body, let packed, let id):
             given.insert(packed)
             // In the other modes, a lost transaction is not delivered again.
-            let isWatched = queue.mode == .inBlock && node.attachment?.signatures != nil
+            let isWatched = queue.mode == .inBlock && attachment?.signatures != nil
             if isWatched { overtaking.gave(id) }
-            let outcome = node.transactions.execute(.sendTransaction, body, revealsTrace: false)
+            let outcome = transactions.execute(.sendTransaction, body, revealsTrace: false)
             outcome.assumeIsolated().whenSuccess { [weak self] outcome in
                 if isWatched { self?.overtaking.answered() }
                 guard self?.session?.consumer === session.consumer else { return }
@@ -268,13 +274,13 @@ final class QueueService {
         case .reject(let tag, let why):
             session.consumer.reject(tag)
             guard rejections.isDue(Clock.now()) else { return }
-            node.logger.warning("rejected a message of the queue \(settings.queue) that is not a transaction: \(why)")
+            group.logger.warning("rejected a message of the queue \(settings.queue) that is not a transaction: \(why)")
         case .end(let why):
-            node.logger.warning("the queue \(settings.queue) will deliver its messages again: \(why)")
+            group.logger.warning("the queue \(settings.queue) will deliver its messages again: \(why)")
             close()
         case .done(let id, let ending, let time):
             if ending == .committed { commitTime.note(time.inSeconds) } else { overtaking.finished(id) }
-            node.logger.debug(
+            group.logger.debug(
                 "message \(ending)", metadata: ["id": "\(id)", "after_ms": "\(time.inMilliseconds)"])
         }
     }
@@ -290,7 +296,7 @@ final class QueueService {
                 to: reply.queue, correlationID: reply.correlationID, contentType: type, body: body,
                 afterAcknowledgementOf: tag)
         } catch {
-            node.logger.warning("cannot send a reply to \(reply.queue): \(error)")
+            group.logger.warning("cannot send a reply to \(reply.queue): \(error)")
         }
     }
 

@@ -9,18 +9,18 @@ extension TransactionService {
     /// event loop and the store can do other work in between.
     func loadIndex() {
         // The last blocks of a superseded region are not part of the chain.
-        guard node.replica.state.region.superseded == nil, let head = node.replica.state.head else { return loaded() }
+        guard group.replica.state.region.superseded == nil, let head = group.replica.state.head else { return loaded() }
         applied(head.bytes)
-        load(through: node.replica.state.index, entries: 16, gaps: gapCount)
+        load(through: group.replica.state.index, entries: 16, gaps: gapCount)
     }
 
     private static let pageBytes = 1 << 20
 
     private func load(through last: LogIndex, entries: UInt64, gaps: UInt64) {
-        let base = node.replica.raft.baseIndex
+        let base = group.replica.raft.baseIndex
         guard last > base, gaps == gapCount, !isStopped else { return loaded() }
         let first = max(base + 1, last >= entries ? last - entries + 1 : 1)
-        node.entries(from: first, through: last).assumeIsolated().whenComplete { [weak self] result in
+        group.entries(from: first, through: last, bytes: .max).assumeIsolated().whenComplete { [weak self] result in
             guard let self else { return }
             guard gaps == gapCount else { return loaded() }
             switch result {
@@ -33,7 +33,7 @@ extension TransactionService {
                 let bytes = found.reduce(0) { $0 + $1.payload.count }
                 load(through: first - 1, entries: bytes > Self.pageBytes ? 1 : 16, gaps: gaps)
             case .failure(let error):
-                node.logger.warning("cannot read the transactions of blocks up to entry \(last): \(error)")
+                group.logger.warning("cannot read the transactions of blocks up to entry \(last): \(error)")
                 loaded()
             }
         }
@@ -44,7 +44,7 @@ extension TransactionService {
         switch entry.kind {
         case .block:
             // A refused block is in the log but not part of the chain.
-            guard let id = entry.blockID, node.replica.blocks.index(ofHeight: id.blockNumber) == entry.index
+            guard let id = entry.blockID, group.replica.blocks.index(ofHeight: id.blockNumber) == entry.index
             else { return true }
             return prepend(entry.payload)
         default:

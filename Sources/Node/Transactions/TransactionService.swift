@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
+import Configuration
 import Gate
 import HTTP
 import NIOCore
@@ -26,7 +27,8 @@ final class TransactionService {
     /// How long nodeos's response waits for the commit of the block that it may rest on.
     static let commitWait = TimeAmount.seconds(2)
 
-    unowned let node: Node
+    let group: any Group
+    private let attachment: NodeosAttachment?
     private(set) var tracker = TransactionTracker()
     /// From the client's request to the commit.
     private(set) var commitTime = Histogram.ofTransactions
@@ -44,8 +46,8 @@ final class TransactionService {
     private(set) var isStopped = false
     /// The index is being read from the log.
     var isLoading = false
-    /// Must be set before `start`.
-    var queue: QueueService?
+    /// nil if no message queue is configured.
+    private(set) var queue: QueueService?
     /// Counts gaps. After one, blocks that are being read from the log are out of date.
     private(set) var gapCount: UInt64 = 0
     private var overloads = OnceAMinute()
@@ -54,17 +56,19 @@ final class TransactionService {
     /// Only on a chain with several producers, and with a nodeos.
     private var follower: ChainFollower?
 
-    init(_ node: Node) {
-        self.node = node
-        http = HTTPClient(eventLoop: node.eventLoop, maxIdleConnectionsPerHost: TransactionTracker.Bounds().attempts)
+    init(_ group: any Group, attachment: NodeosAttachment?, queue settings: QueueSettings?) {
+        self.group = group
+        self.attachment = attachment
+        http = HTTPClient(eventLoop: group.eventLoop, maxIdleConnectionsPerHost: TransactionTracker.Bounds().attempts)
+        queue = settings.map { QueueService($0, transactions: self, attachment: attachment) }
     }
 
     func start() {
-        if let attachment = node.attachment, node.replica.options.producers != .sole {
+        if let attachment, group.replica.options.producers != .sole {
             tracker = TransactionTracker(source: .irreversibleBlocks)
             follower = ChainFollower(attachment, http: http) { [weak self] in self?.take($0) }
         } else {
-            tracker = TransactionTracker(source: node.hasOtherProducers ? .ownBlocks : .wholeLog)
+            tracker = TransactionTracker(source: group.replica.hasOtherProducers ? .ownBlocks : .wholeLog)
             isLoading = true
             loadIndex()
         }
@@ -78,7 +82,7 @@ final class TransactionService {
         timer?.task.cancel()
         follower?.stop()
         giveUpWaitingForCommit()
-        let queue = queue?.stop() ?? node.eventLoop.makeSucceededVoidFuture()
+        let queue = queue?.stop() ?? group.eventLoop.makeSucceededVoidFuture()
         return queue.and(http.close()).map { _ in }
     }
 
@@ -92,7 +96,7 @@ final class TransactionService {
     ) -> EventLoopFuture<Answer> {
         let ticket = nextTicket
         nextTicket += 1
-        let promise = node.eventLoop.makePromise(of: Answer.self)
+        let promise = group.eventLoop.makePromise(of: Answer.self)
         promises[ticket] = promise
         over?.assumeIsolated().whenComplete { [weak self] _ in
             guard let self, promises[ticket] != nil else { return }
@@ -111,8 +115,8 @@ final class TransactionService {
         follower?.follow()
         queue?.follow()
         // Copies only these fields, because this runs after each step and the core is large.
-        let term = node.replica.raft.hardState.term
-        let new = node.replica.raft.leader.map { TransactionTracker.Leader(peer: $0, term: term) }
+        let term = group.replica.raft.hardState.term
+        let new = group.replica.raft.leader.map { TransactionTracker.Leader(peer: $0, term: term) }
         guard new != leader else { return }
         leader = new
         handle(.leader(new))
@@ -123,7 +127,7 @@ final class TransactionService {
         commitWaiters.resume(with: true)
         applied.append(bytes)
         guard applied.count == 1 else { return }
-        node.eventLoop.assumeIsolated().execute { [weak self] in self?.takeApplied() }
+        group.eventLoop.assumeIsolated().execute { [weak self] in self?.takeApplied() }
     }
 
     /// A block came through the p2p gate for the first time. Nobody has verified it yet.
@@ -167,9 +171,9 @@ final class TransactionService {
     func restored() {
         takeApplied()
         guard follower == nil else { return }
-        let state = node.replica.state
+        let state = group.replica.state
         // Another region may have superseded this one in between.
-        gap(node.replica.regions.others.isEmpty ? .gap : .orphaned)
+        gap(group.replica.regions.others.isEmpty ? .gap : .orphaned)
         if state.region.superseded == nil, let head = state.head { applied(head.bytes) }
     }
 
@@ -194,7 +198,7 @@ final class TransactionService {
     // MARK: - The tracker
 
     private func handle(_ event: TransactionTracker.Event) {
-        node.eventLoop.preconditionInEventLoop()
+        group.eventLoop.preconditionInEventLoop()
         guard !isStopped else {
             if case .handedIn(let handIn) = event {
                 promises.removeValue(forKey: handIn.ticket)?.succeed(.overloaded(waiting: 0, bytes: 0))
@@ -210,24 +214,24 @@ final class TransactionService {
     private func carryOut(_ action: TransactionTracker.Action) {
         switch action {
         case .send(let attempt, let peer, let call, let body):
-            let outcome = peer == node.id ? execute(call, body) : forward(call, body, to: peer)
+            let outcome = peer == group.id ? execute(call, body) : forward(call, body, to: peer)
             outcome.assumeIsolated().whenSuccess { [weak self] outcome in self?.handle(.outcome(attempt, outcome)) }
         case .answer(let ticket, let answer):
             if case .overloaded(let waiting, let bytes) = answer { warnOfOverload(waiting, bytes) }
             promises.removeValue(forKey: ticket)?.succeed(answer)
         case .ended(let id, let ending, let time):
             if ending == .committed { commitTime.note(time.inSeconds) }
-            node.logger.debug(
+            group.logger.debug(
                 "transaction \(ending)",
                 metadata: ["id": "\(id.map { "\($0)" } ?? "not known")", "after_ms": "\(time.inMilliseconds)"])
         case .resent(let count, let leader):
-            node.logger.notice("sent \(count) waiting transactions to the new leader, peer \(leader.peer)")
+            group.logger.notice("sent \(count) waiting transactions to the new leader, peer \(leader.peer)")
         }
     }
 
     private func warnOfOverload(_ waiting: Int, _ bytes: Int) {
         guard overloads.isDue(Clock.now()) else { return }
-        node.logger.warning(
+        group.logger.warning(
             "refused transactions: \(waiting) with \(bytes) bytes are waiting already; check that blocks are committed")
     }
 
@@ -236,7 +240,7 @@ final class TransactionService {
         if let timer, timer.due <= wake { return }
         timer?.task.cancel()
         let delay = max((wake - Clock.now()).inNanoseconds, 0)
-        let task = node.eventLoop.assumeIsolated().scheduleTask(in: .nanoseconds(delay)) { [weak self] in
+        let task = group.eventLoop.assumeIsolated().scheduleTask(in: .nanoseconds(delay)) { [weak self] in
             self?.timer = nil
             self?.handle(.tick)
         }
@@ -249,13 +253,15 @@ final class TransactionService {
     /// - Parameter revealsTrace: false if the caller passes a trace on only after the commit of its block.
     func execute(_ call: TransactionCall, _ body: [UInt8], revealsTrace: Bool = true) -> EventLoopFuture<Outcome> {
         func notTaken(_ why: String) -> EventLoopFuture<Outcome> {
-            node.eventLoop.makeSucceededFuture(.notTaken("peer \(node.id) \(why)"))
+            group.eventLoop.makeSucceededFuture(.notTaken("peer \(group.id) \(why)"))
         }
-        guard let attachment = node.attachment else { return notTaken("leads and has no nodeos") }
-        if let obstacle = node.visibleObstacle(at: Clock.now()) { return notTaken("does not produce now: \(obstacle)") }
+        guard let attachment else { return notTaken("leads and has no nodeos") }
+        if let obstacle = group.visibleObstacle(with: attachment, at: Clock.now()) {
+            return notTaken("does not produce now: \(obstacle)")
+        }
         guard atNodeos < Self.maxAtNodeos else { return notTaken("has too many on their way to nodeos") }
         atNodeos += 1
-        let term = node.replica.raft.term
+        let term = group.replica.raft.term
         let request = HTTPCall(
             .POST, attachment.settings.http.appending(call.path), headers: ["content-type": "application/json"],
             body: ByteBuffer(bytes: body),
@@ -274,17 +280,19 @@ final class TransactionService {
     /// nodeos executes transactions on top of its last signed block, which the group may never commit. A response that
     /// rests on such a block waits for its commit.
     private func release(_ reply: NodeosReply, since term: Term, revealsTrace: Bool) -> EventLoopFuture<Outcome> {
-        let loop = node.eventLoop
+        let loop = group.eventLoop
         let isExecuted = if case .executed = NodeosVerdict(reply) { true } else { false }
-        let followsHead = reply.slot.map { $0.slot &- 1 == node.replica.state.head?.block.slot.slot } ?? false
+        let followsHead = reply.slot.map { $0.slot &- 1 == group.replica.state.head?.block.slot.slot } ?? false
         if isExecuted, !revealsTrace || followsHead { return loop.makeSucceededFuture(.answered(reply)) }
-        let isBlockOpen = node.attachment?.signatures?.permit.outstanding != nil
+        let isBlockOpen = attachment?.signatures?.permit.outstanding != nil
         let commit =
             isBlockOpen
             ? commitWaiters.wait(on: loop, atMost: Self.commitWait, fallback: false) : loop.makeSucceededFuture(true)
         return commit.assumeIsolated().map { [self] isCommitted -> Outcome in
             guard isCommitted else { return .unknown("the block before it was not committed") }
-            let stillProduces = node.isLeader && node.replica.raft.term == term && node.obstacle(at: Clock.now()) == nil
+            let stillProduces =
+                group.isLeader && group.replica.raft.term == term
+                && group.obstacle(with: attachment, at: Clock.now()) == nil
             return stillProduces ? .answered(reply) : .unknown("leadership was lost on the way")
         }.nonisolated()
     }
@@ -293,8 +301,8 @@ final class TransactionService {
 
     /// Gives a transaction to the leader, for its nodeos.
     private func forward(_ call: TransactionCall, _ body: [UInt8], to peer: PeerID) -> EventLoopFuture<Outcome> {
-        let loop = node.eventLoop
-        guard let links = node.links else { return loop.makeSucceededFuture(.notTaken("this peer has no links yet")) }
+        let loop = group.eventLoop
+        guard let links = group.links else { return loop.makeSucceededFuture(.notTaken("this peer has no links yet")) }
         return links.call(PeerCall.transaction(call, body: body).encoded(), to: peer, timeout: Self.peerTime)
             .map { Outcome(encoded: $0) ?? .unknown("peer \(peer) gave an answer that this one cannot read") }
             .recover { error in
@@ -302,9 +310,4 @@ final class TransactionService {
                 return .unknown("peer \(peer): \(error)")
             }
     }
-}
-
-extension Node {
-    /// A witness may learn this only from the log, because its file need not have a `nodeos` section.
-    var hasOtherProducers: Bool { replica.options.producers != .sole || replica.state.producers != .sole }
 }

@@ -1,54 +1,75 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Checks
 import ProducerHA
 
-extension Node {
+/// What one request for the metrics reads.
+struct Scrape {
+    let peer: PeerSnapshot
+    let facts: Facts
+
+    init(_ peer: PeerSnapshot) {
+        self.peer = peer
+        facts = peer.facts
+    }
+}
+
+extension Scrape {
     /// Every metric that a peer serves. The list in Documentation/reference.md is generated from it. As is usual for
     /// Prometheus, a name that ends with `_total` makes a counter.
-    static var metrics: [Metric<Node>] {
-        var all: [Metric<Node>] = [
-            Metric("prodha_can_produce", "1 if this peer may produce now.") {
-                $0.visibleObstacle(at: Clock.now()) == nil
-            },
-            Metric("prodha_is_leader", "1 if this peer leads its group.", \.isLeader),
+    static var metrics: [Metric<Scrape>] {
+        let role: [Metric<PeerSnapshot>] = [
+            Metric("prodha_can_produce", "1 if this peer may produce now.") { $0.obstacle == nil },
+            Metric("prodha_is_leader", "1 if this peer leads its group.") { $0.replica.raft.role == .leader },
             Metric("prodha_has_leader", "1 if this peer knows a leader.") { $0.replica.raft.leader != nil },
+        ]
+        let checks: [Metric<Facts>] = [
             Metric("prodha_ready", "1 if this peer could take over, or go on leading.") {
-                $0.obstacleToReadiness == nil
+                $0.peerResults.obstacle == nil
             },
-            Metric("prodha_check_failed", "1 if the check has a finding.") { CheckGauges(facts: $0.facts()) },
+            Metric("prodha_check_failed", "1 if the check has a finding.") { CheckGauges(facts: $0) },
+        ]
+        let general: [Metric<PeerSnapshot>] = [
             Metric("prodha_lease_remaining_seconds", "Remaining time of the lease; 0 without one.") {
-                if case .held(let rest) = $0.replica.raft.lease(at: Clock.now()) { rest } else { Duration.zero }
+                if case .held(let rest) = $0.replica.raft.lease(at: $0.now) { rest } else { Duration.zero }
             },
             Metric("prodha_in_maintenance", "1 if this peer is in maintenance.") { $0.replica.isInMaintenance($0.id) },
             Metric("prodha_regions_in_conflict", "1 if this active region conflicts with another activation.") {
                 $0.replica.regions.isContested($0.replica.state.region)
             },
-            Metric("prodha_regions_heard", "Other regions heard in the last 3 s.") { $0.regionsHeard(at: Clock.now()) },
+            Metric("prodha_regions_heard", "Other regions heard in the last 3 s.") {
+                $0.replica.regionsHeard(at: $0.now)
+            },
             Metric("prodha_regions_configured", "Other regions.", \.replica.regions.others.count),
             Metric("prodha_head_block_num", "The last committed block.") { $0.replica.state.head?.block.number ?? 0 },
             Metric("prodha_missed_slots_total", "Slots of this group without a block in the chain.", \.missedSlots),
             Metric(
                 "prodha_missed_turns_total", "Whole turns without a block in the chain.",
                 \.missedSlots.ledger.missedTurns),
-            Metric("prodha_links_up", "Established links to other peers.", \.linkedPeers),
-            Metric("prodha_links_configured", "Other peers of the group.", \.others.count),
-            Metric("prodha_http_wrong_tokens_total", "Requests with a wrong token.", \.wrongTokens.count),
+            Metric("prodha_links_up", "Established links to other peers.") { $0.links.keys.count(where: $0.isLinked) },
+            Metric("prodha_links_configured", "Other peers of the group.") {
+                $0.replica.raft.members.others(than: $0.id).count
+            },
+            Metric("prodha_http_wrong_tokens_total", "Requests with a wrong token.", \.wrongTokens),
         ]
+        var all = group(\.peer, of: role)
+        all += group(\.facts, of: checks)
+        all += group(\.peer, of: general)
         all += group(
-            \.certificates,
+            \.peer.certificates,
             Metric("prodha_peers_certificate_expiry_timestamp_seconds", "Expiry in Unix time.") {
                 $0.expiry(for: .peers)
             },
             Metric("prodha_api_certificate_expiry_timestamp_seconds", "Expiry in Unix time.") { $0.expiry(for: .api) })
         all += group(
-            \.replica.state.region,
+            \.peer.replica.state.region,
             Metric("prodha_region_active", "1 if the region is active.") { $0.activity == .active },
             Metric("prodha_region_paused", "1 if production is paused.", \.isPaused),
             Metric("prodha_region_epoch", "The epoch of the region's state.", \.epoch),
             Metric("prodha_region_activated_epoch", "The epoch of the last activation, or 0.", \.activatedEpoch),
             Metric("prodha_region_switch_open", "1 during a switch between regions.") { $0.openSwitch != nil })
         all += group(
-            \.replica.raft,
+            \.peer.replica.raft,
             Metric("prodha_raft_term", "The current term.", \.term),
             Metric("prodha_raft_commit_index", "The index of the last committed entry.", \.commitIndex),
             Metric("prodha_raft_last_index", "The index of the last entry.", \.lastIndex),
@@ -56,7 +77,7 @@ extension Node {
             Metric("prodha_raft_votes", "1 if this peer is a voter.", \.isVoter),
             Metric("prodha_store_blocked", "1 if the disk accepts no writes.", \.storageIsBlocked))
         all += group(
-            \.counters,
+            \.peer.counters,
             Metric("prodha_blocks_committed_total", "Blocks applied.", \.blocksCommitted),
             Metric("prodha_entries_applied_total", "Entries applied.", \.entriesApplied),
             Metric("prodha_entries_refused_total", "Committed entries that the state rejected.", \.entriesRefused),
@@ -67,59 +88,65 @@ extension Node {
             Metric("prodha_leader_changes_total", "Changes of the known leader, also to none.", \.leaderChanges),
             Metric("prodha_leases_acquired_total", "Leases that this peer acquired.", \.leasesAcquired),
             Metric("prodha_snapshots_total", "Snapshots made.", \.snapshots),
-            Metric("prodha_snapshots_installed_total", "Snapshots received from a leader.", \.snapshotsInstalled),
-            Metric("prodha_http_requests_total", "Requests served.", \.requests))
+            Metric("prodha_snapshots_installed_total", "Snapshots received from a leader.", \.snapshotsInstalled))
+        all += group(\.peer, Metric("prodha_http_requests_total", "Requests served.", \.requests))
         all += group(
-            \.store.timings,
+            \.peer.store,
             Metric("prodha_store_writes_total", "Transactions of the store, one sync each.", \.syncs),
             Metric("prodha_store_write_seconds_total", "Time spent in transactions of the store.", \.total),
             Metric("prodha_store_write_seconds_max", "The store's longest transaction since the start.", \.longest))
         all += group(
-            \.attachment,
-            Metric("prodha_nodeos_reachable", "1 if nodeos answers.", \.driver.status.isReachable),
+            \.peer.nodeos,
+            Metric("prodha_nodeos_reachable", "1 if nodeos answers.", \.status.isReachable),
             Metric("prodha_nodeos_well", "1 if nodeos could produce or follow.", \.isHealthy),
-            Metric("prodha_nodeos_producing", "1 if nodeos was resumed.") { $0.driver.status.production == .resumed },
+            Metric("prodha_nodeos_producing", "1 if nodeos was resumed.") { $0.status.production == .resumed },
             Metric("prodha_nodeos_head_block_num", "The head block of nodeos.") {
-                $0.driver.status.head?.blockNumber ?? 0
+                $0.status.head?.blockNumber ?? 0
             },
             Metric("prodha_nodeos_distance_blocks", "The group's head minus nodeos's.") {
-                $0.driver.status.distance ?? 0
+                $0.status.distance ?? 0
             },
-            Metric("prodha_nodeos_scheduled", "1 if one of nodeos.producers is in the schedule.") { $0.isScheduled },
+            Metric("prodha_nodeos_scheduled", "1 if one of nodeos.producers is in the schedule.") {
+                $0.document.scheduled
+            },
             Metric("prodha_nodeos_signed_elsewhere_total", "The producer's blocks that the group did not commit.") {
-                $0.signedElsewhere.count
+                $0.blocksSignedElsewhere
             },
-            Metric("prodha_signatures_given_total", "Signatures given to nodeos.") { $0.signatures?.counters.signed },
+            Metric("prodha_signatures_given_total", "Signatures given to nodeos.") { $0.document.signer?.signed },
             Metric("prodha_signatures_refused_total", "Signing requests refused for any reason.") {
-                $0.signatures?.counters.refused.values.reduce(0, +)
+                $0.document.signer?.refused.values.reduce(0, +)
             },
             Metric("prodha_signatures_unused_total", "Signatures that appeared in no block of nodeos.") {
-                $0.signatures?.counters.unused
+                $0.document.signer?.unused
             },
             Metric("prodha_signing_seconds", "Time from a signing request to its answer.") {
-                $0.signatures == nil ? nil : $0.node.counters.signingTime
+                $0.signingTime
             })
         all += group(
-            \.attachment?.p2p,
-            Metric("prodha_p2p_links", "Established links of the p2p gate.") { $0.status.links.count(where: \.up) },
-            Metric("prodha_p2p_blocks_held_total", "Blocks held back until their commit.", \.status.held),
-            Metric("prodha_p2p_blocks_released_total", "Committed blocks released.", \.status.released),
+            \.peer.nodeos,
+            Metric("prodha_p2p_links", "Established links of the p2p gate.") {
+                $0.document.p2p?.links.count(where: \.up)
+            },
+            Metric("prodha_p2p_blocks_held_total", "Blocks held back until their commit.") { $0.document.p2p?.held },
+            Metric("prodha_p2p_blocks_released_total", "Committed blocks released.") { $0.document.p2p?.released },
             Metric("prodha_p2p_blocks_dropped_total", "Blocks from outside dropped.") {
-                $0.status.dropped.values.reduce(0, +)
+                $0.document.p2p?.dropped.values.reduce(0, +)
             },
             Metric(
                 "prodha_p2p_transactions_withheld_total",
-                "Queue transactions kept from other nodes to preserve their order.", \.withheldTransactions),
-            Metric("prodha_p2p_turned_away_total", "Connections from outside that did not become a link.", \.turnedAway)
-        )
+                "Queue transactions kept from other nodes to preserve their order."
+            ) { $0.withheldTransactions },
+            Metric("prodha_p2p_turned_away_total", "Connections from outside that did not become a link.") {
+                $0.turnedAway
+            })
         all += group(
-            \.transactions,
-            Metric("prodha_transactions_waiting", "Transactions that wait for a block.", \.tracker.waiting),
-            Metric("prodha_transactions_waiting_bytes", "Size of the waiting transactions.", \.tracker.waitingBytes),
-            Metric("prodha_transactions_known", "Indexed transactions of the latest blocks.", \.tracker.index.count),
+            \.peer.transactions,
+            Metric("prodha_transactions_waiting", "Transactions that wait for a block.", \.document.waiting),
+            Metric("prodha_transactions_waiting_bytes", "Size of the waiting transactions.", \.document.waitingBytes),
+            Metric("prodha_transactions_known", "Indexed transactions of the latest blocks.", \.known),
             Metric("prodha_transaction_seconds", "Time from a transaction's submission to its commit.", \.commitTime))
         all += group(
-            \.transactions.tracker.status,
+            \.peer.transactions.document,
             Metric("prodha_transactions_handed_in_total", "Transactions submitted by clients.", \.handedIn),
             Metric("prodha_transactions_committed_total", "Submitted transactions that were committed.", \.committed),
             Metric("prodha_transactions_rejected_total", "Submitted transactions that nodeos refused.", \.rejected),
@@ -128,14 +155,18 @@ extension Node {
             Metric("prodha_transactions_overloaded_total", "Transactions refused because too many wait.", \.overloaded),
             Metric("prodha_transactions_repeated_total", "Repeated submissions to nodeos.", \.repeated))
         all += group(
-            \.transactions.queue,
+            \.peer.transactions.document.queue,
             Metric("prodha_queue_consuming", "1 if this peer consumes the queue.") { $0.state == .consuming },
             Metric("prodha_queue_failing", "1 if this peer fails to consume the queue.") { $0.state == .failing },
-            Metric("prodha_queue_waiting", "Messages that were delivered and are not done.", \.queue.waiting),
-            Metric("prodha_queue_replies_lost_total", "Replies that the broker did not confirm.", \.lostReplies),
-            Metric("prodha_queue_seconds", "Time from a message's delivery to the commit of its block.", \.commitTime))
+            Metric("prodha_queue_waiting", "Messages that were delivered and are not done.", \.waiting))
         all += group(
-            \.transactions.queue?.queue.counters,
+            \.peer.transactions,
+            Metric("prodha_queue_replies_lost_total", "Replies that the broker did not confirm.") { $0.lostReplies },
+            Metric("prodha_queue_seconds", "Time from a message's delivery to the commit of its block.") {
+                $0.queueCommitTime
+            })
+        all += group(
+            \.peer.transactions.document.queue,
             Metric("prodha_queue_delivered_total", "Messages delivered.", \.delivered),
             Metric(
                 "prodha_queue_redelivered_total", "Messages that had been delivered before, to any peer.", \.redelivered
@@ -148,26 +179,14 @@ extension Node {
         return all
     }
 
-    /// The metrics of one part of the node. They are omitted on a peer that lacks this part.
-    private static func group<Part>(_ part: @escaping (Node) -> Part?, _ metrics: Metric<Part>...) -> [Metric<Node>] {
+    /// The metrics of one part of the peer. They are omitted on a peer that lacks this part.
+    private static func group<Part>(_ part: @escaping (Scrape) -> Part?, _ metrics: Metric<Part>...) -> [Metric<Scrape>]
+    {
+        group(part, of: metrics)
+    }
+
+    private static func group<Part>(_ part: @escaping (Scrape) -> Part?, of metrics: [Metric<Part>]) -> [Metric<Scrape>]
+    {
         metrics.map { metric in Metric(metric.name, metric.help) { part($0).flatMap(metric.value) } }
     }
-}
-
-/// Counted since the process started.
-struct Counters {
-    var blocksCommitted: UInt64 = 0
-    var entriesApplied: UInt64 = 0
-    var entriesRefused: UInt64 = 0
-    var commitsRefused: UInt64 = 0
-    var electionsWon: UInt64 = 0
-    var leadershipsLost: UInt64 = 0
-    var leaderChanges: UInt64 = 0
-    var leasesAcquired: UInt64 = 0
-    var snapshots: UInt64 = 0
-    var snapshotsInstalled: UInt64 = 0
-    var requests: UInt64 = 0
-    var signingTime = Histogram(bounds: [0.00005, 0.0001, 0.0002, 0.0005, 0.001, 0.002, 0.005, 0.01, 0.05, 0.25])
-    var commitTime = Histogram(bounds: [0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1])
-
 }

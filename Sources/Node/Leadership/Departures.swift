@@ -72,36 +72,7 @@ struct Departures {
     }
 }
 
-extension Node {
-    func noteDeparture(_ reason: LossReason) {
-        let now = Clock.now()
-        if replica.isShuttingDown { departures.intend("it was stopped", at: now) }
-        // A later term says nothing about the cause, which the next leader may know.
-        var text: String? = reason.text
-        if case .higherTerm = reason { text = nil }
-        departures.left(recordedTerm, as: id, otherwise: text, at: now)
-        sendReport()
-    }
-
-    /// A leader that was lost cannot tell, so its successor does.
-    func noteLossOfLastLeader() {
-        guard let last = replica.state.history.items.last(where: { if case .leads = $0.event { true } else { false } }),
-            case .leads(let peer) = last.event
-        else { return }
-        let silence = lastContact[peer].map { Clock.now() - $0 }
-        let reason: String
-        if peer == id {
-            guard recordedTerm < last.term else { return }
-            reason = "peer \(peer) was restarted"
-        } else {
-            guard !isLinked(to: peer) || silence.map({ $0 >= settings.raft.electionTimeout.lowerBound }) ?? true else {
-                return
-            }
-            reason = "peer \(peer) " + (isLinked(to: peer) ? "stopped answering" : "was lost")
-        }
-        departures.add(.init(term: last.term, isHandOver: false, reason: reason))
-    }
-
+extension Departures {
     /// Says for each new leader why the one before it stopped.
     func explainLeaders(in entries: inout [HistoryEntry]) {
         var previous: Term?
@@ -113,7 +84,7 @@ extension Node {
                 let reason = transfer.act?.reason ?? ""
                 entries[index].outcome = reason.isEmpty ? "a transfer was requested" : "transfer: \(reason)"
             } else {
-                entries[index].outcome = previous.flatMap { departures[$0]?.reason }
+                entries[index].outcome = previous.flatMap { self[$0]?.reason }
             }
             (previous, transfer) = (entries[index].term, nil)
         }

@@ -1,6 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import HTTP
 import Raft
 
 /// One metric: its name, its help text, and how its value is read from a `Source`. `MetricTable.swift` lists them all.
@@ -17,19 +16,18 @@ struct Metric<Source> {
     }
 }
 
-extension NodeAPI {
-    /// Serves all metrics in Prometheus's text format.
-    func metrics(_ request: Request) -> Answer {
-        let labels = "region=\"\(node.settings.region)\",peer=\"\(node.id)\""
+extension Scrape {
+    /// All metrics in Prometheus's text format.
+    var text: String {
+        let labels = "region=\"\(peer.settings.region)\",peer=\"\(peer.id)\""
         var text = ""
-        for metric in Node.metrics {
-            guard let value = metric.value(node) else { continue }
+        for metric in Self.metrics {
+            guard let value = metric.value(self) else { continue }
             let type = value is Histogram ? "histogram" : metric.name.hasSuffix("_total") ? "counter" : "gauge"
             text += "# HELP \(metric.name) \(metric.help)\n# TYPE \(metric.name) \(type)\n"
             text += value.samples(metric.name, labels)
         }
-        let type = "text/plain; version=0.0.4; charset=utf-8"
-        return answer(Response(status: .ok, headers: ["content-type": type], body: Array(text.utf8)))
+        return text
     }
 }
 

@@ -7,42 +7,39 @@ import Configuration
 import Gate
 import ProducerHA
 import Raft
+import Transport
+import Vocabulary
 
-// Puts together the facts of the checks, from the node's state and from the last results of `Readiness`.
+// Puts together the facts of the checks, from the peer's state and from the last results of `Readiness`.
 
-extension Node {
-    func facts() -> Facts {
-        let others = readiness?.probes.others.filter { isLinked(to: PeerID($0.peer.id)) } ?? []
-        return Facts(status(), others: others, now: UTCInstant(unixMilliseconds: Clock.unixMilliseconds()))
+extension PeerSnapshot {
+    var facts: Facts {
+        let others = probes.others.filter { isLinked(to: PeerID($0.peer.id)) }
+        return Facts(status, others: others, now: time)
     }
-
-    /// Why this peer could not take over, or go on leading; nil if it is ready.
-    var obstacleToReadiness: Finding? { facts().peerResults.obstacle }
 
     var evidence: StatusDocument.Evidence {
         var evidence = StatusDocument.Evidence(service: UsualFile.service(of: configuration.file, peer: id.value))
         evidence.voter = replica.raft.isVoter
-        evidence.inQuorum = isInQuorum
+        evidence.inQuorum = replica.isInQuorum(at: now)
         evidence.shuttingDown = replica.isShuttingDown
         evidence.forbiddenByFile = replica.isForbidden()
         evidence.diskBlocked = replica.raft.storageIsBlocked || replica.raft.isBacklogged
-        evidence.peersOfOtherGroups = links?.links.filter(\.value.isOfAnotherGroup).map(\.key.value).sorted()
-        evidence.clockOffsetMS = clockLead.map { Milliseconds($0) }
-        evidence.disk = readiness?.probes.files.disk
-        evidence.authorities = readiness?.probes.files.authorities ?? []
-        evidence.files = readiness?.probes.files.files
-        evidence.chain = attachment?.chainEvidence
+        evidence.peersOfOtherGroups = links.filter(\.value.isOfAnotherGroup).map(\.key.value).sorted()
+        evidence.clockOffsetMS = ClockLead.of(links: links).map { Milliseconds($0) }
+        evidence.disk = probes.files.disk
+        evidence.authorities = probes.files.authorities
+        evidence.files = probes.files.files
+        evidence.chain = nodeos?.evidence
         return evidence
-    }
-
-    /// See `ClockLead`.
-    var clockLead: Duration? {
-        ClockLead.of(
-            links?.links.values.compactMap { link in link.clockOffset.map { ($0, link.roundTrip ?? .zero) } } ?? [])
     }
 }
 
 enum ClockLead {
+    static func of(links: [PeerID: LinkStatus]) -> Duration? {
+        of(links.values.compactMap { link in link.clockOffset.map { ($0, link.roundTrip ?? .zero) } })
+    }
+
     /// By how much this machine's clock is ahead of the median of all clocks, at least; nil without a measurement. Of two
     /// clocks that differ, both count as off, because nobody can tell which is right.
     /// - Parameter links: each other clock minus this one, which is uncertain by half the round trip.
@@ -58,22 +55,22 @@ enum ClockLead {
 }
 
 extension NodeosAttachment {
-    fileprivate var chainEvidence: StatusDocument.Chain {
+    func chainEvidence(_ readiness: Readiness, turns lastTurns: [StatusDocument.Turn]) -> StatusDocument.Chain {
         let (status, now, wall) = (driver.status, Clock.now(), Clock.unixMilliseconds())
-        let probe = node.readiness?.probes.nodeos
+        let probe = readiness.probes.nodeos
         var chain = probe?.chain ?? StatusDocument.Chain()
         chain.steady = driver.isHealthy && !isOrphaned
         chain.obstacle = obstacle ?? (lacksVotes ? .nodeosWithoutVotes : nil)
         chain.headAgeMS = status.headTime.map { Milliseconds(Double(max(0, wall - $0.unixMilliseconds))) }
-        chain.irreversibleAgeMS = node.readiness?.progress.irreversibleAge(at: now).map { Milliseconds($0) }
+        chain.irreversibleAgeMS = readiness.progress.irreversibleAge(at: now).map { Milliseconds($0) }
         chain.amongOthers = isAmongOthers
-        chain.turns = node.missedSlots.ledger.lastTurns
+        chain.turns = lastTurns
         if hasSignerTrouble(now) {
             chain.signerTest = .init(problem: chain.signerTest?.problem ?? "nodeos's last requests got no signature")
         }
         if let clock = BlockTimestamp(containingUnixMilliseconds: wall) {
             // In a standby region the log does not show whether a nodeos is behind, and nothing else compares them.
-            let isStandby = node.replica.state.region.activity != .active
+            let isStandby = group.replica.state.region.activity != .active
             let heads = peerChains.values.compactMap(\.head)
             chain.lagBlocks =
                 isStandby ? chainHead.flatMap { HeadLag.blocks(own: $0, peers: heads, clock: clock) } : lag
@@ -88,7 +85,7 @@ extension NodeosAttachment {
         chain.expectsLinks = !gate.peers.isEmpty || !gate.listeners.isEmpty
         // nodeos passes a vote on only over the links from which it did not come.
         if probe?.hasOtherFinalizers == true, isAmongOthers, chain.linkedNodes.count > 1 {
-            chain.blocksWithoutVotes = node.readiness?.progress.blocksWithoutVotes
+            chain.blocksWithoutVotes = readiness.progress.blocksWithoutVotes
         }
         return chain
     }

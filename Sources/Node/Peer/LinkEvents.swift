@@ -1,0 +1,90 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import API
+import NIOCore
+import ProducerHA
+import Raft
+import Transactions
+import Transport
+
+// Passes what arrives over the peer links to the parts of the peer.
+
+extension RunningPeer: PeerLinksOwner {
+    func makeGreeting(to peer: PeerID) -> Greeting {
+        Greeting(
+            to: peer, settings: node.links?.settings ?? node.settings.links,
+            softwareVersion: node.settings.versions.software,
+            group: node.replica.state.groupID,
+            emptyDisk: node.replica.raft.hasEmptyDisk, lastIndex: node.replica.raft.lastIndex,
+            lastTerm: node.replica.raft.lastTerm,
+            session: node.settings.session, remembers: node.replica.raft.watermark(of: peer))
+    }
+
+    func linkUp(_ peer: PeerID, greeting: Greeting) {
+        node.events.emit(.peer, "the link to peer \(peer) is up", ["peer": JSONValue(peer), "connected": true])
+        node.handle(
+            .linkUp(
+                peer, emptyDisk: greeting.emptyDisk, hasGroup: greeting.group != nil, remembers: greeting.remembers))
+    }
+
+    func linkDown(_ peer: PeerID, reason: String) {
+        node.events.emit(
+            .peer, "the link to peer \(peer) is down: \(reason)", ["peer": JSONValue(peer), "connected": false])
+        keepNodeos(nil, of: peer)
+        attachment?.peerChains[peer] = nil
+        node.handle(.linkDown(peer))
+    }
+
+    func received(_ message: Message, from peer: PeerID) {
+        reports.sawMessage(from: peer, at: Clock.now())
+        if case .transferRequest(node.replica.raft.term) = message, attachment != nil, node.isLeader {
+            if !transfers.isHandingOver { transfers.handOver(to: peer) }
+            return
+        }
+        node.handle(.received(message, from: peer))
+    }
+
+    func received(report: [UInt8], from peer: PeerID) {
+        if let news = MemberNews(encoded: report) { return membership.heard(news, from: peer) }
+        guard let report = PeerReport(encoded: report) else { return }
+        node.perform { replica, _ in
+            replica.hear(report.edit, from: peer)
+            return []
+        }
+        keepNodeos(report.nodeos, of: peer)
+        for departure in report.departures { leaders.add(departure) }
+        attachment?.peerChains[peer] = report.chain
+        for heard in report.regions {
+            regions.hear(heard.report, from: heard.sourcePeer, age: .milliseconds(heard.ageMS))
+        }
+        bootstrap?.follow(Clock.now())
+    }
+
+    func statusForInquiry() -> [UInt8]? { readiness.admitsInquiry() ? snapshot().status.json() : nil }
+
+    func received(call: [UInt8], from peer: PeerID) -> EventLoopFuture<[UInt8]> {
+        switch PeerCall(encoded: call) {
+        case .transaction(let call, let body): transactions.execute(call, body).map { $0.encoded() }
+        case .status: node.eventLoop.makeSucceededFuture(snapshot().status.json())
+        case .handOver(let record): transfers.handOver(to: peer, asRecorded: record).map { $0.encoded() }
+        case .request(let call): forwarding.received(call)
+        case nil:
+            node.eventLoop.makeSucceededFuture(
+                TransactionTracker.Outcome.notTaken("peer \(node.id) does not know this call: update its prodha")
+                    .encoded())
+        }
+    }
+
+    func removedFromGroup() { membership.removedFromGroup() }
+
+    func refusal(of greeting: Greeting) -> String? { survivors.refusal(of: greeting) }
+
+    func refused(by peer: PeerID, reason: String) { survivors.refused(by: peer, reason: reason) }
+
+    func failedToReach(_ peer: PeerID, after length: Duration) { survivors.failedToReach(peer, after: length) }
+
+    private func keepNodeos(_ report: PeerReport.Nodeos?, of peer: PeerID) {
+        reports.keep(report, of: peer)
+        node.setPeersWithHealthyNodeos(reports.peersWithHealthyNodeos)
+    }
+}

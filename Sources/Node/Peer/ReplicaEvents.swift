@@ -1,0 +1,107 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import API
+import Antelope
+import ProducerHA
+import Raft
+
+// Passes the replica's steps, notices and applied entries to the parts of the peer.
+
+extension RunningPeer: NodeObserver {
+    func stepEnded() {
+        survivors.follow()
+        membership.follow(Clock.now())
+        attachment?.follow(Clock.now())
+        transactions.follow()
+        handOvers.consider(at: Clock.now())
+    }
+
+    func noticed(_ notice: Notice) {
+        // The reason of a change of leader is known before anybody hears of the change.
+        switch notice {
+        case .becameLeader: leaders.noteLossOfLastLeader(lastContact: reports.lastContact)
+        case .lostLeadership(_, let reason):
+            leaders.noteDeparture(reason)
+            reports.sendReport()
+        default: break
+        }
+        if let announcement = Announcement.of(notice, at: node.id) { node.announce(announcement) }
+        switch notice {
+        case .becameLeader: transfers.becameLeader()
+        case .transferEnded(_, let outcome): transfers.transferEnded(outcome)
+        default: break
+        }
+    }
+
+    func restored() {
+        slots.restored()
+        headChanged(appliedAt: nil)
+        membership.followMembers()
+        attachment?.restored(node.replica.state.head)
+        transactions.restored()
+        node.logger.notice("took over the leader's snapshot", metadata: ["index": "\(node.replica.state.index)"])
+    }
+
+    func applied(_ entry: Entry, _ outcome: Applied, _ block: BlockRef?) {
+        if case .refused(let refusal) = outcome { return node.announce(.of(refused: entry, because: "\(refusal)")) }
+        // Use the entry's own content, because the state may already include later entries.
+        if let turn = entry.turn { applied(turn) }
+        switch entry.kind {
+        case .block: appliedBlock(entry, block)
+        case .region:
+            if node.replica.state.head?.index == entry.index { headChanged(appliedAt: Clock.unixMilliseconds()) }
+            guard let change = RegionChange(encoded: entry.payload) else { break }
+            // A survivor must know the region's state after a restart, even if no block has followed.
+            node.rememberCommit(of: entry.index)
+            node.announce(.of(change, at: entry.index, in: node.settings.region))
+        case .noop: leaders.recordLeadership(of: entry.term)
+        case .members:
+            if let change = MemberChange(encoded: entry.payload) {
+                node.announce(.of(change))
+                membership.followMembers(change)
+            }
+            // A removed peer gets no more messages, so its next start must learn of the removal from the store.
+            node.rememberCommit(of: entry.index)
+        case .operation:
+            guard let record = Record(encoded: entry.payload) else { break }
+            if case .maintenance(node.id, _, _) = record { handOvers.sawOperatorChange() }
+            if let announcement = Announcement.of(record, in: node.settings.region) { node.announce(announcement) }
+        case .settings:
+            guard let group = GroupSettings(encoded: entry.payload) else { break }
+            node.logger.notice("the group is \(group.groupID)", metadata: ["blocks": "\(group.producers.text)"])
+            // A peer that does not know its group could be accepted by a different one. In an idle group, nothing else
+            // would be written for a long time.
+            node.rememberCommit(of: entry.index)
+        default: break
+        }
+        slots.countSlots(entry, block)
+    }
+
+    private func applied(_ turn: ChainTurn) {
+        attachment?.committedIDs.follow(turn)
+        if let base = turn.base, let attachment, let header = try? BlockHeader(parsingPrefixOf: base) {
+            handOvers.sawBlock()
+            attachment.appliedBase(base, BlockRef(header))
+        }
+        transactions.applied(turn)
+    }
+
+    private func appliedBlock(_ entry: Entry, _ block: BlockRef?) {
+        headChanged(appliedAt: Clock.unixMilliseconds())
+        if let block {
+            attachment?.soleCheck.ownNames.insert(block.producer)
+            handOvers.sawBlock()
+            attachment?.applied(entry.payload, block)
+            let details: [String: JSONValue] = [
+                "index": JSONValue(entry.index), "term": JSONValue(entry.term),
+                "block_num": .integer(Int64(block.number)), "block_id": .string(block.id.hex),
+            ]
+            node.events.emit(.commit, "block \(block.number) is committed", details)
+        }
+        transactions.applied(entry.payload)
+    }
+
+    private func headChanged(appliedAt: Int64?) {
+        if node.replica.state.head != nil { head.changed(appliedAt: appliedAt) }
+    }
+}

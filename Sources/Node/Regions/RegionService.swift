@@ -1,0 +1,93 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import API
+import NIOCore
+import ProducerHA
+import Raft
+import Vocabulary
+
+/// Changes this region's state, and follows the states of the other regions.
+final class RegionService {
+    private let group: any Group
+    private let attachment: NodeosAttachment?
+    private let transfers: Transfers
+    /// nil when no other region is configured.
+    let beacon: RegionBeacon?
+    /// The alarm about another active region was raised.
+    private var isInConflict = false
+
+    init(_ group: any Group, attachment: NodeosAttachment?, transfers: Transfers, beacon: RegionBeacon?) {
+        self.group = group
+        self.attachment = attachment
+        self.transfers = transfers
+        self.beacon = beacon
+        beacon?.onReport = { [weak self] report, peer in self?.hear(report, from: peer) }
+    }
+
+    // MARK: - This region
+
+    /// Changes the region's state. A change that stops production first waits for the commit of a signed block, because
+    /// nodeos would otherwise be left with a block that nobody else has.
+    @discardableResult
+    func change(_ change: RegionChange) -> EventLoopFuture<ChangeAnswer> {
+        let region = group.replica.state.region
+        let produces = region.activity == .active && !region.isPaused
+        let stops = produces && (change.activity != .active || change.isPaused)
+        guard stops, let attachment, group.isLeader else { return group.change(.region(change)) }
+        guard !transfers.isHandingOver else { return group.eventLoop.makeSucceededFuture(.refused(.busy)) }
+        return attachment.drain().assumeIsolated().flatMap { self.group.change(.region(change)) }
+            .always { _ in attachment.undrain() }.nonisolated()
+    }
+
+    /// The base of an activation without nodeos: the last block of the region that was active since, or nil for this
+    /// region's own head. Fails if that block has not been fetched.
+    func baseWithoutNodeos() throws -> [UInt8]? {
+        switch group.replica.regions.continuation(of: group.replica.state) {
+        case .ownHead: return nil
+        case .block(let id):
+            if let block = beacon?.block(id) { return block }
+            throw PlainError(
+                "another region has come to block \(id.blockNumber), \(id.hex), which this peer has not fetched yet: "
+                    + "try again in a second, or name it as base")
+        case .overtaken(let region, let head):
+            throw PlainError(
+                "region \(region) was active after this one, and ended at block \(head.blockNumber), \(head.hex): what this "
+                    + "region has beyond is not the chain's; force it, and name the block to go on from as base")
+        }
+    }
+
+    // MARK: - The other regions
+
+    /// A peer of another region reported that region's state, `age` ago.
+    func hear(_ report: RegionReport, from sourcePeer: PeerID, age: Duration = .zero) {
+        let before = group.replica.regions.heard[report.name]?.report
+        group.perform { $0.hear(report, from: sourcePeer, age: age, at: $1) }
+        announceConflict()
+        guard let now = group.replica.regions.heard[report.name]?.report, now.epoch != before?.epoch else { return }
+        group.announce(
+            .region, "region \(now.name) is \(now.activity)", ["of": .string(now.name), "epoch": JSONValue(now.epoch)])
+    }
+
+    /// Announces the beginning and the end of a conflict between two active regions.
+    func announceConflict() {
+        let isContested = group.replica.regions.isContested(group.replica.state.region)
+        guard isContested != isInConflict else { return }
+        isInConflict = isContested
+        let message =
+            isContested
+            ? "ALARM: another region is active too; this one stops"
+            : "no other region is active any more, or this one is not"
+        group.announce(.region, message, ["conflict": .bool(isContested)], level: isContested ? .critical : .notice)
+    }
+
+    func documents(at now: Instant) -> [StatusDocument.OtherRegion] {
+        group.replica.regions.others.map { name in
+            let heard = group.replica.regions.heard[name]
+            return .init(
+                name: name, ageMS: heard.map { Milliseconds(now - $0.at) },
+                report: heard.map { RegionReportDocument($0.report, peer: $0.sourcePeer) },
+                held: beacon?.held(of: name).map { BlockReference($0) },
+                peers: beacon?.contacts(with: name, at: now))
+        }
+    }
+}

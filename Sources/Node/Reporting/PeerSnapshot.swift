@@ -1,0 +1,100 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import API
+import Configuration
+import Gate
+import ProducerHA
+import Raft
+import Storage
+import Transport
+import Vocabulary
+
+/// The state of a peer at one moment. The status, the checks and the metrics are functions of it, so reporting changes
+/// nothing and reads no clock.
+///
+/// Take one for a report and drop it: as long as it lives, the replica must copy whatever it changes. Nothing on a
+/// block's way takes one.
+struct PeerSnapshot {
+    struct Nodeos {
+        var status: NodeosStatus
+        var document: StatusDocument.Nodeos
+        var evidence: StatusDocument.Chain
+        var isHealthy: Bool
+        /// See `NodeosAttachment.turnEndsIn`.
+        var turnEndsIn: Duration?
+        var blocksSignedElsewhere: UInt64
+        /// nil without the signature gate.
+        var signingTime: Histogram?
+        /// nil without the p2p gate, as is `turnedAway`.
+        var withheldTransactions: UInt64?
+        var turnedAway: UInt64?
+    }
+
+    struct Transactions {
+        var document: StatusDocument.Transactions
+        /// The size of the index of committed transactions.
+        var known: Int
+        var commitTime: Histogram
+        /// nil without a message queue, as is `lostReplies`.
+        var queueCommitTime: Histogram?
+        var lostReplies: UInt64?
+    }
+
+    let now: Instant
+    let time: UTCInstant
+    let settings: NodeSettings
+    let configuration: Configuration
+    let certificates: OwnCertificates
+    let replica: Replica
+    let links: [PeerID: LinkStatus]
+    let lastContact: [PeerID: Instant]
+    /// See `Group.visibleObstacle`.
+    let obstacle: CanProduceReason?
+    /// In milliseconds since 1970.
+    let headAppliedAt: Int64?
+    let missedSlots: MissedSlotList
+    let lastingProblems: LastingProblems
+    let otherRegions: [StatusDocument.OtherRegion]
+    let nodeos: Nodeos?
+    let transactions: Transactions
+    let probes: Readiness.Probes
+    let counters: Counters
+    let store: StoreThread.Timings
+    let requests: UInt64
+    let wrongTokens: UInt64
+
+    var id: PeerID { settings.raft.id }
+    /// The present members, with this peer.
+    var peers: [Peer] { configuration.peers(among: replica.state.members) }
+
+    func isLinked(to peer: PeerID) -> Bool { links[peer]?.connectedSince != nil }
+}
+
+extension RunningPeer {
+    func snapshot() -> PeerSnapshot {
+        let now = Clock.now()
+        return PeerSnapshot(
+            now: now, time: UTCInstant(unixMilliseconds: Clock.unixMilliseconds()), settings: node.settings,
+            configuration: live.configuration, certificates: live.certificates, replica: node.replica,
+            links: node.links?.links ?? [:], lastContact: reports.lastContact, obstacle: visibleObstacle(at: now),
+            headAppliedAt: head.appliedAt, missedSlots: slots.list, lastingProblems: problems.lastingProblems,
+            otherRegions: regions.documents(at: now), nodeos: attachment.map(snapshot(of:)),
+            transactions: .init(
+                document: transactions.document, known: transactions.tracker.index.count,
+                commitTime: transactions.commitTime, queueCommitTime: queue?.commitTime, lostReplies: queue?.lostReplies
+            ),
+            probes: readiness.probes, counters: node.counters, store: node.storeTimings, requests: apiTraffic.requests,
+            wrongTokens: apiTraffic.wrongTokens.count)
+    }
+
+    private func snapshot(of attachment: NodeosAttachment) -> PeerSnapshot.Nodeos {
+        PeerSnapshot.Nodeos(
+            status: attachment.driver.status,
+            document: attachment.document(isBootstrapping: bootstrap?.isBootstrapping == true),
+            evidence: attachment.chainEvidence(readiness, turns: slots.list.ledger.lastTurns),
+            isHealthy: attachment.isHealthy, turnEndsIn: attachment.turnEndsIn,
+            blocksSignedElsewhere: attachment.signedElsewhere.count,
+            signingTime: attachment.signatures == nil ? nil : attachment.signingTime,
+            withheldTransactions: attachment.p2p?.withheldTransactions, turnedAway: attachment.p2p?.turnedAway)
+    }
+}

@@ -1,0 +1,71 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import API
+import Antelope
+import Configuration
+import Logging
+import NIOCore
+import NIOEmbedded
+import ProducerHA
+import Raft
+import Testing
+import Transport
+import Vocabulary
+
+@testable import Node
+
+/// A group without store, links or timer: peer 1 of three, which knows no leader. It records what is proposed to it.
+final class FakeGroup: Group {
+    let loop = EmbeddedEventLoop()
+    let settings: NodeSettings
+    let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
+    let events: EventStreams
+    private(set) var replicaBox: ReplicaBox
+    let links: PeerLinks? = nil
+
+    private(set) var proposed: [BlockID] = []
+    var commitAnswer = CommitAnswer.refused(CommitBlockReason(.notLeader))
+
+    var id: PeerID { settings.raft.id }
+    var eventLoop: any EventLoop { loop }
+
+    /// - Parameter base: the packed block at which the region is active.
+    init(activeAt base: [UInt8]) throws {
+        let text = """
+            {"self": 1, "leader_election_quorum_size": 2, "nodeos": {"http": "http://127.0.0.1:8888"},
+             "peers": [{"id": 1, "address": "a:1"}, {"id": 2, "address": "b:1"}, {"id": 3, "address": "c:1"}]}
+            """
+        let loaded = ConfigurationLoader.load(bytes: Array(text.utf8), file: "x.json", environment: [:])
+        settings = NodeSettings(try #require(loaded.configuration, "\(loaded.diagnostics)"), versions: .current)
+        events = EventStreams(eventLoop: loop, region: settings.region, peer: settings.raft.id, session: 1, hook: nil)
+        var state = GroupState()
+        let activation = RegionChange(expects: 0, epoch: 1, activity: .active, isPaused: false, base: base)
+        try #require(state.apply(Entry(index: 1, term: 1, kind: .region, payload: activation.encoded())) == .accepted)
+        var hardState = HardState()
+        (hardState.term, hardState.commit) = (1, 1)
+        let log = RecoveredLog(
+            hardState: hardState, baseIndex: 1, baseTerm: 1, terms: [], lastIndex: 1, applied: 1, tail: [], members: nil
+        )
+        let raft = RaftCore(settings: settings.raft, recovered: log, randomSeed: 1, at: Clock.now())
+        replicaBox = ReplicaBox(
+            Replica(raft: raft, state: state, blocks: BlockIndex(), lastSnapshot: 1, options: settings.replica))
+    }
+
+    func perform(_ work: @escaping (inout Replica, Instant) -> [Action]) {
+        var replica = replicaBox.replica
+        _ = work(&replica, Clock.now())
+        replicaBox = ReplicaBox(replica)
+    }
+
+    func commit(_ block: BlockRef, bytes: [UInt8]) -> EventLoopFuture<CommitAnswer> {
+        proposed.append(block.id)
+        return loop.makeSucceededFuture(commitAnswer)
+    }
+
+    func entries(from first: LogIndex, through last: LogIndex, bytes: Int) -> EventLoopFuture<[Entry]> {
+        loop.makeSucceededFuture([])
+    }
+
+    /// The texts of the events so far.
+    var announced: [String] { events.log.all.events.map(\.message) }
+}
