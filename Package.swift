@@ -218,7 +218,8 @@ let tests: [Target] = [
     .testTarget(name: "PackagingTests", dependencies: ["Harness"]),
     .target(name: "CHeldThread", path: "Tests/CHeldThread"),
     .testTarget(
-        name: "AcceptanceTests", dependencies: ["Antelope", "CHeldThread", "Harness", "Raft"], path: "Tests/Acceptance"),
+        name: "AcceptanceTests", dependencies: ["API", "Antelope", "CHeldThread", "Harness", "Raft"],
+        path: "Tests/Acceptance"),
     .testTarget(
         name: "NodeosTests",
         dependencies: ["Antelope", "BrokerHarness", "Harness", "Keys", "Lab", product("Crypto", "swift-crypto")],

@@ -34,22 +34,25 @@ public struct SwitchRequest: Hashable, Sendable {
     /// The block from which an activation continues. The caller fetches its bytes for `call`.
     public var base: BlockReference? { if case .activate(_, _, let base, _, _) = change { base } else { nil } }
 
-    /// The route below `/v1/prodha/region/` and the body that carry the request out.
-    public func call(packedBase: [UInt8]?, givenUp: GivenUpRegion?) -> (route: String, body: any DocumentPart) {
+    /// The call of the API that carries the request out.
+    public func call(packedBase: [UInt8]?, givenUp: GivenUpRegion?) -> OperatorCall {
         switch change {
-        case .begin(let record): return ("switch/begin", record)
+        case .begin(let record): return OperatorCall(Endpoints.beginSwitch, record)
         case .deactivate(let activity, let expects, let epoch, let id):
-            return ("deactivate", RegionRequest(expects: expects, epoch: epoch, state: activity, switch: id))
+            return OperatorCall(
+                Endpoints.deactivate, RegionRequest(expects: expects, epoch: epoch, state: activity, switch: id))
         case .seal(let expects, let id):
-            return ("deactivate", RegionRequest(expects: expects, state: .standby, switch: id, renew: true))
+            return OperatorCall(
+                Endpoints.deactivate, RegionRequest(expects: expects, state: .standby, switch: id, renew: true))
         case .activate(let expects, let epoch, _, let isForced, let id):
             let body = RegionRequest(
                 expects: expects, epoch: epoch, base: packedBase.map { Hex.encode($0) }, switch: id, renew: true,
                 force: isForced ? true : nil, givenUp: isForced ? givenUp : nil)
-            return ("activate", body)
+            return OperatorCall(Endpoints.activate, body)
         case .end(let id, let result, let summary, let gapMS):
             let line = printable(summary, limit: 500).cut(toBytes: OperatorAct.longestReason)
-            return ("switch/end", SwitchEndRequest(id: id, result: result, words: line, gapMS: gapMS))
+            return OperatorCall(
+                Endpoints.endSwitch, SwitchEndRequest(id: id, result: result, words: line, gapMS: gapMS))
         }
     }
 }

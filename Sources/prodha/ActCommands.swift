@@ -8,7 +8,7 @@ import Operations
 
 /// A subcommand that changes something in one region.
 protocol ActCommand: ClientCommand, SessionCommand {
-    var act: Act { get throws }
+    var act: any Act { get throws }
     var options: ActOptions { get }
     /// `--now`
     var now: Bool { get }
@@ -55,7 +55,7 @@ struct ActOptions: ParsableArguments {
     var isUnconfirmed: Bool { !yes && ask == nil && Invocation.current.ownsProcess }
 
     /// Performs the action, prints the outcome, and throws the exit code.
-    func carryOut(_ act: Act, isNow: Bool, skipsChecks: Bool = false) throws {
+    func carryOut(_ act: any Act, isNow: Bool, skipsChecks: Bool = false) throws {
         try conclude(act.name, skipsChecks: skipsChecks) { runner, metadata, _ in
             runner.carryOut(act, region: region, metadata, isNow: isNow)
         }
@@ -130,7 +130,7 @@ struct PauseCommand: ActCommand {
 
     @OptionGroup var options: ActOptions
 
-    var act: Act { .pause }
+    var act: any Act { PauseAct(isPaused: true) }
 }
 
 struct ResumeCommand: ActCommand {
@@ -147,7 +147,7 @@ struct ResumeCommand: ActCommand {
 
     @OptionGroup var options: ActOptions
 
-    var act: Act { .resume }
+    var act: any Act { PauseAct(isPaused: false) }
 }
 
 struct ConfirmCommand: ActCommand {
@@ -167,7 +167,7 @@ struct ConfirmCommand: ActCommand {
 
     @OptionGroup var options: ActOptions
 
-    var act: Act { .confirm }
+    var act: any Act { ConfirmAct() }
 }
 
 struct TransferCommand: ActCommand {
@@ -209,7 +209,7 @@ struct TransferCommand: ActCommand {
         if peer != nil, site != nil { throw ValidationError("a peer and --site exclude each other") }
     }
 
-    var act: Act { .transfer(to: peer ?? to, site: site) }
+    var act: any Act { TransferAct(to: peer ?? to, site: site) }
 }
 
 struct MaintenanceCommand: ActCommand {
@@ -241,7 +241,7 @@ struct MaintenanceCommand: ActCommand {
 
     @OptionGroup var options: ActOptions
 
-    var act: Act { .maintenance(peer, isOn: state == .on) }
+    var act: any Act { MaintenanceAct(peer, isOn: state == .on) }
 }
 
 struct HistoryCommand: ClientCommand, SessionCommand {

@@ -34,11 +34,11 @@ struct ActivateCommand: ActCommand {
 
     func validate() throws { _ = try act }
 
-    var act: Act {
+    var act: any Act {
         get throws {
-            guard let takeOver else { return .activate() }
+            guard let takeOver else { return ActivateAct() }
             do throws(CommandError) {
-                return .activate(takeOver: try GroupPlan.address(takeOver, usualPort: 9876))
+                return ActivateAct(takeOver: try GroupPlan.address(takeOver, usualPort: 9876))
             } catch {
                 throw ValidationError("--take-over: \(error)")
             }
@@ -64,7 +64,7 @@ struct DeactivateCommand: ActCommand {
 
     @OptionGroup var options: ActOptions
 
-    var act: Act { .deactivate }
+    var act: any Act { DeactivateAct() }
 }
 
 struct SurviveCommand: ClientCommand, SessionCommand {

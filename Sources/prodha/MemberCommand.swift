@@ -130,7 +130,7 @@ struct MemberAddCommand: ActCommand {
     @OptionGroup var new: NewMemberOptions
     @OptionGroup var options: ActOptions
 
-    var act: Act { get throws { .addMember(try new.request) } }
+    var act: any Act { get throws { AddMemberAct(try new.request) } }
     var canBeWatched: Bool { false }
 
     func execute() throws {
@@ -163,7 +163,7 @@ struct MemberRemoveCommand: ActCommand {
 
     @OptionGroup var options: ActOptions
 
-    var act: Act { .removeMember(peer, isForced: force) }
+    var act: any Act { RemoveMemberAct(peer, isForced: force) }
 
     func execute() throws {
         if force, options.isUnconfirmed {
@@ -194,7 +194,7 @@ struct MemberReplaceCommand: ActCommand {
 
     @OptionGroup var options: ActOptions
 
-    var act: Act { get throws { .addMember(try new.request, replacing: old) } }
+    var act: any Act { get throws { AddMemberAct(try new.request, replacing: old) } }
     var canBeWatched: Bool { false }
 
     func execute() throws {
@@ -239,7 +239,7 @@ struct MemberSetCommand: ActCommand {
         if site == nil, !witness, !noWitness { throw ValidationError("give --site, --witness or --no-witness") }
     }
 
-    var act: Act { .setMember(peer, site: site, isWitness: witness || noWitness ? witness : nil) }
+    var act: any Act { SetMemberAct(peer, site: site, isWitness: witness || noWitness ? witness : nil) }
 
     func execute() throws { try options.carryOut(act, isNow: now, skipsChecks: force) }
 }

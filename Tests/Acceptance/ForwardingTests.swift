@@ -3,6 +3,8 @@
 import Foundation
 import Testing
 
+import enum API.Endpoints
+
 @testable import Harness
 
 extension Acceptance {
@@ -134,16 +136,8 @@ extension Acceptance {
         }
 
         @Test func everyRouteOfTheSourcesIsTried() throws {
-            let folder = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appending(
-                path: "../../Sources/Node/API")
             let tried = Self.routes.flatMap(\.paths)
-            var found: [String] = []
-            for file in try FileManager.default.contentsOfDirectory(atPath: folder.path)
-            where file.hasSuffix("API.swift") {
-                let text = try String(contentsOf: folder.appending(path: file), encoding: .utf8)
-                found += text.matches(of: /"(\/v1\/[a-z_\/]+[a-z])"/).map { String($0.1) }
-                found += text.matches(of: /"([a-z\/]+)": (?:once|operation)/).map { "/v1/prodha/region/" + $0.1 }
-            }
+            let found = Endpoints.all.map(\.path)
             #expect(found.count > 30 && Set(found).subtracting(tried) == [])
         }
     }

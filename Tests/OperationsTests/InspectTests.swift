@@ -143,7 +143,7 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
         #expect(reports.map { $0.answer?.status.peer.id } == [1, 2, nil])
         #expect(reports[2].failure == .refused)
         // A change is forwarded in the same way, exactly once.
-        let answer = try await inspector.send(.POST, "/v1/prodha/transfer", to: reports[1].target, body: [0]).get()
+        let answer = try await inspector.send(Endpoints.transfer, to: reports[1].target, body: [0]).get()
         #expect(answer.status == .ok)
         let transfers = asked.withLockedValue { $0.count { $0.hasPrefix("POST") } }
         #expect(transfers == 1)

@@ -160,13 +160,13 @@ private final class FakeGroup: Sendable {
         let added = try await group.run { [four] in $0.add(four, region: nil, $1) }
         #expect(added.kind == .done && group.requests == ["add 4"], "\(added)")
         group.state.withLockedValue { $0.losesAnswer = "member/remove" }
-        let removed = try await group.run { $0.carryOut(.removeMember("3"), region: nil, $1) }
+        let removed = try await group.run { $0.carryOut(RemoveMemberAct("3"), region: nil, $1) }
         #expect(removed.kind == .done && group.requests == ["add 4", "remove 3"], "\(removed)")
     }
 
     @Test func theLeaderOfThreePeersIsNotRemoved() async throws {
         let group = try await FakeGroup()
-        let refused = try await group.run { $0.carryOut(.removeMember("1"), region: nil, $1) }
+        let refused = try await group.run { $0.carryOut(RemoveMemberAct("1"), region: nil, $1) }
         #expect(refused.kind == .refused && refused.message.contains("add another one first"), "\(refused)")
         #expect(group.requests == [])
         let unknown = try await group.run { [four] in
@@ -176,9 +176,9 @@ private final class FakeGroup: Sendable {
     }
 
     @Test func onlyAForcedRemovalWantsTheName() {
-        let usual = Act.removeMember("3").question(region: "east")
+        let usual = RemoveMemberAct("3").question(region: "east")
         #expect(usual.expected == nil && usual.text.contains("for good"))
-        let forced = Act.removeMember("3", isForced: true).question(region: "east")
+        let forced = RemoveMemberAct("3", isForced: true).question(region: "east")
         #expect(forced.expected == "3" && forced.text.contains("stops producing"))
     }
 }

@@ -311,7 +311,7 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
             Thread.detachNewThread {
                 let runner = ActRunner(fakes.net.inspector(source), patienceMS: 2_000)
                 let metadata = RequestMetadata(operation: "confirm-1", who: "alice@ops-1", reason: nil)
-                continuation.resume(returning: runner.carryOut(.confirm, region: region, metadata))
+                continuation.resume(returning: runner.carryOut(ConfirmAct(), region: region, metadata))
             }
         }
     }

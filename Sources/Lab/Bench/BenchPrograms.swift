@@ -59,11 +59,11 @@ struct ProdhaProgram: BenchProgram {
     }
 
     func isLeader(_ member: LocalPeer) -> Bool {
-        member.call("GET", "/v1/prodha/can_produce").flatMap { try? CanProduceDocument(json: $0) }?.canProduce == true
+        member.call("GET", Endpoints.canProduce.path).flatMap { try? CanProduceDocument(json: $0) }?.canProduce == true
     }
 
     func progress(of member: LocalPeer) -> (term: UInt64, commits: UInt64)? {
-        let status = member.call("GET", "/v1/prodha/status").flatMap { try? StatusDocument(json: $0) }
+        let status = member.call("GET", Endpoints.status.path).flatMap { try? StatusDocument(json: $0) }
         return status.map { ($0.raft.term, $0.raft.commitIndex) }
     }
 
@@ -73,7 +73,7 @@ struct ProdhaProgram: BenchProgram {
             previous: previous ?? .genesis, timestamp: BlockTimestamp(slot: slot), producer: try Name("prodhabench"))
         let block = try builder.build(paddedTo: bytes)
         let request = PlainHTTP.request(
-            "POST", "/v1/prodha/commit_block", headers: [("Content-Type", "application/octet-stream")], body: block)
+            "POST", Endpoints.commitBlock.path, headers: [("Content-Type", "application/octet-stream")], body: block)
         return BenchRequest(bytes: request, block: try BlockHeader(parsingPrefixOf: block).id)
     }
 
@@ -91,7 +91,7 @@ struct ProdhaProgram: BenchProgram {
         }
     }
 
-    var eventsRequest: [UInt8] { PlainHTTP.request("GET", "/v1/prodha/events") }
+    var eventsRequest: [UInt8] { PlainHTTP.request("GET", Endpoints.events.path) }
 }
 
 /// etcd, which commits values through its JSON gateway.

@@ -65,8 +65,8 @@ struct BlockProducer: Sendable {
             for (id, peer) in peers.sorted(by: { $0.key < $1.key }) {
                 guard let answer = await canProduce(peer), answer.canProduce else { continue }
                 guard let head = answer.head?.blockID else { return (id, nil, nil) }
-                let target = "/v1/prodha/block?id=\(head)"
-                if let document = await peer.get(BlockDocument.self, target, timeout: Self.timeout),
+                let query = "id=\(head)"
+                if let document = await peer.get(Endpoints.block, query: query, timeout: Self.timeout),
                     let header = try? BlockHeader(parsingPrefixOf: document.block.bytes)
                 {
                     return (id, header.id, header.timestamp)
@@ -78,7 +78,7 @@ struct BlockProducer: Sendable {
     }
 
     private func canProduce(_ peer: PeerAPI?) async -> CanProduceDocument? {
-        await peer?.get(CanProduceDocument.self, "/v1/prodha/can_produce", timeout: Self.timeout)
+        await peer?.get(Endpoints.canProduce, timeout: Self.timeout)
     }
 
     /// Submits a block until the group commits one. Returns nil if the task is cancelled or the region becomes standby.
@@ -149,7 +149,7 @@ struct BlockProducer: Sendable {
         guard let peer else { return .notSent }
         do throws(HTTPClientError) {
             let answer = try await peer.post(
-                "/v1/prodha/commit_block", type: "application/octet-stream", body: ByteBuffer(bytes: block.bytes),
+                Endpoints.commitBlock.path, type: "application/octet-stream", body: ByteBuffer(bytes: block.bytes),
                 timeout: Self.timeout)
             let body = answer.body.readableBytesView
             if answer.status == .ok, let document = try? CommitBlockDocument(json: body),

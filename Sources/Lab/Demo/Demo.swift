@@ -342,7 +342,7 @@ public actor Demo {
     /// The blocks that a region lost; nil without a complete report.
     private func loss(of region: DemoRegion) async -> [BlockID]? {
         for peer in region.peers {
-            guard let loss = await peers[peer]?.get(LossDocument.self, "/v1/prodha/loss", timeout: Self.logTimeout)
+            guard let loss = await peers[peer]?.get(Endpoints.loss, timeout: Self.logTimeout)
             else { continue }
             return loss.truncated || !loss.forkKnown ? nil : loss.blocks.compactMap { BlockID(hex: $0.blockID) }
         }
@@ -353,7 +353,7 @@ public actor Demo {
 
     private func askForStatus(of peer: Int) async {
         guard let pid = processes[.prodha(peer)]?.pid,
-            let status = await peers[peer]?.get(StatusDocument.self, "/v1/prodha/status", timeout: .milliseconds(300)),
+            let status = await peers[peer]?.get(Endpoints.status, timeout: .milliseconds(300)),
             // An answer from before the peer's death does not count.
             processes[.prodha(peer)]?.pid == pid
         else { return }

@@ -17,7 +17,10 @@ struct PeerAPI: Sendable {
     }
 
     /// Returns nil if the call fails.
-    func get<Answer: Document>(_ type: Answer.Type, _ target: String, timeout: TimeAmount) async -> Answer? {
+    func get<Answer: Document>(_ endpoint: ReadEndpoint<Answer>, query: String? = nil, timeout: TimeAmount) async
+        -> Answer?
+    {
+        let target = endpoint.path(query: query)
         guard let answer = try? await client.send(HTTPCall(.GET, url(target), timeout: timeout)), answer.status == .ok
         else { return nil }
         return try? Answer(json: answer.body.readableBytesView)
@@ -37,8 +40,8 @@ struct PeerAPI: Sendable {
     func log(from first: UInt64 = 1, timeout: TimeAmount, _ take: ([LogEntryDocument]) -> Void) async -> Bool {
         var next = first
         while true {
-            let target = "/v1/prodha/log?from=\(next)&limit=\(Self.logPage)"
-            guard let page = await get(LogDocument.self, target, timeout: timeout) else { return false }
+            let query = "from=\(next)&limit=\(Self.logPage)"
+            guard let page = await get(Endpoints.log, query: query, timeout: timeout) else { return false }
             take(page.entries)
             guard let last = page.entries.last else { return max(next, page.firstIndex) > page.commitIndex }
             if last.index >= page.commitIndex { return true }

@@ -175,7 +175,8 @@ extension NodeAPI {
             return .error(.forbidden, message: "web pages may not call this API; nothing was done")
         }
         // Health checks are exempt, because load balancers send their own name or that of the service.
-        guard !request.path.hasPrefix(Self.healthPath), let name = node.settings.apiNames.foreignName(in: request)
+        guard !request.path.hasPrefix(Endpoints.healthPrefix),
+            let name = node.settings.apiNames.foreignName(in: request)
         else { return nil }
         return .error(
             .misdirected,

@@ -12,7 +12,16 @@ import Raft
 extension NodeAPI {
     private static let longestBlockWaitMS: UInt64 = 60_000
 
-    func commitBlock(_ request: Request) throws -> Answer {
+    var blockRoutes: [ServedEndpoint] {
+        [
+            serve(Endpoints.commitBlock, by: commitBlock),
+            serve(Endpoints.checkBlock, by: checkBlock),
+            serve(Endpoints.block, by: block),
+            serve(Endpoints.waitBlock, by: waitBlock),
+        ]
+    }
+
+    private func commitBlock(_ request: Request) throws -> Answer {
         let (block, bytes) = try parseBlock(request)
         let isNew = block.number > node.replica.state.head?.block.number ?? 0
         if isNew, node.isLeader, let attachment = local.attachment, !attachment.gave(bytes) {
@@ -68,7 +77,7 @@ extension NodeAPI {
         return .error(reason.error, details: details)
     }
 
-    func checkBlock(_ request: Request) throws -> Answer {
+    private func checkBlock(_ request: Request) throws -> Answer {
         @Sendable func verdict(_ refusal: CheckBlockReason?) -> Response {
             .document(CheckBlockDocument(accept: refusal == nil, reason: refusal))
         }
@@ -91,7 +100,7 @@ extension NodeAPI {
         }
     }
 
-    func block(_ request: Request) throws -> Answer {
+    private func block(_ request: Request) throws -> Answer {
         let wanted = try request.query["id"].map { text in
             guard let id = BlockID(hex: text) else { throw Rejection.malformed("id is not 64 hex digits") }
             return id
@@ -111,7 +120,7 @@ extension NodeAPI {
         }
     }
 
-    func waitBlock(_ request: Request) throws -> Answer {
+    private func waitBlock(_ request: Request) throws -> Answer {
         guard let text = request.query["num"], let number = UInt32(text) else {
             throw Rejection.malformed("give num=, a block number")
         }

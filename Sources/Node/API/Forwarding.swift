@@ -12,8 +12,6 @@ import Transport
 /// A path with the prefix `/v1/prodha/peer/REGION/ID`, which addresses a request to that peer. Operators therefore need
 /// to reach only one peer, and can leave all APIs on loopback.
 struct ForwardedPath: Equatable {
-    static let prefix = "/v1/prodha/peer/"
-
     var region: String
     var id: Int
     /// The path without the prefix.
@@ -21,8 +19,8 @@ struct ForwardedPath: Equatable {
 
     /// Returns nil if the path names no peer.
     init?(_ path: String) {
-        guard path.hasPrefix(Self.prefix) else { return nil }
-        let parts = path.dropFirst(Self.prefix.count).split(
+        guard path.hasPrefix(Endpoints.forwardingPrefix) else { return nil }
+        let parts = path.dropFirst(Endpoints.forwardingPrefix.count).split(
             separator: "/", maxSplits: 2, omittingEmptySubsequences: false)
         guard parts.count == 3, let id = Int(parts[1]) else { return nil }
         (region, self.id, self.path) = (String(parts[0]), id, "/" + parts[2])
@@ -60,7 +58,7 @@ struct Forwarding {
             let peer = region.peers.first(where: { $0.id == target.id })
         else { return unknown(target) }
         // Try the peer itself first, and then reach it through the other peers of its region.
-        let prefix = ForwardedPath.prefix + "\(region.name)/\(peer.id)"
+        let prefix = Endpoints.prefix(forwardingTo: peer.id, in: region.name)
         let routes = [(peer.api, "")] + region.peers.filter { $0.id != peer.id }.map { ($0.api, prefix) }
         // The other region sees this peer as the caller, and may trust it more than the real one.
         return api.guarded(need) { forward($0, over: routes[...], beacon, errors: []) }.handle(request)
@@ -97,7 +95,7 @@ struct Forwarding {
         if caller == .nobody { call.anonymous = true }
         let bytes = PeerCall.request(call.packed(with: request.body.readableBytesView)).encoded()
         return links.call(bytes, to: peer, timeout: timeout).assumeIsolated().flatMap { answer in
-            guard PeerCall.answer(to: answer) == nil, call.path == "/v1/prodha/status" else {
+            guard PeerCall.answer(to: answer) == nil, call.path == Endpoints.status.path else {
                 return api.answer(Self.response(answer, from: peer))
             }
             // The first release of 0.1.0 accepts no forwarded requests, but has a separate call for its status.

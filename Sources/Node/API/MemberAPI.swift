@@ -10,12 +10,13 @@ import Transport
 // The routes that list, add and remove the members of the group.
 
 extension NodeAPI {
-    func routeMembers(_ router: inout Routes) {
-        router.on([.GET, .POST], "/v1/prodha/members", guarded(.reading) { _ in answer(members) })
-        router.on([.POST], "/v1/prodha/member/add", operation(addMember))
-        router.on([.POST], "/v1/prodha/member/remove", operation(removeMember))
-        router.on([.POST], "/v1/prodha/member/set", operation(setMember))
-        routeSurvival(&router)
+    var memberRoutes: [ServedEndpoint] {
+        [
+            serve(Endpoints.members, by: { _ in answer(members) }),
+            operation(Endpoints.addMember, addMember),
+            operation(Endpoints.removeMember, removeMember),
+            operation(Endpoints.setMember, setMember),
+        ]
     }
 
     var members: Response {

@@ -30,10 +30,7 @@ struct NodeAPI {
     static let maxBlockBytes = 8 << 20
     /// Each client that waits for a transaction holds a connection. 512 file descriptors are kept for other uses.
     static let maxConnections = max(64, min(4096, Int(getdtablesize()) - 512))
-    private static let pathsOfBlocks: Set<String> = [
-        "/v1/prodha/commit_block", "/v1/prodha/region/activate", "/v1/prodha/region/rebase",
-    ]
-    static let healthPath = "/health/"
+    private static let pathsOfBlocks = Set(Endpoints.all.filter(\.takesBlock).map(\.path))
 
     /// - Parameter security: nil serves the API without TLS.
     func makeServer(security: ChannelSecurity?) -> HTTPServer {
@@ -57,49 +54,38 @@ struct NodeAPI {
 
     func makeRouter() -> Routes {
         var router = Routes(eventLoop: node.eventLoop, errorDocument: Self.refusalDocument)
-        func read(_ path: String, needs need: Permission = .reading, _ handler: @escaping Handler) {
-            router.on([.GET, .POST], path, guarded(need, handler))
-        }
-        func show(_ path: String, needs need: Permission = .reading, _ document: @escaping () -> some Document) {
-            read(path, needs: need) { _ in answer(.document(document())) }
-        }
-        func check(_ name: String, _ handler: @escaping () -> Answer) {
-            // HAProxy's checks use OPTIONS by default.
-            router.on([.GET, .POST, .OPTIONS], Self.healthPath + name, guarded(.nothing) { _ in handler() })
-        }
-        check("live") { health(true) }
-        check("ready") {
-            let obstacle = local.snapshot().facts.peerResults.obstacle
-            return health(obstacle == nil, check: obstacle?.check.name)
-        }
-        check("leader") { health(local.visibleObstacle(at: Clock.now()) == nil) }
-        show("/v1/producer_ha/get_info") { node.replica.getInfo(peers: local.membership.peers) }
-        show("/v1/prodha/group") {
-            GroupDocument(region: node.settings.region, peer: node.id.value, peers: knownStatuses())
-        }
-        show("/v1/prodha/configuration", needs: .inspecting) { configurationDocument }
-        show("/v1/prodha/daemon_log", needs: .inspecting) { daemonLogDocument }
-        show("/v1/prodha/can_produce", canProduceDocument)
-        read("/metrics", metrics)
-        read("/v1/prodha/status", status)
-        read("/v1/prodha/log", log)
-        read("/v1/prodha/block", block)
-        read("/v1/prodha/wait_block", waitBlock)
-        read("/v1/prodha/transaction", transaction)
-        router.on([.GET], "/v1/prodha/events", guarded(.reading, events))
+        let declared = [
+            peerRoutes, blockRoutes, transactionRoutes, operatorRoutes, memberRoutes, survivorRoutes, regionRoutes,
+        ]
+        .joined()
+        let (served, listed) = (Set(declared.map(\.endpoint.path)), Set(Endpoints.all.map(\.path)))
+        precondition(
+            served == listed, "routed or listed in Endpoints, but not both: \(served.symmetricDifference(listed))")
+        for route in declared { router.add(route) }
         for call in TransactionCall.allCases {
-            router.on([.POST], call.path, guarded(.nothing) { try takeTransaction($0, call) })
+            router.add(serve(Endpoints.sendTransaction(at: call.path), by: { try takeTransaction($0, call) }))
         }
-        router.on([.POST], "/v1/prodha/check_block", guarded(.reading, checkBlock))
-        router.on([.POST], "/v1/prodha/commit_block", guarded(.operating, commitBlock))
-        // Scripts written for EOSIO-Taurus use GET for these.
-        router.on([.GET, .POST], "/v1/producer_ha/take_leadership", guarded(.operating, takeLeadership))
-        router.on([.GET, .POST], "/v1/amqp_trx/start", guarded(.operating) { _ in try holdQueue(false) })
-        router.on([.GET, .POST], "/v1/amqp_trx/stop", guarded(.operating) { _ in try holdQueue(true) })
-        routeOperators(&router)
-        routeMembers(&router)
-        routeRegions(&router)
         return router
+    }
+
+    private var peerRoutes: [ServedEndpoint] {
+        [
+            serve(Endpoints.live, by: { _ in health(true) }),
+            serve(Endpoints.ready, by: readiness),
+            serve(Endpoints.leader, by: { _ in health(local.visibleObstacle(at: Clock.now()) == nil) }),
+            serve(Endpoints.status, by: status),
+            show(Endpoints.group) {
+                GroupDocument(region: node.settings.region, peer: node.id.value, peers: knownStatuses())
+            },
+            show(Endpoints.configuration) { configurationDocument },
+            show(Endpoints.daemonLog) { daemonLogDocument },
+            show(Endpoints.canProduce, canProduceDocument),
+            serve(Endpoints.metrics, by: metrics),
+            serve(Endpoints.log, by: log),
+            serve(Endpoints.events, by: events),
+            show(Endpoints.getInfo) { node.replica.getInfo(peers: local.membership.peers) },
+            serve(Endpoints.takeLeadership, withCaller: takeLeadership),
+        ]
     }
 
     private static func failureDocument(_ error: any Error) -> Response? {
@@ -117,6 +103,11 @@ struct NodeAPI {
         let reason = isHealthy ? nil : local.visibleObstacle(at: Clock.now())
         let document = HealthDocument(healthy: isHealthy, reason: reason, check: check)
         return answer(.document(document, status: isHealthy ? .ok : .serviceUnavailable))
+    }
+
+    private func readiness(_ request: Request) -> Answer {
+        let obstacle = local.snapshot().facts.peerResults.obstacle
+        return health(obstacle == nil, check: obstacle?.check.name)
     }
 
     private func status(_ request: Request) -> Answer {

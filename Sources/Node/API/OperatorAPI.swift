@@ -9,10 +9,12 @@ import Raft
 // The routes for maintenance, leadership transfer and the history.
 
 extension NodeAPI {
-    func routeOperators(_ router: inout Routes) {
-        router.on([.POST], "/v1/prodha/maintenance", operation(maintenance))
-        router.on([.POST], "/v1/prodha/transfer", operation(transfer))
-        router.on([.GET, .POST], "/v1/prodha/history", guarded(.reading) { _ in answer(.document(history)) })
+    var operatorRoutes: [ServedEndpoint] {
+        [
+            operation(Endpoints.maintenance, maintenance),
+            operation(Endpoints.transfer, transfer),
+            show(Endpoints.history) { history },
+        ]
     }
 
     private var history: HistoryDocument {

@@ -22,16 +22,17 @@ struct Rejection: Error {
 extension NodeAPI {
     typealias Answer = EventLoopFuture<Response>
 
-    /// Makes the handler of a route that needs an operator's permission and takes an `OperatorRequest<Body>`.
-    func operation<Body: DocumentPart>(
-        _ handler: @escaping (Body, OperatorAct) throws -> Answer
-    ) -> Route {
-        guarded(.operating) { request, caller in
+    /// Parses and checks the body of an operator's request, and gives `handler` the change and who asks for it.
+    func operation<Body, Result>(
+        _ endpoint: OperatorEndpoint<Body, Result>, _ handler: @escaping (Body, OperatorAct) throws -> Answer
+    ) -> ServedEndpoint {
+        func parse(_ request: Request, _ caller: Access.Caller) throws -> Answer {
             let bytes = Array(request.body.readableBytesView)
             let body = try OperatorRequest<Body>(json: bytes.isEmpty ? Array("{}".utf8) : bytes)
             try body.metadata.validate()
             return try handler(body.change, act(request, caller, body.metadata))
         }
+        return serve(endpoint, withCaller: parse)
     }
 
     /// Records who makes a request, and from where.

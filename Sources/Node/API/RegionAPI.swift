@@ -10,25 +10,20 @@ import Raft
 // The routes below /v1/prodha/region: what other regions read, and the changes that operators and switches request.
 
 extension NodeAPI {
-    func routeRegions(_ router: inout Routes) {
-        // Peers of other regions poll this once a second, and have no token for this region.
-        router.on([.GET, .POST], "/v1/prodha/region", guarded(.nothing) { _ in answer(regionReport()) })
-        // These blocks are broadcast to the chain anyway, and a superseded region serves none.
-        router.on([.GET], "/v1/prodha/region/head", guarded(.nothing, lateBlock))
-        router.on(
-            [.GET, .POST], "/v1/prodha/loss",
-            guarded(.reading) { _ in LostBlocks(group: node).loss().map { .document($0) } })
-        let changes: KeyValuePairs = [
-            "pause": once { try setPaused(true, $0, $1) },
-            "resume": once { try setPaused(false, $0, $1) },
-            "deactivate": once(deactivate),
-            "activate": once(activate),
-            "rebase": once(rebase),
-            "confirm": once(confirm),
-            "switch/begin": operation(beginSwitch),
-            "switch/end": operation(endSwitch),
+    var regionRoutes: [ServedEndpoint] {
+        [
+            serve(Endpoints.region, by: { _ in answer(regionReport()) }),
+            serve(Endpoints.regionHead, by: lateBlock),
+            serve(Endpoints.loss, by: { _ in LostBlocks(group: node).loss().map { .document($0) } }),
+            once(Endpoints.pause) { try setPaused(true, $0, $1) },
+            once(Endpoints.resume) { try setPaused(false, $0, $1) },
+            once(Endpoints.deactivate, deactivate),
+            once(Endpoints.activate, activate),
+            once(Endpoints.rebase, rebase),
+            once(Endpoints.confirm, confirm),
+            operation(Endpoints.beginSwitch, beginSwitch),
+            operation(Endpoints.endSwitch, endSwitch),
         ]
-        for (path, handler) in changes { router.on([.POST], "/v1/prodha/region/" + path, handler) }
     }
 
     private var region: RegionState { node.replica.state.region }
@@ -163,8 +158,10 @@ extension NodeAPI {
     // MARK: - Checks
 
     /// Runs `handler` on the leader, unless the history shows that the request was carried out before.
-    private func once(_ handler: @escaping (RegionRequest, OperatorAct) throws -> Answer) -> Route {
-        operation { (body: RegionRequest, act) in
+    private func once(
+        _ endpoint: RegionEndpoint, _ handler: @escaping (RegionRequest, OperatorAct) throws -> Answer
+    ) -> ServedEndpoint {
+        operation(endpoint) { body, act in
             try requireLeadership()
             if let item = earlier(act) { return answer(regionResponse(changedAt: item.index)) }
             return try handler(body, act)

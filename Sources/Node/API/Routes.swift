@@ -11,6 +11,12 @@ struct Route {
     let handle: Router.Handler
 }
 
+/// An endpoint with its handler.
+struct ServedEndpoint {
+    let endpoint: any AnyEndpoint
+    let route: Route
+}
+
 /// The API's routes. It knows what each one demands, so that a forwarding peer can demand the same.
 struct Routes {
     private var router: Router
@@ -25,6 +31,13 @@ struct Routes {
         precondition(needs.updateValue(route.need, forKey: path) == nil, "\(path) is routed twice")
         router.on(methods, path, route.handle)
     }
+
+    mutating func add(_ served: ServedEndpoint) {
+        on(served.endpoint.methods.map { HTTPMethod(rawValue: $0.rawValue) }, served.endpoint.path, served.route)
+    }
+
+    /// What the route demands; nil for a path that is not routed.
+    func need(of path: String) -> Permission? { needs[path] }
 
     func handle(_ request: Request) -> EventLoopFuture<Response> { router.handle(request) }
 
@@ -46,5 +59,24 @@ struct Routes {
         let (letters, digits) = (UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "0")...UInt8(ascii: "9"))
         return !text.isEmpty
             && text.allSatisfy { letters.contains($0) || digits.contains($0) || $0 == UInt8(ascii: "_") }
+    }
+}
+
+extension NodeAPI {
+    /// Runs `handler` for the callers that have the endpoint's permission.
+    func serve(_ endpoint: some AnyEndpoint, by handler: @escaping Handler) -> ServedEndpoint {
+        ServedEndpoint(endpoint: endpoint, route: guarded(endpoint.permission, handler))
+    }
+
+    /// The same for a handler that records who has called.
+    func serve(
+        _ endpoint: some AnyEndpoint, withCaller handler: @escaping (Request, Access.Caller) throws -> Answer
+    ) -> ServedEndpoint {
+        ServedEndpoint(endpoint: endpoint, route: guarded(endpoint.permission, handler))
+    }
+
+    /// Serves a document that is ready at once.
+    func show<Shown: Document>(_ endpoint: ReadEndpoint<Shown>, _ document: @escaping () -> Shown) -> ServedEndpoint {
+        serve(endpoint, by: { _ in answer(.document(document())) })
     }
 }

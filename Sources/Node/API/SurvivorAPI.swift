@@ -8,9 +8,11 @@ import Raft
 // The routes with which one peer goes on without a quorum, and with which the others join it again.
 
 extension NodeAPI {
-    func routeSurvival(_ router: inout Routes) {
-        router.on([.POST], "/v1/prodha/survive", operation(survive))
-        router.on([.POST], "/v1/prodha/rejoin", operation(rejoin))
+    var survivorRoutes: [ServedEndpoint] {
+        [
+            operation(Endpoints.survive, survive),
+            operation(Endpoints.rejoin, rejoin),
+        ]
     }
 
     private func survive(_ body: OwnPeerRequest, _ act: OperatorAct) throws -> Answer {

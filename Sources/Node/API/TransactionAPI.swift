@@ -16,6 +16,14 @@ extension NodeAPI {
     static let transactionWait: ClosedRange<UInt64> = 100...300_000
     static let usualTransactionWait: UInt64 = 30_000
 
+    var transactionRoutes: [ServedEndpoint] {
+        [
+            serve(Endpoints.transaction, by: transaction),
+            serve(Endpoints.startQueue, by: { _ in try holdQueue(false) }),
+            serve(Endpoints.stopQueue, by: { _ in try holdQueue(true) }),
+        ]
+    }
+
     func takeTransaction(_ request: Request, _ call: TransactionCall) throws -> Answer {
         let body = Array(request.body.readableBytesView)
         let wait: TransactionTracker.Wait =
@@ -34,7 +42,7 @@ extension NodeAPI {
         ).map { Response($0) }
     }
 
-    func transaction(_ request: Request) throws -> Answer {
+    private func transaction(_ request: Request) throws -> Answer {
         guard let id = request.query["id"].flatMap({ TransactionID(hex: $0) }) else {
             throw Rejection.malformed("give id=, a transaction's id of 64 hex digits")
         }
@@ -42,7 +50,7 @@ extension NodeAPI {
     }
 
     /// Stops or starts consuming the queue. As in EOSIO-Taurus's `amqp_trx_api_plugin`, this affects only this peer.
-    func holdQueue(_ isHeld: Bool) throws -> Answer {
+    private func holdQueue(_ isHeld: Bool) throws -> Answer {
         guard let queue = local.transactions.queue else {
             throw Rejection(.notFound, "no message queue is configured at this peer (amqp)")
         }
@@ -55,7 +63,7 @@ extension Forwarding {
     /// Among other producers only a nodeos knows which blocks contain a transaction, and a witness has none.
     func needsOtherPeer(_ request: Request) -> Bool {
         let isAboutTransaction =
-            request.path == "/v1/prodha/transaction" || TransactionCall.allCases.contains { $0.path == request.path }
+            request.path == Endpoints.transaction.path || TransactionCall.allCases.contains { $0.path == request.path }
         return isAboutTransaction && node.replica.hasOtherProducers && node.replica.groupMembers.isWitness(node.id)
     }
 
@@ -69,7 +77,7 @@ extension Forwarding {
                 .error(.overloaded, message: "this witness is linked to no peer with a nodeos; ask another peer"))
         }
         let timeout = Self.timeout + .milliseconds(NodeAPI.transactionWait.upperBound)
-        return api.guarded(request.path.hasPrefix(ChainReads.prefix) ? .nothing : .reading) {
+        return api.guarded(router.need(of: request.path) ?? .operating) {
             forward($0, to: peer, timeout: timeout)
         }.handle(request)
     }

@@ -90,7 +90,7 @@ final class RegionBeacon {
             for peer in region.peers {
                 let member = Member(region: region.name, id: peer.id)
                 guard pending.insert(member).inserted else { continue }
-                client.send(call(peer.api, "/v1/prodha/region", maxBytes: Self.maxReportBytes))
+                client.send(call(peer.api, Endpoints.region.path, maxBytes: Self.maxReportBytes))
                     .assumeIsolated().whenComplete { [weak self] result in
                         guard let self else { return }
                         pending.remove(member)
@@ -141,7 +141,7 @@ final class RegionBeacon {
         guard fetchesHeads, group.replica.state.region.activity == .standby, let head = report.head,
             heads.wants(report, as: group.replica.regions), fetching.insert(report.name).inserted
         else { return }
-        let path = "/v1/prodha/region/head?id=\(head.hex)"
+        let path = Endpoints.regionHead.path(query: "id=\(head.hex)")
         client.send(call(api, path, accept: "application/octet-stream", maxBytes: NodeAPI.maxBlockBytes))
             .assumeIsolated().whenComplete { [weak self] result in
                 guard let self else { return }

@@ -2,70 +2,70 @@
 
 import API
 
-/// A change that an operator requests from one group. `ActRunner` carries it out.
-public enum Act: Hashable, Sendable {
-    case pause, resume
-    /// - Parameter takeOver: where the nodeos that produces now listens. The region becomes active when that one ends.
-    case activate(takeOver: HostPort? = nil)
-    case deactivate
-    /// Without a peer, the leader chooses the best one, within `site` if that is given.
-    case transfer(to: PeerName?, site: String? = nil)
-    case maintenance(PeerName, isOn: Bool)
-    /// Confirms that no other region is producing.
-    case confirm
-    /// - Parameter replacing: the member that is to be removed afterwards.
-    case addMember(MemberAddRequest, replacing: PeerName? = nil)
-    /// - Parameter isForced: proceeds even if the remaining reachable peers are not a quorum.
-    case removeMember(PeerName, isForced: Bool = false)
-    /// An empty site means none; nil leaves a value as it is.
-    case setMember(PeerName, site: String?, isWitness: Bool?)
+/// A change that an operator requests from the leader of one group. `ActRunner` carries it out, and asks the act at each
+/// step in the order of these requirements. Each act is one file in `Acts`.
+public protocol Act: Sendable {
+    associatedtype Change: DocumentPart
+    associatedtype Answer: Document
 
-    public var name: String {
-        switch self {
-        case .pause: "pause"
-        case .resume: "resume"
-        case .activate: "activate"
-        case .deactivate: "deactivate"
-        case .setMember: "member-set"
-        case .transfer: "transfer"
-        case .maintenance: "maintenance"
-        case .confirm: "confirm"
-        case .addMember: "member-add"
-        case .removeMember: "member-remove"
-        }
-    }
+    /// The prefix of the operation id, and the act's name in messages.
+    var name: String { get }
+    var endpoint: OperatorEndpoint<Change, Answer> { get }
+
+    /// Ends the act because of the state of other regions, even if an earlier attempt may have been applied.
+    func objection(to region: RegionView, in view: ClusterView, _ run: ActRun) -> ActOutcome?
+    /// Ends the act without a question or a request, for example because the region has the state already.
+    func settled(in region: RegionView, _ run: ActRun) -> ActOutcome?
+    /// What to request. Fails if the act names a peer or a site that the region does not have.
+    func change(in region: RegionView) throws(CommandError) -> Change
+    /// What speaks against the act, unless the operator gives `--force`.
+    func findings(in region: RegionView, of view: ClusterView) -> [String]
+    /// Whether to wait for the findings to go away, instead of giving up at once.
+    var waitsOutFindings: Bool { get }
+    /// - Parameter region: the name of the region that is to be changed, ready to be printed.
+    func question(about region: String) -> ActQuestion
+    /// If this peer leads, another one takes over first.
+    var peerThatMustNotLead: PeerName? { get }
+    /// Ends the act before that hand-over, because the group would refuse it afterwards.
+    func objectionToHandOver(in region: RegionView, _ run: ActRun) -> ActOutcome?
+    /// Blocks until the request may be sent. Returns an outcome if it never will.
+    func waitUntilDue(_ run: inout ActRun, runner: ActRunner) -> ActOutcome?
+    /// Whether the act ends the leadership of this peer. Then it waits for the end of the producer's turn.
+    func endsLeadership(of leader: Int, in region: RegionView) -> Bool
+    /// How much longer than usual the leader may take for its answer.
+    var extraAnswerMS: Int64 { get }
+    /// Recognizes an error that another attempt would not cure, although its name suggests so.
+    func finalFailure(_ error: ErrorDocument, after duration: Duration, _ run: ActRun) -> ActOutcome?
+    /// Tells the operator what the leader has answered.
+    func outcome(of answer: Answer, in region: RegionView, _ run: ActRun, runner: ActRunner) -> ActOutcome
+}
+
+extension Act {
+    public func objection(to region: RegionView, in view: ClusterView, _ run: ActRun) -> ActOutcome? { nil }
+    public func settled(in region: RegionView, _ run: ActRun) -> ActOutcome? { nil }
+    public func findings(in region: RegionView, of view: ClusterView) -> [String] { [] }
+    public var waitsOutFindings: Bool { false }
+    public var peerThatMustNotLead: PeerName? { nil }
+    public func objectionToHandOver(in region: RegionView, _ run: ActRun) -> ActOutcome? { nil }
+    public func waitUntilDue(_ run: inout ActRun, runner: ActRunner) -> ActOutcome? { nil }
+    public func endsLeadership(of leader: Int, in region: RegionView) -> Bool { false }
+    public var extraAnswerMS: Int64 { 0 }
+    public func finalFailure(_ error: ErrorDocument, after duration: Duration, _ run: ActRun) -> ActOutcome? { nil }
+
+    /// The question that the operator answers first.
+    public func question(region: String) -> ActQuestion { question(about: printable(region, limit: 80)) }
+
+    /// "peer 2", for a question.
+    func named(_ peer: PeerName) -> String { "peer \(printable(peer, limit: 80))" }
 }
 
 /// A peer as the operator names it: by id, by `region/id`, or by address.
 public typealias PeerName = String
 
-public struct ActOutcome: Hashable, Sendable {
-    public var kind: OutcomeKind
-    /// The error's name; nil when all is well.
-    public var reason: String?
-    /// One or two sentences.
-    public var message: String
-    public var operation: String
-    /// The region that was to be changed.
-    public var region: String?
-    /// The region that was active before the act, if one is known.
-    public var activeRegion: String?
-    /// Facts for scripts.
-    public var facts: Tree
-
-    public var document: Tree {
-        [
-            "schema_version": 1, "outcome": kind.rawValue, "reason": reason, "message": message, "operation": operation,
-            "region": region, "active_region": activeRegion, "exit_code": kind.exitCode, "facts": facts,
-        ]
-    }
-}
-
-extension OperatorAct {
-    /// "by alice@bp1 at 12:00:00Z: new disk".
-    public func attribution(isDated: Bool = true) -> String {
-        let name = who.isEmpty ? from : who
-        return "by \(printable(name.isEmpty ? "somebody" : name))" + (isDated ? " at \(at)" : "")
-            + (reason.isEmpty ? "" : " (\(printable(reason)))")
+extension RegionView {
+    func id(ofPeer name: PeerName) throws(CommandError) -> Int {
+        if let id = peer(named: name) { return id }
+        let ids = enumeration(peers.compactMap(\.id).map(String.init))
+        throw .usage("there is no peer \(printable(name)) in \(label); there is \(ids)")
     }
 }

@@ -79,10 +79,9 @@ struct MemberOutlook: Hashable {
 
 /// A `MemberOutlook` of a running group.
 struct GroupOutlook {
-    private let region: RegionView
     private let present: MemberOutlook
 
-    init?(_ region: RegionView, regionNames: [String]) {
+    init?(_ region: RegionView, in view: ClusterView) {
         guard let status = region.leaderStatus else { return nil }
         let group = MembersDocument(status)
         let members = group.members.map { member in
@@ -96,31 +95,18 @@ struct GroupOutlook {
         let gaps = region.answers.flatMap { answer in
             answer.status.peers.filter { !$0.connected && running.contains($0.id) }.map { Set([answer.id, $0.id]) }
         }
-        self.region = region
         present = MemberOutlook(
-            members: members, quorum: group.quorumSize, missingLinks: Set(gaps), regionNames: regionNames,
+            members: members, quorum: group.quorumSize, missingLinks: Set(gaps),
+            regionNames: view.regions.compactMap(\.name),
             preferredSite: status.raft.preferredSite)
     }
 
-    private static func place(_ api: String) -> String { String(api.split(separator: "://").last ?? "") }
+    static func place(_ api: String) -> String { String(api.split(separator: "://").last ?? "") }
 
-    func risks(of act: Act) -> [String] {
-        // The group itself refuses to go below three voters, and no consent changes that.
-        if case .removeMember = act, present.members.count(where: \.isVoter) <= ActRunner.fewestVoters { return [] }
-        let next = present.changing { members in
-            switch act {
-            case .addMember(let new, let old):
-                members.removeAll { $0.id == old.flatMap(region.peer(named:)) }
-                members.append(
-                    .init(id: new.id, api: Self.place(new.api ?? ""), site: new.site, isWitness: new.witness == true))
-            case .removeMember(let name, isForced: false): members.removeAll { $0.id == region.peer(named: name) }
-            case .setMember(let name, let site, let isWitness):
-                guard let index = members.firstIndex(where: { $0.id == region.peer(named: name) }) else { return }
-                if let site { members[index].site = site.isEmpty ? nil : site }
-                if let isWitness { members[index].isWitness = isWitness }
-            default: break
-            }
-        }
-        return present.risks(of: next)
+    var voters: Int { present.members.count(where: \.isVoter) }
+
+    /// What would be worse after this change of the members.
+    func risks(of change: (inout [MemberOutlook.Member]) -> Void) -> [String] {
+        present.risks(of: present.changing(change))
     }
 }

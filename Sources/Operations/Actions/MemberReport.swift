@@ -59,3 +59,16 @@ extension MembersDocument.Member {
         return parts.compactMap { $0 }.joined(separator: ", ")
     }
 }
+
+extension MembersDocument {
+    /// "the group has peers 1, 2 and 3, and 2 of them are a quorum".
+    var text: String { "the group has \(peerNames(members.map(\.id))), and \(quorumText)" }
+    var quorumText: String { "\(quorumSize) \(quorumSize == 1 ? "is" : "are") a quorum" }
+
+    var facts: Tree {
+        [
+            "index": index, "quorum_size": quorumSize,
+            "members": members.map(\.id),
+        ]
+    }
+}

@@ -64,12 +64,20 @@ public struct BundleCollector: Sendable {
 
     // MARK: - Requests
 
-    private enum Route: String, CaseIterable {
-        case history = "/v1/prodha/history"
-        case configuration = "/v1/prodha/configuration"
-        case daemonLog = "/v1/prodha/daemon_log"
-        case events = "/v1/prodha/events?once=true"
-        case metrics = "/metrics"
+    private enum Route: CaseIterable {
+        case history, configuration, daemonLog, events, metrics
+
+        var endpoint: any AnyEndpoint {
+            switch self {
+            case .history: Endpoints.history
+            case .configuration: Endpoints.configuration
+            case .daemonLog: Endpoints.daemonLog
+            case .events: Endpoints.events
+            case .metrics: Endpoints.metrics
+            }
+        }
+
+        var query: String? { self == .events ? "once=true" : nil }
     }
 
     /// Everything that one peer returned after its status.
@@ -90,17 +98,17 @@ public struct BundleCollector: Sendable {
     /// Sends all requests to one peer concurrently. The future never fails: errors are in the result.
     private func fetch(from target: PeerTarget) -> EventLoopFuture<Answers> {
         let deadline = NIODeadline.now() + .milliseconds(inspector.timeoutMS)
-        let bodies = Route.allCases.map { get($0.rawValue, from: target, by: deadline) }
+        let bodies = Route.allCases.map { get($0.endpoint, query: $0.query, from: target, by: deadline) }
         return EventLoopFuture.whenAllComplete(bodies, on: inspector.eventLoop)
             .and(fetchLog(before: [], from: target, by: deadline))
             .map { Answers(bodies: Dictionary(uniqueKeysWithValues: zip(Route.allCases, $0)), log: $1) }
     }
 
-    private func get(_ path: String, from target: PeerTarget, by deadline: NIODeadline) -> EventLoopFuture<
-        ByteBufferView
-    > {
+    private func get(
+        _ endpoint: any AnyEndpoint, query: String?, from target: PeerTarget, by deadline: NIODeadline
+    ) -> EventLoopFuture<ByteBufferView> {
         let remainingMS = max(1, (deadline - .now()).nanoseconds / 1_000_000)
-        return inspector.send(.GET, path, to: target, timeoutMS: remainingMS).flatMapThrowing {
+        return inspector.send(endpoint, query: query, to: target, timeoutMS: remainingMS).flatMapThrowing {
             try $0.successfulBody()
         }
     }
@@ -111,7 +119,9 @@ public struct BundleCollector: Sendable {
     {
         let limit = min(logEntries - UInt64(newer.count), LogRange.pageEntries)
         let range = LogRange(to: newer.first.map { $0.index - 1 }, limit: limit)
-        let page = get(range.pagePath, from: target, by: deadline).flatMapThrowing { try LogDocument(json: $0) }
+        let page = get(Endpoints.log, query: range.pageQuery, from: target, by: deadline).flatMapThrowing {
+            try LogDocument(json: $0)
+        }
         return page.flatMap { page in
             // Each page must go back further, whatever the peer answers, or this would never end.
             let older = page.entries.filter { $0.index <= range.to ?? .max }.suffix(Int(limit))

@@ -32,7 +32,7 @@ extension FailoverRunner {
     private func breakTie(_ job: SwitchJob, _ region: RegionView) -> FailoverOutcome {
         let epoch = Limits.forcedEpoch(above: job.highestEpoch)
         let ended = retry(
-            on: "activate", as: "\(job.record.id)/activate", in: region, within: Step.activate.limitMS,
+            on: Endpoints.activate, as: "\(job.record.id)/activate", in: region, within: Step.activate.limitMS,
             isDone: { $0.state == .active && $0.activatedEpoch ?? 0 > job.highestEpoch },
             change: { RegionRequest(expects: $0.epoch, epoch: epoch, renew: true, force: true, givenUp: job.givenUp) })
         switch ended {
@@ -54,7 +54,7 @@ extension FailoverRunner {
     private func close(_ record: SwitchRecord, in region: RegionView) -> FailoverOutcome? {
         let text = "given up for a forced switch to \(region.label)"
         let ended = retry(
-            on: "switch/end", as: "\(record.id)/given up", in: region, within: Step.closeBack.limitMS,
+            on: Endpoints.endSwitch, as: "\(record.id)/given up", in: region, within: Step.closeBack.limitMS,
             isDone: { $0.switch?.id != record.id },
             change: { _ in SwitchEndRequest(id: record.id, result: .rolledBack, words: text) })
         switch ended {
@@ -77,9 +77,10 @@ extension FailoverRunner {
     }
 
     /// Repeats a request, regardless of the replies, until the leader's status shows its effect.
-    private func retry(
-        on route: String, as operation: String, in region: RegionView, within limitMS: Int64,
-        isDone: (StatusDocument.Production) -> Bool, change: (StatusDocument.Production) -> some DocumentPart
+    private func retry<Change>(
+        on endpoint: OperatorEndpoint<Change, RegionDocument>, as operation: String, in region: RegionView,
+        within limitMS: Int64,
+        isDone: (StatusDocument.Production) -> Bool, change: (StatusDocument.Production) -> Change
     ) -> RetryResult {
         let group = group(region)
         let deadline = timing.now() + limitMS
@@ -89,8 +90,8 @@ extension FailoverRunner {
             let look = group.look()
             if let (target, status) = look.leader {
                 if isDone(status.production) { return .done(status.production) }
-                let body = metadata(operation).body(requesting: change(status.production))
-                let reply = group.send(route, body, to: target)
+                let call = OperatorCall(endpoint, change(status.production))
+                let reply = group.send(call, metadata(operation), to: target)
                 switch reply {
                 case .denied(let why) where !hasSent: return .denied(why)
                 case .done, .refused, .unknown: hasSent = true

@@ -129,11 +129,11 @@ struct RegionGroup: Sendable {
         }
     }
 
-    /// Posts a change to a route below `/v1/prodha/region/`.
-    func send(_ route: String, _ body: [UInt8], to target: PeerTarget) -> Reply {
-        let path = "/v1/prodha/region/" + route
+    /// Requests a change of the region.
+    func send(_ call: OperatorCall, _ metadata: RequestMetadata, to target: PeerTarget) -> Reply {
+        let body = call.body(with: metadata)
         do {
-            let answer = try inspector.send(.POST, path, to: target, body: body, timeoutMS: limits.answerMS).wait()
+            let answer = try inspector.send(call.endpoint, to: target, body: body, timeoutMS: limits.answerMS).wait()
             if answer.status == .ok { return .done }
             guard let error = try? ErrorDocument(json: answer.body.readableBytesView) else {
                 return .unknown("\(target.name) of \(name) answered HTTP \(answer.status.code) and no reason")
@@ -163,7 +163,7 @@ struct RegionGroup: Sendable {
         for target in peers ?? targets {
             guard
                 let document = try? inspector.document(
-                    BlockDocument.self, "/v1/prodha/block?" + query, of: target, maxBytes: Inspector.maxBlockBytes),
+                    Endpoints.block, query: query, of: target, maxBytes: Inspector.maxBlockBytes),
                 let block = CommittedBlock(document)
             else { continue }
             return (block, target)

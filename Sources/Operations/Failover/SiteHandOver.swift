@@ -56,7 +56,7 @@ extension FailoverRunner {
         let metadata = metadata(newID())
         if !request.isNow { waitForTurn(of: group.name) }
         let outcome = ActRunner(inspector).carryOut(
-            .transfer(to: nil, site: site.name), region: group.name, metadata, isNow: true)
+            TransferAct(site: site.name), region: group.name, metadata, isNow: true)
         return ended(outcome.kind == .interrupted ? .refused : outcome.kind, reason: outcome.reason, outcome.message)
     }
 }

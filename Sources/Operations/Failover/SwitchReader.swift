@@ -36,7 +36,7 @@ struct SwitchReader {
         facts.chain = Chain(look, needed: leader.status.raft.quorumSize, last: engine.lastBlock, head: oldHead)
         if facts.activity == .active, facts.activatedEpoch > record.toExpects {
             // The status does not include the base.
-            let report = try? inspector.document(RegionReportDocument.self, "/v1/prodha/region", of: leader.target)
+            let report = try? inspector.document(Endpoints.region, of: leader.target)
             if let report, report.activatedEpoch == facts.activatedEpoch { base = report.base }
             if let base { fetch(base, from: [.to, .from]) }
             facts.base = base

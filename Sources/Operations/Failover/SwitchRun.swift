@@ -113,8 +113,8 @@ final class SwitchRun {
         if let base = request.base, packedBase == nil {
             return note("no peer of \(record.from) gives block \(base.blockNum), which is to be the base")
         }
-        let (route, change) = request.call(packedBase: packedBase, givenUp: job.givenUp)
-        switch group.send(route, runner.metadata(request.operation).body(requesting: change), to: leader.target) {
+        let call = request.call(packedBase: packedBase, givenUp: job.givenUp)
+        switch group.send(call, runner.metadata(request.operation), to: leader.target) {
         case .done: mayHaveChanged = true
         case .unknown(let why):
             mayHaveChanged = true

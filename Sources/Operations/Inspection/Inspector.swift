@@ -171,7 +171,7 @@ public final class Inspector: Sendable {
         via send: (PeerRouter.Request, PeerTarget) -> EventLoopFuture<HTTPAnswer>
     ) -> EventLoopFuture<PeerReport> {
         let start = NIODeadline.now()
-        let request = PeerRouter.Request(path: "/v1/prodha/status?group=true", timeoutMS: timeoutMS)
+        let request = PeerRouter.Request(path: Endpoints.status.path(query: "group=true"), timeoutMS: timeoutMS)
         return send(request, target).flatMapThrowing { response in
             let roundTrip = Milliseconds(nanoseconds: (NIODeadline.now() - start).nanoseconds)
             var status = try Self.status(in: response, from: target)
@@ -208,19 +208,21 @@ public final class Inspector: Sendable {
 
     /// Calls one peer's API, over the routes that `inspect` has found.
     func send(
-        _ method: HTTPMethod, _ path: String, to target: PeerTarget, body: [UInt8] = [], timeoutMS: Int64? = nil,
+        _ endpoint: some AnyEndpoint, query: String? = nil, to target: PeerTarget, body: [UInt8] = [],
+        timeoutMS: Int64? = nil,
         maxBytes: Int = maxAnswerBytes
     ) -> EventLoopFuture<HTTPAnswer> {
         let request = PeerRouter.Request(
-            method: method, path: path, body: body, timeoutMS: timeoutMS ?? self.timeoutMS, maxBytes: maxBytes)
+            method: HTTPMethod(rawValue: endpoint.methods[0].rawValue), path: endpoint.path(query: query), body: body,
+            timeoutMS: timeoutMS ?? self.timeoutMS, maxBytes: maxBytes)
         return eventLoop.flatSubmit { self.router.value.send(request, to: target) }
     }
 
     /// Gets a document from one peer. Blocks like `wait(for:)`.
     func document<Answer: Document>(
-        _: Answer.Type, _ path: String, of target: PeerTarget, maxBytes: Int = maxAnswerBytes
+        _ endpoint: ReadEndpoint<Answer>, query: String? = nil, of target: PeerTarget, maxBytes: Int = maxAnswerBytes
     ) throws -> Answer {
-        try Answer(json: wait(for: send(.GET, path, to: target, maxBytes: maxBytes)).successfulBody())
+        try Answer(json: wait(for: send(endpoint, query: query, to: target, maxBytes: maxBytes)).successfulBody())
     }
 }
 

@@ -116,7 +116,7 @@ final class PeerRouter {
             HTTPClientError.notPassedOn("no peer is available to relay the request"))
         guard let region = target.region, let id = target.id else { return noRelay }
         var forwarded = request
-        forwarded.path = "/v1/prodha/peer/\(region)/\(id)" + request.path
+        forwarded.path = Endpoints.prefix(forwardingTo: id, in: region) + request.path
         let local = relays.filter { $0.region == region }
         let candidates = local.filter(\.isNamed) + local.filter { !$0.isNamed } + relays.filter { $0.region != region }
         return candidates.reduce(noRelay) { attempt, relay in
@@ -138,7 +138,7 @@ final class PeerRouter {
         case ErrorKind.peerUnreachable.name: .notPassedOn(printable(error.message, limit: 400))
         case ErrorKind.peerSilent.name: .noAnswer(after: .milliseconds(timeoutMS))
         // Version 0.1.0 does not have this route.
-        case ErrorKind.notFound.name where error.message.contains("/v1/prodha/peer/"):
+        case ErrorKind.notFound.name where error.message.contains(Endpoints.forwardingPrefix):
             .notPassedOn("\(relay.name) of \(relay.region ?? "?") cannot relay requests: update its prodha")
         default: nil
         }

@@ -17,7 +17,7 @@ public struct RegionHistory: TreeValue, Hashable, Sendable {
 
 extension Inspector {
     func history(of peer: PeerView) -> HistoryDocument? {
-        try? document(HistoryDocument.self, "/v1/prodha/history", of: peer.report.target)
+        try? document(Endpoints.history, of: peer.report.target)
     }
 
     /// - Parameter regionName: nil selects all regions.

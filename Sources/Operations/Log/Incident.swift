@@ -180,7 +180,7 @@ extension Inspector {
         var notes: [String] = []
         let events = region.collectEvents(notes: &notes) { target in
             progress("asking \(target.name) for its events")
-            return try document(EventsDocument.self, "/v1/prodha/events?once=true", of: target)
+            return try document(Endpoints.events, query: "once=true", of: target)
         }
         progress("reading the log")
         var log: [LogEntryDocument] = []

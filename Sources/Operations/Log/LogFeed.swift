@@ -16,12 +16,12 @@ public struct LogRange: Hashable, Sendable {
         self.limit = limit
     }
 
-    /// The request for one page of this range.
-    var pagePath: String {
-        var path = "/v1/prodha/log?limit=\(min(limit ?? .max, LogRange.pageEntries))"
-        if let from { path += "&from=\(from)" }
-        if let to { path += "&to=\(to)" }
-        return path
+    /// The query for one page of this range.
+    var pageQuery: String {
+        var query = "limit=\(min(limit ?? .max, LogRange.pageEntries))"
+        if let from { query += "&from=\(from)" }
+        if let to { query += "&to=\(to)" }
+        return query
     }
 }
 
@@ -119,6 +119,6 @@ extension Inspector {
     }
 
     private func fetch(_ range: LogRange, from target: PeerTarget) throws -> LogDocument {
-        try document(LogDocument.self, range.pagePath, of: target)
+        try document(Endpoints.log, query: range.pageQuery, of: target)
     }
 }

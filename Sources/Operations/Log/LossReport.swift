@@ -31,7 +31,7 @@ extension Inspector {
             var best: (peerID: Int?, document: LossDocument)?
             for peer in region.respondents {
                 let answer = try? document(
-                    LossDocument.self, "/v1/prodha/loss", of: peer.report.target, maxBytes: Self.maxLossBytes)
+                    Endpoints.loss, of: peer.report.target, maxBytes: Self.maxLossBytes)
                 guard let loss = answer else { continue }
                 // A peer with a shorter log lists fewer blocks.
                 if best.map({ loss.isBetter(than: $0.document) }) ?? true { best = (peer.id, loss) }

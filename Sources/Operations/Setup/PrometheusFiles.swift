@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import API
 import Configuration
 import Vocabulary
 
@@ -55,7 +56,7 @@ struct PrometheusFiles {
         lines.append("    static_configs:")
         for machine in machines {
             let local = HostPort(host: "127.0.0.1", port: GroupPlan.api(first).port)
-            let path = "/v1/prodha/peer/\(machine.region)/\(machine.id)/metrics"
+            let path = Endpoints.prefix(forwardingTo: machine.id, in: machine.region) + Endpoints.metrics.path
             lines += [
                 "      - targets: [\(quoted("\(plan.hasReaderToken ? GroupPlan.api(machine) : local)"))]",
                 "        labels: {instance: \(quoted(machine.name))\(plan.hasReaderToken ? "" : ", __metrics_path__: \(quoted(path))")}",

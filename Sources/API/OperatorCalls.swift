@@ -1,5 +1,56 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+// The requests with which operators change something, and their bodies and answers.
+
+extension Endpoints {
+    static let ofOperators: [any AnyEndpoint] = [
+        transfer, maintenance, addMember, removeMember, setMember, survive, rejoin, pause, resume, deactivate, activate,
+        rebase, confirm, beginSwitch, endSwitch,
+    ]
+
+    public static let transfer = OperatorEndpoint<TransferRequest, TransferDocument>("transfer")
+    public static let maintenance = OperatorEndpoint<MaintenanceRequest, MaintenanceDocument>("maintenance")
+
+    public static let addMember = OperatorEndpoint<MemberAddRequest, MembersDocument>("member/add")
+    public static let removeMember = OperatorEndpoint<MemberRemoveRequest, MembersDocument>("member/remove")
+    public static let setMember = OperatorEndpoint<MemberSetRequest, MembersDocument>("member/set")
+    public static let survive = OperatorEndpoint<OwnPeerRequest, MembersDocument>("survive")
+    public static let rejoin = OperatorEndpoint<OwnPeerRequest, MembersDocument>("rejoin")
+
+    public static let pause = RegionEndpoint("region/pause")
+    public static let resume = RegionEndpoint("region/resume")
+    public static let deactivate = RegionEndpoint("region/deactivate")
+    public static let activate = RegionEndpoint("region/activate", takesBlock: true)
+    public static let rebase = RegionEndpoint("region/rebase", takesBlock: true)
+    public static let confirm = RegionEndpoint("region/confirm")
+    public static let beginSwitch = OperatorEndpoint<SwitchRecord, RegionDocument>("region/switch/begin")
+    public static let endSwitch = OperatorEndpoint<SwitchEndRequest, RegionDocument>("region/switch/end")
+}
+
+/// A request whose body has the members of `Change` and of `RequestMetadata`.
+public typealias OperatorEndpoint<Change: DocumentPart, Answer> = Endpoint<OperatorRequest<Change>, Answer>
+public typealias RegionEndpoint = OperatorEndpoint<RegionRequest, RegionDocument>
+
+extension Endpoint {
+    /// - Parameter name: the path below `/v1/prodha/`.
+    fileprivate init<Change>(_ name: String, takesBlock: Bool = false) where Body == OperatorRequest<Change> {
+        self.init([.post], "/v1/prodha/" + name, needs: .operating, takesBlock: takesBlock)
+    }
+}
+
+/// A change, and the endpoint that takes it.
+public struct OperatorCall: Sendable {
+    public let endpoint: any AnyEndpoint
+    private let change: any DocumentPart
+
+    public init<Change, Answer>(_ endpoint: OperatorEndpoint<Change, Answer>, _ change: Change) {
+        self.endpoint = endpoint
+        self.change = change
+    }
+
+    public func body(with metadata: RequestMetadata) -> [UInt8] { metadata.body(requesting: change) }
+}
+
 /// Optional fields of every mutating request: who is asking, and why.
 public struct RequestMetadata: Codable, Hashable, Sendable {
     /// The idempotency key. If null, the peer generates one.

@@ -1,13 +1,71 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
 import API
 
-// Adds, removes and replaces members. A new member gets its vote only after it has caught up, so these commands wait
-// longer than others. They can be repeated, and then skip what is already done.
+/// `prodha member add` and `replace`. A new member gets its vote only after it has caught up, so these commands wait longer
+/// than others. They can be repeated, and then skip what is already done.
+public struct AddMemberAct: Act {
+    let new: MemberAddRequest
+    let replaced: PeerName?
+
+    /// - Parameter replaced: the member that is to be removed afterwards.
+    public init(_ new: MemberAddRequest, replacing replaced: PeerName? = nil) {
+        self.new = new
+        self.replaced = replaced
+    }
+
+    public var name: String { "member-add" }
+    public var endpoint: OperatorEndpoint<MemberAddRequest, MembersDocument> { Endpoints.addMember }
+
+    public func settled(in region: RegionView, _ run: ActRun) -> ActOutcome? {
+        guard let members = region.leaderStatus.map({ MembersDocument($0) }),
+            let member = members.members.first(where: { $0.id == new.id })
+        else { return nil }
+        guard member.address == new.address else {
+            return run.outcome(
+                .refused, reason: ErrorKind.memberRefused.name,
+                "peer \(new.id) is a member of \(region.label) already, with the address \(printable(member.address)); nothing was done"
+            )
+        }
+        return run.added(new.id, members, .unchanged)
+    }
+
+    public func change(in region: RegionView) throws(CommandError) -> MemberAddRequest {
+        if let replaced { _ = try region.id(ofPeer: replaced) }
+        return new
+    }
+
+    public func findings(in region: RegionView, of view: ClusterView) -> [String] {
+        guard let outlook = GroupOutlook(region, in: view) else { return [] }
+        return outlook.risks { members in
+            members.removeAll { $0.id == replaced.flatMap(region.peer(named:)) }
+            members.append(
+                .init(
+                    id: new.id, api: GroupOutlook.place(new.api ?? ""), site: new.site, isWitness: new.witness == true))
+        }
+    }
+
+    public func question(about region: String) -> ActQuestion {
+        let new = "peer \(new.id) (\(printable(new.address, limit: 80)))"
+        let text = replaced.map {
+            "Add \(new) to \(region), and remove \(named($0)) for good once the new one has its vote?"
+        }
+        return ActQuestion(text: text ?? "Add \(new) to \(region)?")
+    }
+
+    public func outcome(of document: MembersDocument, in region: RegionView, _ run: ActRun, runner: ActRunner)
+        -> ActOutcome
+    {
+        run.added(new.id, document, .done)
+    }
+}
 
 extension ActRunner {
     /// How long to wait for a new member to get its vote.
     public static let joiningMS: Int64 = 300_000
+
     private static let pollIntervalMS = 500
+
     /// How many polls in a row may miss the member. A new leader may not have applied the latest change yet.
     private static let maxMissingPolls = 6
 
@@ -17,7 +75,7 @@ extension ActRunner {
         _ member: MemberAddRequest, replacing old: PeerName? = nil, region: String?, _ metadata: RequestMetadata,
         waitMS: Int64 = joiningMS, show: (MemberLines) -> Void = { _ in }
     ) -> ActOutcome {
-        var outcome = carryOut(.addMember(member, replacing: old), region: region, metadata)
+        var outcome = carryOut(AddMemberAct(member, replacing: old), region: region, metadata)
         guard outcome.kind.exitCode == 0 else { return outcome }
         let deadline = clock.now + .milliseconds(waitMS)
         var hasShownLines = false
@@ -67,7 +125,7 @@ extension ActRunner {
     /// What the leader knows about a newcomer that does not get on.
     private func problem(of id: Int, in region: RegionView) -> String? {
         guard let leader = region.leader, let target = region.target(of: leader.id),
-            let members = try? inspector.document(MembersDocument.self, "/v1/prodha/members", of: target).members,
+            let members = try? inspector.document(Endpoints.members, of: target).members,
             let problem = members.first(where: { $0.id == id })?.problem
         else { return nil }
         let isLinked = region.leaderStatus?.peers.contains { $0.id == id && $0.connected } == true
@@ -96,73 +154,17 @@ extension ActRunner {
             return added
         }
         var removed = carryOut(
-            .removeMember(old), region: region, metadata.with(suffix: "remove"), isNow: isNow, isConfirmed: true)
+            RemoveMemberAct(old), region: region, metadata.with(suffix: "remove"), isNow: isNow, isConfirmed: true)
         if removed.kind.exitCode != 0 {
             removed.message =
                 "peer \(new.id) has its vote, and peer \(printable(old)) was not removed: \(removed.message)"
         }
         return removed
     }
-
-    // MARK: - Parts of an act
-
-    /// Ends the act without a question or a request if the peer has already been added or removed.
-    func settled(_ region: RegionView, _ run: Run) -> ActOutcome? {
-        guard let members = region.leaderStatus.map({ MembersDocument($0) }) else { return nil }
-        if case .removeMember(let peer, _) = run.act, let id = region.peer(named: peer),
-            !members.members.contains(where: { $0.id == id })
-        {
-            return run.outcome(.unchanged, "peer \(id) is not a member of \(region.label) any more; nothing was done")
-        }
-        if case .setMember(let peer, let site, let isWitness) = run.act,
-            let member = members.members.first(where: { $0.id == region.peer(named: peer) }),
-            site.map({ $0 == member.site ?? "" }) ?? true, isWitness ?? member.witness == member.witness
-        {
-            return run.outcome(.unchanged, "peer \(member.id) is \(member.placement) already; nothing was done")
-        }
-        guard case .addMember(let new, _) = run.act else { return nil }
-        guard let member = members.members.first(where: { $0.id == new.id }) else { return nil }
-        guard member.address == new.address else {
-            return run.outcome(
-                .refused, reason: ErrorKind.memberRefused.name,
-                "peer \(new.id) is a member of \(region.label) already, with the address \(printable(member.address)); nothing was done"
-            )
-        }
-        return run.added(new.id, members, .unchanged)
-    }
-
-    /// The leader cannot be removed or become a witness, so another peer takes over first.
-    func handOver(_ region: RegionView, _ run: inout Run) -> ActOutcome? {
-        let voters = region.leaderStatus.map { MembersDocument($0).members.count(where: \.voter) } ?? 0
-        if case .removeMember = run.act, voters <= Self.fewestVoters {
-            return run.outcome(
-                .refused, reason: ErrorKind.memberRefused.name,
-                "a group has at least \(Self.fewestVoters) peers with a vote: add another one first; nothing was done")
-        }
-        guard run.handOvers < TurnWait.maxWaits else {
-            return run.outcome(
-                .refused, reason: ErrorKind.memberRefused.name,
-                "leadership returned to the peer that is to be removed: keep it from leading, with prodha maintenance on"
-            )
-        }
-        run.handOvers += 1
-        var outcome = carryOut(
-            .transfer(to: nil), region: region.name, run.metadata.with(suffix: "transfer-\(run.handOvers)"),
-            isNow: run.isNow, isConfirmed: true)
-        guard outcome.kind.exitCode == 0 else {
-            outcome.message = "the peer leads and could not hand over, so nothing changed: \(outcome.message)"
-            return outcome
-        }
-        run.deadline = clock.now + .milliseconds(patienceMS)
-        return nil
-    }
-
-    /// The group enforces the same limit.
-    static let fewestVoters = 3
 }
 
-extension ActRunner.Run {
-    func added(_ id: Int, _ members: MembersDocument, _ kind: OutcomeKind) -> ActOutcome {
+extension ActRun {
+    fileprivate func added(_ id: Int, _ members: MembersDocument, _ kind: OutcomeKind) -> ActOutcome {
         let votes = members.members.contains { $0.id == id && $0.voter }
         let state = votes ? "has its vote" : "has no vote yet"
         let already = kind == .done ? "" : " already"
@@ -170,65 +172,12 @@ extension ActRunner.Run {
             kind, "peer \(id) is a member of \(region?.label ?? "the group")\(already), and \(state)",
             members.facts.updated(with: ["peer": id, "voter": votes]))
     }
-
-    func changed(_ peer: PeerName, _ members: MembersDocument) -> ActOutcome {
-        let member = members.members.first { $0.id == region?.peer(named: peer) }
-        return outcome(
-            .done,
-            "peer \(printable(peer)) is \(member?.placement ?? "changed") now; for the files, prodha validate --live prints the lines",
-            members.facts)
-    }
-
-    func removed(_ peer: PeerName, _ members: MembersDocument) -> ActOutcome {
-        outcome(
-            .done,
-            "peer \(printable(peer)) is removed from \(region?.label ?? "the group") and its process ends: disable its service "
-                + "(systemctl disable); \(members.text)",
-            members.facts)
-    }
-}
-
-extension Act {
-    var peerThatMustNotLead: PeerName? {
-        switch self {
-        case .removeMember(let peer, _), .setMember(let peer, _, isWitness: true?): peer
-        default: nil
-        }
-    }
-}
-
-extension MembersDocument.Member {
-    fileprivate var placement: String {
-        (witness ? "a witness " : "a producer ") + (site.map { "in site \(printable($0))" } ?? "without a site")
-    }
 }
 
 extension ActOutcome {
     fileprivate var hasVote: Bool {
         get { facts.fields.contains(.init(key: "voter", value: .bool(true))) }
         set { facts = facts.updated(with: ["voter": newValue]) }
-    }
-}
-
-extension RequestMetadata {
-    /// Derives the operation id for a further request of the same command.
-    func with(suffix: String) -> RequestMetadata {
-        var result = self
-        result.operation = operation.map { "\($0)-\(suffix)" }
-        return result
-    }
-}
-
-extension MembersDocument {
-    /// "the group has peers 1, 2 and 3, and 2 of them are a quorum".
-    var text: String { "the group has \(peerNames(members.map(\.id))), and \(quorumText)" }
-    var quorumText: String { "\(quorumSize) \(quorumSize == 1 ? "is" : "are") a quorum" }
-
-    fileprivate var facts: Tree {
-        [
-            "index": index, "quorum_size": quorumSize,
-            "members": members.map(\.id),
-        ]
     }
 }
 

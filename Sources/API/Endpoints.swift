@@ -1,0 +1,78 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+/// Every request that a peer serves. The operators' changes are in `OperatorCalls.swift`, beside their bodies. The table
+/// in Documentation/reference.md is generated from `all`.
+public enum Endpoints {
+    public static let all: [any AnyEndpoint] = reads + ofBlocks + ofOperators + ofTaurus + checks
+
+    // MARK: - The peer and its group
+
+    static let reads: [any AnyEndpoint] = [
+        status, group, members, history, log, events, region, loss, transaction, configuration, daemonLog, metrics,
+    ]
+
+    public static let status: ReadEndpoint<StatusDocument> = .read("/v1/prodha/status")
+    public static let group: ReadEndpoint<GroupDocument> = .read("/v1/prodha/group")
+    public static let members: ReadEndpoint<MembersDocument> = .read("/v1/prodha/members")
+    public static let history: ReadEndpoint<HistoryDocument> = .read("/v1/prodha/history")
+    public static let log: ReadEndpoint<LogDocument> = .read("/v1/prodha/log")
+    /// Without `once=true`, the answer is a stream.
+    public static let events = ReadEndpoint<EventsDocument>([.get], "/v1/prodha/events", needs: .reading)
+    /// Peers of other regions poll this once a second, and have no token for this region.
+    public static let region: ReadEndpoint<RegionReportDocument> = .read("/v1/prodha/region", needs: .nothing)
+    public static let loss: ReadEndpoint<LossDocument> = .read("/v1/prodha/loss")
+    public static let transaction: ReadEndpoint<TransactionDocument> = .read("/v1/prodha/transaction")
+    public static let configuration: ReadEndpoint<ConfigurationDocument> = .read(
+        "/v1/prodha/configuration", needs: .inspecting)
+    public static let daemonLog: ReadEndpoint<DaemonLogDocument> = .read("/v1/prodha/daemon_log", needs: .inspecting)
+    public static let metrics: ReadEndpoint<OtherContent> = .read("/metrics")
+
+    // MARK: - Blocks
+
+    static let ofBlocks: [any AnyEndpoint] = [canProduce, commitBlock, checkBlock, block, waitBlock, regionHead]
+
+    public static let canProduce: ReadEndpoint<CanProduceDocument> = .read("/v1/prodha/can_produce")
+    /// The body may also be the packed block itself.
+    public static let commitBlock = Endpoint<CommitBlockRequest, CommitBlockDocument>(
+        [.post], "/v1/prodha/commit_block", needs: .operating, takesBlock: true)
+    public static let checkBlock = Endpoint<CheckBlockRequest, CheckBlockDocument>(
+        [.post], "/v1/prodha/check_block", needs: .reading)
+    public static let block: ReadEndpoint<BlockDocument> = .read("/v1/prodha/block")
+    public static let waitBlock: ReadEndpoint<WaitBlockDocument> = .read("/v1/prodha/wait_block")
+    /// These blocks are broadcast to the chain anyway, and a superseded region serves none.
+    public static let regionHead = ReadEndpoint<OtherContent>([.get], "/v1/prodha/region/head", needs: .nothing)
+
+    // MARK: - The calls of EOSIO-Taurus
+
+    static let ofTaurus: [any AnyEndpoint] = [getInfo, takeLeadership, startQueue, stopQueue]
+
+    public static let getInfo: ReadEndpoint<GetInfoDocument> = .read("/v1/producer_ha/get_info")
+    public static let takeLeadership: Endpoint<NoBody, TakeLeadershipDocument> = .taurusChange(
+        "/v1/producer_ha/take_leadership")
+    public static let startQueue: Endpoint<NoBody, QueueControlDocument> = .taurusChange("/v1/amqp_trx/start")
+    public static let stopQueue: Endpoint<NoBody, QueueControlDocument> = .taurusChange("/v1/amqp_trx/stop")
+
+    // MARK: - Health checks
+
+    static let checks: [any AnyEndpoint] = [live, ready, leader]
+
+    public static let healthPrefix = "/health/"
+    public static let live: ReadEndpoint<HealthDocument> = .check("live")
+    public static let ready: ReadEndpoint<HealthDocument> = .check("ready")
+    public static let leader: ReadEndpoint<HealthDocument> = .check("leader")
+
+    // MARK: - Families of paths
+
+    /// One of nodeos's calls that take a transaction. It needs no permission, because a transaction is signed.
+    /// - Parameter path: that of a `TransactionCall`.
+    public static func sendTransaction(at path: String) -> Endpoint<OtherContent, OtherContent> {
+        Endpoint([.post], path, needs: .nothing)
+    }
+
+    public static let forwardingPrefix = "/v1/prodha/peer/"
+
+    /// Any peer forwards a request whose path begins with this to the peer that it names.
+    public static func prefix(forwardingTo peer: Int, in region: String) -> String {
+        "\(forwardingPrefix)\(region)/\(peer)"
+    }
+}
