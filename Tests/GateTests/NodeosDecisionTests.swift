@@ -87,6 +87,22 @@ private struct ManualDriver {
         #expect(driver.calls.isEmpty, "\(driver.calls)")
     }
 
+    /// With a backlog, the last block of a turn is made almost 6 s before its slot.
+    @Test func aSoleProducerIsIdleOnlyOnceItsNextBlockIsLate() throws {
+        var driver = ManualDriver(head: five, committed: five)
+        try driver.pause()
+        try driver.answerInfo()
+        driver.order { ($0.mayProduce, $0.committedSlot) = (true, BlockTimestamp(slot: 12)) }
+        try driver.answer(.resume, .done)
+        // The driver's time of day is that of the head.
+        for (slot, isHealthy) in [(UInt32(9), true), (15, false)] {
+            driver.wait(.seconds(4))
+            driver.info.headTime = BlockTimestamp(slot: slot)
+            try driver.answerInfo()
+            #expect(driver.control.isHealthy(at: driver.now) == isHealthy)
+        }
+    }
+
     @Test func anOutdatedAnswerIsIgnored() throws {
         var driver = ManualDriver(head: five, committed: five)
         driver.step(.confirm(1))

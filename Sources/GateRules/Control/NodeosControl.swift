@@ -165,12 +165,16 @@ public struct NodeosControl: Sendable {
     /// False if nodeos has been down, hung, behind or on another chain for so long that another peer should lead.
     package func isHealthy(at now: Instant) -> Bool {
         // nodeos should produce all blocks of the chain, but there is no new one, whatever the reason.
-        if producers == .all, production == .resumed, orders.mayProduce, now - progressAt > NodeosTiming.idleTime {
-            return false
-        }
+        if producers == .all, production == .resumed, orders.mayProduce, isIdle(at: now) { return false }
         if let hungSince, now - hungSince > NodeosTiming.unhealthyTime { return false }
         if silentSince?.isDead == true { return false }
         return unhealthySince.map { now - $0 <= NodeosTiming.unhealthyTime } ?? true
+    }
+
+    /// After a turn that a backlog has ended early, nodeos waits up to 6 s for the time of the next one.
+    private func isIdle(at now: Instant) -> Bool {
+        let isNextBlockLate = wallClock - orders.committedSlot.unixMilliseconds > 2 * BlockTimestamp.slotMilliseconds
+        return isNextBlockLate && now - progressAt > NodeosTiming.idleTime
     }
 
     package mutating func step(_ event: Event, at now: Instant) -> [Action] {
