@@ -26,6 +26,11 @@ private func at(_ seconds: Int) -> Instant { Instant(nanoseconds: 0) + .seconds(
         #expect(lag(own: (100, 500), peers: (100, 500), (104, 504), clock: 504) == 4)
     }
 
+    @Test func theFirstBlockAfterAGapIsNoLag() {
+        #expect(lag(own: (100, 500), peers: (101, 506), clock: 506) == nil)
+        #expect(lag(own: (100, 500), peers: (102, 507), clock: 507) == 2)
+    }
+
     @Test func whenAllAreBehindTheClockNoneLags() {
         #expect(lag(own: (100, 500), peers: (100, 500), (101, 501), clock: 9000) == nil)
         #expect(lag(own: (100, 500), clock: 9000) == nil)

@@ -32,7 +32,8 @@ package enum HeadLag {
     /// - Returns: how many blocks `own` lacks; nil if it does not lag.
     package static func blocks(own: ChainHead, peers: some Sequence<ChainHead>, clock: BlockTimestamp) -> UInt32? {
         peers.compactMap { peer in
-            guard peer.number > own.number else { return nil }
+            // The heads are read at different moments. After a gap or a fork, one new block is seconds further.
+            guard peer.number > own.number, peer.number - own.number > 1 else { return nil }
             let isOlder = Int64(min(peer.slot, clock).slot) - Int64(own.slot.slot) > toleratedSlots
             let missing = peer.number - own.number
             return isOlder || missing > toleratedBlocks ? missing : nil
