@@ -18,6 +18,8 @@ VARYING = [
     r' by way of( peer)?|\b(result|who|reason):|;',
     r'\b(lease|commit|links|uptime)\b(?=( (commit|lag|head|links|version|uptime|nodeos|age|release))* state\b)',
 ]
+# Only some runs have this, so no page may show it.
+BY_CHANCE = re.compile(r'^- \d+ time slots? went without a block.*\n(  .*\n)*', re.M)
 
 
 def words(text):
@@ -29,11 +31,11 @@ def words(text):
 
 
 def first_missing(shown, printed):
-    """The first line of `shown` that `printed` lacks, or None. A run may print more, for example about a missed slot."""
+    """The first line or clause of `shown` that `printed` lacks, or None. A run may print more, such as a further finding."""
     rest = words(printed)
     # What is removed as a whole must not be split between two lines.
     joined = re.sub(r'(?<=\d)\n *(?=(ms|s|min)\b)|((?<= by)|(?<= way)|(?<= way of))\n *', ' ', shown)
-    for line in joined.splitlines():
+    for line in re.split(r'\n|(?<=,) ', joined):
         if words(line) in ('', '...'):
             continue
         _, found, rest = rest.partition(words(line))
@@ -44,6 +46,7 @@ def first_missing(shown, printed):
 
 def excerpt(text, keep, cut):
     """The lines that match `keep` and are in no match of `cut`, with `...` in the place of the others."""
+    text = BY_CHANCE.sub('', text)
     for pattern in cut:
         text = re.sub(pattern, '...\n', text, flags=re.M)
     lines = []
