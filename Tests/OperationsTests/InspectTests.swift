@@ -149,6 +149,30 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
         #expect(transfers == 1)
     }
 
+    /// Peer 2 leads in term 7. Peer 1 first answers as the leader of term 6, and from then on with `later`.
+    private func alarms(whenTheOldLeaderSays later: [UInt8]) async throws -> [String] {
+        let first = NIOLockedValueBox<[UInt8]?>(PeerFixture.leader(1) { $0.term = 6 }.status.json())
+        let successor = PeerFixture.leader(2).status.json()
+        let ports = [
+            try await net.serve { path, _ in
+                path == "/v1/prodha/status" ? first.withLockedValue { $0.take() } ?? later : []
+            },
+            try await net.serve { path, _ in path == "/v1/prodha/status" ? successor : [] },
+        ]
+        let inspector = net.inspector(.directory(try directory("east", ports)), timeout: .seconds(60))
+        return ClusterView(try await inspector.inspect().get()).regions[0].alarms
+    }
+
+    @Test func aHandOverBetweenTwoAnswersIsNoAlarm() async throws {
+        #expect(try await alarms(whenTheOldLeaderSays: PeerFixture.follower(1).status.json()) == [])
+    }
+
+    @Test(arguments: [true, false]) func twoProducersAreAnAlarmUnlessOneTakesItBack(answersAgain: Bool) async throws {
+        let again = answersAgain ? PeerFixture.leader(1) { $0.term = 6 }.status.json() : []
+        let found = try await alarms(whenTheOldLeaderSays: again)
+        #expect(found.first?.hasPrefix("2 peers say that they may produce") == true, "\(found)")
+    }
+
     /// A peer of 0.1.0 knows no calls for others.
     @Test func aPeerWithoutForwardingIsNotUsedAsAProxy() async throws {
         let asked = NIOLockedValueBox<[String]>([])

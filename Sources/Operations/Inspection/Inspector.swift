@@ -69,13 +69,30 @@ public final class Inspector: Sendable {
     }
 
     /// Runs one round of status requests. It never fails: errors are in the reports. It takes at most one timeout, and
-    /// another one if it discovers peers.
+    /// another one each if it discovers peers or finds rivals.
     public func inspect() -> EventLoopFuture<Inspection> {
         guard eventLoop.inEventLoop else { return eventLoop.flatSubmit { self.inspect() } }
         probeLocalAPI()
         let unlisted = discovered.value.filter { !source.targets.contains(where: $0.isSamePeer) }
         let reports = source.isSeed ? askGroup(of: source.targets[0]) : ask(source.targets + unlisted)
-        return reports.flatMap(askNewMembers).map { Inspection(reports: $0, quorumInFile: self.source.quorum) }
+        return reports.flatMap(askNewMembers).flatMap(askRivalsAgain)
+            .map { Inspection(reports: $0, quorumInFile: self.source.quorum) }
+    }
+
+    /// Peers answer at different moments, so around a hand-over both the old and the new leader can say that they may
+    /// produce. That is an alarm only if they still say so after both have answered. A claim stands if its peer does not
+    /// answer again.
+    private func askRivalsAgain(_ reports: [PeerReport]) -> EventLoopFuture<[PeerReport]> {
+        let producers = reports.filter { $0.answer?.status.production.canProduce == true }
+        let holders = reports.filter { $0.answer?.status.raft.lease.held == true }
+        let sharesLease = holders.grouped(by: \.answer?.status.peer.region).contains { $0.elements.count > 1 }
+        guard producers.count > 1 || sharesLease else { return eventLoop.makeSucceededFuture(reports) }
+        let rivals = (producers + holders).map(\.target)
+        let second = reports.map { first in
+            guard rivals.contains(first.target) else { return eventLoop.makeSucceededFuture(first) }
+            return ask(first.target).map { $0.answer == nil ? first : $0 }
+        }
+        return EventLoopFuture.whenAllSucceed(second, on: eventLoop)
     }
 
     /// Adds reports for the members that joined a group after the configuration file was written.
@@ -112,7 +129,8 @@ public final class Inspector: Sendable {
     }
 
     /// Asks one peer for its status directly, and also through a relay if that fails or is slow. The first status wins;
-    /// if both routes fail, the report has the direct route's failure, unless the relay refused the token. Must be called on the event loop.
+    /// if both routes fail, the report has the direct route's failure, unless the relay refused the token. Must be called
+    /// on the event loop.
     func ask(_ target: PeerTarget, timeoutMS: Int64? = nil) -> EventLoopFuture<PeerReport> {
         let timeoutMS = timeoutMS ?? self.timeoutMS
         let router = router.value
