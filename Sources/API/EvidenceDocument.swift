@@ -87,6 +87,8 @@ extension StatusDocument {
         @Nullable public var blocksWithoutVotes: UInt32?
         /// A digest of nodeos's whitelists and blacklists.
         @Nullable public var blockLists: String?
+        /// The time in which each scheduled producer has one turn.
+        @Nullable public var roundMS: Milliseconds?
 
         public init() {}
     }

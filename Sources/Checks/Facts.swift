@@ -93,8 +93,12 @@ public enum Margin {
     /// The age of the newest head while every slot is the group's, and while three other producers may be absent.
     static let ownHead = Milliseconds(5000)
     static let sharedHead = Milliseconds(20_000)
-    /// Before Savanna the irreversible block moves once a turn, and absent producers delay it.
-    static let irreversible = Milliseconds(60_000)
+    /// For how long the irreversible block may stay the same. Before Savanna it moves once a turn, and absent producers
+    /// delay it. It then takes two thirds of the producers twice, so under a new schedule it waits for up to two rounds.
+    static func irreversible(on chain: StatusDocument.Chain) -> Milliseconds {
+        let hasSavanna = chain.activeFinalizers != nil
+        return Milliseconds(max(60_000, hasSavanna ? 0 : 2 * (chain.roundMS?.value ?? 0)))
+    }
     /// A round of 21 producers with 12 blocks each takes 126 s.
     public static let quiet = Milliseconds(180_000)
     /// Blocks without a vote that the gate sees: 6 s, as in Spring's `production-pause-vote-timeout-ms`.

@@ -120,7 +120,7 @@ extension Check {
             guard let age = moving.compactMap(\.irreversibleAgeMS).max(), !facts.status.production.paused else {
                 return .skipped("the head does not move")
             }
-            return age > Margin.irreversible
+            return moving.allSatisfy { age > Margin.irreversible(on: $0) }
                 ? .failed("no block has become irreversible for \(span(age.value))") : .passed
         },
         Check(

@@ -6,6 +6,7 @@ import Foundation
 import Testing
 
 @testable import Operations
+@testable import StatusFixtures
 
 @Suite struct CheckTests {
     private static let act = OperatorAct(operation: "x", who: "alice", from: "", reason: "", at: 0)
@@ -101,6 +102,7 @@ import Testing
         ("region_active", "nothing produces", standby),
         ("chain_advances", "21 s old", Group { $0.everywhere { $0.evidence?.chain?.headAgeMS = 21_000 } }),
         ("chain_final", "61 s", Group { $0.chain.irreversibleAgeMS = 61_000 }),
+        ("chain_final", "4 min", Group { $0.beforeSavanna(irreversibleAge: 253_000) }),
         ("last_turn", "dropped", Group { $0.peers[1].evidence?.chain?.turns[1].kept = 0 }),
         ("blocks_made", "no block for", Group { $0.everywhere { $0.production.head?.committedAt = Group.inDays(-1) } }),
         ("producer_registered", "bq", Group { $0.everywhere { $0.evidence?.chain?.unregistered = ["bq"] } }),
@@ -181,10 +183,37 @@ import Testing
                 }
                 group.peers[1].evidence?.chain?.turns[1].kept = 0
             },
+            // The first rounds of a new schedule.
+            Group { $0.beforeSavanna(irreversibleAge: 190_000) },
             // A peer of version 0.1.0.
             Group { $0.peers[0].evidence = nil },
         ]
         for group in groups { #expect(group.findings.isEmpty, "\(group.status)") }
+    }
+
+    @Test func theHeadlineClaimsProductionOnlyWhereItCanBeExpected() {
+        let votedOut = Group { $0.everywhere { $0.nodeos?.scheduled = false } }
+        #expect(votedOut.view.headline.hasPrefix("east may produce, but is not in the chain's schedule"))
+        var betweenTurns = Group { group in
+            group.everywhere {
+                $0.production.head?.committedAt = UTCInstant(unixMilliseconds: PeerFixture.now - 90_000)
+            }
+        }
+        #expect(betweenTurns.view.headline.hasPrefix("east is producing"))
+        betweenTurns.peers[1].evidence?.chain?.signerTest = .init(problem: "the wallet is locked")
+        #expect(betweenTurns.view.headline.hasPrefix("east may produce, but has committed no block for"))
+    }
+
+    @Test func peersThatAnswerWithoutAVoteAreNoQuorum() {
+        let twoNewDisks = Group { group in
+            group.everywhere { status in
+                (status.raft.role, status.raft.leaderID, status.raft.lease.held) = (.follower, -1, false)
+                (status.production.canProduce, status.production.reason) = (false, .noLeader)
+                status.evidence?.voter = status.peer.id == 1
+            }
+        }
+        #expect(twoNewDisks.findings.contains { $0.text == "too few peers have kept their data and their vote" })
+        #expect(twoNewDisks.status.contains("survive"), "\(twoNewDisks.status)")
     }
 
     @Test func aNodeosThatIsDownIsOneFinding() {

@@ -43,6 +43,7 @@ struct Group: Sendable {
             [], [], true, 0
         )
         chain.turns = [12, 11].map { .init(at: inDays(0), slots: 12, made: 12, kept: $0) }
+        chain.roundMS = 126_000
         chain.signerTest = .init(problem: nil)
         chain.authorities = [.init(producer: "bp", stage: "active", threshold: 1, weight: 1, missingKeys: [])]
         chain.activeFinalizers = [.init(producer: "bp", publicKey: finalizerKey, blocksSinceVote: nil)]
@@ -61,6 +62,13 @@ struct Group: Sendable {
 
     mutating func everywhere(_ change: (inout StatusDocument) -> Void) {
         for index in peers.indices { change(&peers[index]) }
+    }
+
+    mutating func beforeSavanna(irreversibleAge: Milliseconds) {
+        everywhere {
+            $0.evidence?.chain?.activeFinalizers = nil
+            $0.evidence?.chain?.irreversibleAgeMS = irreversibleAge
+        }
     }
 
     mutating func cut(_ one: Int, _ other: Int) {

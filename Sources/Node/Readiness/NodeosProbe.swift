@@ -96,6 +96,8 @@ struct NodeosProbe: Sendable {
         var authorities = schedules.authorities(of: isOwn, keys: ownKeys)
         var unregistered: [String]?
         let scheduled = schedules.active.producers.map(\.producerName)
+        let slots = scheduled.count * Int(ProducerSchedule.turn)
+        chain.roundMS = Milliseconds(Double(slots) * Double(BlockTimestamp.slotMilliseconds))
         if case .only(let names) = producers {
             for name in names.map({ "\($0)" }).sorted() {
                 guard let rows = try rows(NodeosAnswers.Producer.self, "producers", of: name) else { break }
