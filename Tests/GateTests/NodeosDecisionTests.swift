@@ -215,6 +215,23 @@ private struct ManualDriver {
         #expect(driver.isAsked(.rawBlock(six)) == !cameOverP2P)
     }
 
+    @Test(arguments: [true, false]) func aSlowBlockIsAwaitedIfTheLastOneCameOverP2P(cameOverP2P: Bool) throws {
+        var driver = ManualDriver(head: five, committed: five)
+        try driver.pause()
+        try driver.answerInfo()
+        driver.order { $0.mayProduce = true }
+        try driver.answer(.resume, .done)
+        if cameOverP2P { driver.step(.proposed(five)) }
+        driver.step(.signing(.signed))
+        driver.info.head = six
+        driver.wait(.milliseconds(100))
+        while driver.isAsked(.info) { try driver.answerInfo() }
+        #expect(driver.isAsked(.rawBlock(six)) == !cameOverP2P)
+        driver.wait(.milliseconds(110))
+        while driver.isAsked(.info) { try driver.answerInfo() }
+        #expect(driver.isAsked(.rawBlock(six)), "the link may be gone")
+    }
+
     /// The group's head changed while nodeos's block was read.
     @Test(arguments: [true, false]) func onlyABlockOnTheGroupsHeadIsProposed(follows: Bool) throws {
         var driver = ManualDriver(head: six, committed: five)

@@ -106,6 +106,8 @@ public struct NodeosControl: Sendable {
     var progressAt: Instant
     /// The latest signature, until the group's head changes.
     var signedAt: Instant?
+    /// nodeos's last own block reached the p2p gate, and did not have to be read over HTTP.
+    var sendsBlocksOverP2P = false
     var clock = NodeosClockWatch()
 
     // The lane of ordered calls.
@@ -190,10 +192,13 @@ public struct NodeosControl: Sendable {
         case .proposed(let id):
             proposed = (id, now + NodeosTiming.stuckTime)
             signedAt = nil
+            sendsBlocksOverP2P = true
         case .notCommitted(let id):
             if let proposed, proposed.id == id, proposed.again != nil {
                 self.proposed?.again = now + NodeosTiming.proposePause
                 signedAt = signedAt ?? now
+                // nodeos sends a block only once.
+                sendsBlocksOverP2P = false
             }
         case .answered(let id, let answer, let wallClock): answered(id, answer, wallClock, now)
         case .failed(let id, let failure): failed(id, failure, now)

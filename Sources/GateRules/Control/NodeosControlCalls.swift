@@ -92,7 +92,7 @@ extension NodeosControl {
     /// Reads a signed block over HTTP if it has not arrived over p2p in time: there may be no link.
     private mutating func fetchOwnBlock(_ now: Instant) -> PendingCall? {
         guard let signedAt else { return nil }
-        let due = signedAt + NodeosTiming.ownBlockTime
+        let due = signedAt + (sendsBlocksOverP2P ? NodeosTiming.ownBlockTimeWithLink : NodeosTiming.ownBlockTime)
         guard isDue(due, now) else { return nil }
         guard let head = ownHead, proposed.map({ $0.id != head || $0.again.map { now >= $0 } ?? false }) ?? true
         else {

@@ -71,6 +71,7 @@ extension NodeosControl {
             noteProgress(headChanged: false, now)
         case (.isPaused, .isPaused(let isPaused)): productionChecked(isPaused, id, pendingCall.since, now)
         case (.rawBlock, .rawBlock(let block)):
+            if proposed?.id != block.id, orders.committed != block.id { sendsBlocksOverP2P = false }
             let fits = producers == .all ? block.previous == orders.committed : ownHead == block.id
             guard fits, orders.mayProduce else {
                 proposed = (block.id, nil)

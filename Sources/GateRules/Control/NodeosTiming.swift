@@ -39,6 +39,9 @@ public enum NodeosTiming {
     static let dyingTime = Duration.milliseconds(500)
     /// How long a signed block may take to arrive over p2p. After that it is read over HTTP.
     static let ownBlockTime = Duration.milliseconds(15)
+    /// The same if the block before it came over p2p. A block of 1 MB takes tens of milliseconds that way, and writing it
+    /// as JSON meanwhile would only delay it. Less than a hand-over waits for the block.
+    static let ownBlockTimeWithLink = Duration.milliseconds(200)
     /// How often `resume` is repeated while only the producer's own finalizer is silent: well within Spring's
     /// `production-pause-vote-timeout-ms` of 6 s.
     static let renewResume = Duration.seconds(2)
