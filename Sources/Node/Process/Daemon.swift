@@ -39,6 +39,7 @@ public struct Daemon {
         let logger = makeLogger(configuration)
         umask(0o027)
         raiseOpenFileLimit()
+        raisePriority()
         let signals = blockSignals()
         var settings = NodeSettings(configuration, versions: versions)
         let attachment: AttachmentSettings?
@@ -208,6 +209,16 @@ public struct Daemon {
         limit.rlim_cur = limit.rlim_max
         // If the system refuses, the old limit remains, and `NodeAPI.maxConnections` takes that into account.
         _ = setrlimit(files, &limit)
+    }
+
+    /// Every block waits for this process twice, so on a busy machine it must not queue behind nodeos. The systemd unit
+    /// sets the same value; this is for containers and other supervisors. A niceness that the operator chose stays. Call
+    /// it before any thread is started, because on Linux each thread has its own value and inherits it.
+    private static func raisePriority() {
+        let process = __priority_which_t(PRIO_PROCESS.rawValue)
+        guard getpriority(process, 0) == 0 else { return }
+        // This needs root or CAP_SYS_NICE.
+        _ = setpriority(process, 0, -10)
     }
 
     private static func blockSignals() -> sigset_t {
