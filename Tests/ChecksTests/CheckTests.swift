@@ -209,7 +209,7 @@ import Testing
             group.everywhere { status in
                 (status.raft.role, status.raft.leaderID, status.raft.lease.held) = (.follower, -1, false)
                 (status.production.canProduce, status.production.reason) = (false, .noLeader)
-                status.evidence?.voter = status.peer.id == 1
+                if status.peer.id != 1 { status.evidence?.voter = false }
             }
         }
         #expect(twoNewDisks.findings.contains { $0.text == "too few peers have kept their data and their vote" })
