@@ -151,11 +151,11 @@ extension CommittedBlock {
         var alice = Operator(fakes)
         let (told, looks) = (alice.told, NIOLockedValueBox(0))
         alice.interruptions = {
-            // After the last request of the way there.
-            guard fakes.world.requests == 8, told.withLockedValue({ $0.contains { $0.hasPrefix("the way back") } })
-            else { return 0 }
+            // nodeos lags from the last request of the way there on, so that the first look of the way back sees it.
+            guard fakes.world.requests == 8 else { return 0 }
+            let isOnWayBack = told.withLockedValue { $0.contains { $0.hasPrefix("the way back") } }
             let look = looks.withLockedValue { looks in
-                looks += 1
+                if isOnWayBack { looks += 1 }
                 return looks
             }
             let lastOwn = fakes["west"].base?.number
