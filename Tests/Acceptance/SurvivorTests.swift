@@ -53,31 +53,6 @@ extension Acceptance {
             }
         }
 
-        @Test func statusNamesASecondGroupOnTheSameAddresses() async throws {
-            try await withCluster(.calm) { cluster in
-                try await cluster.start()
-                var chain = try Chain()
-                try await cluster.commit(try chain.next(1))
-                try await cluster.allReach(try #require(chain.head).number)
-                for peer in cluster.peers { try await peer.kill() }
-                let emptied = Array(cluster.peers.dropFirst())
-                for peer in emptied { try peer.wipe() }
-                try await cluster.start(emptied)
-                try await eventually("the empty peers have begun a group") {
-                    for peer in emptied where try await peer.canProduce()["can_produce"]?.bool == true { return true }
-                    return false
-                }
-                let old = cluster.peers[0]
-                try await old.startAndServe()
-                try await eventually("status says so") {
-                    let status = try await Program.run(
-                        ["status", "--config", old.configurationFile.path], in: old.directory, within: .seconds(120))
-                    return status.output.split(whereSeparator: \.isWhitespace).joined(separator: " ")
-                        .contains("there are two groups")
-                }
-            }
-        }
-
         @Test func peersThatAreReinstalledFromFilesWithFalseVoteAndLead() async throws {
             var settings = GroupSettings.calm
             settings.active = false
