@@ -8,6 +8,8 @@ SWIFT ?= swift
 # How much of what is random: seeds of the simulator, rounds of the tests, seconds of fuzzing. More by hand:
 # make test-all SEEDS=20000 ROUNDS=10 SECONDS=600
 SEEDS ?= 2000
+# A seed on a chain runs whole peers, and takes longer.
+CHAIN_SEEDS ?= 200
 # Seeds within which every deliberate bug must be found.
 BUG_SEEDS ?= 2000
 ROUNDS ?= 2
@@ -61,6 +63,7 @@ simulate: $(SOAK)
 	$(SOAK) --seeds $(SEEDS) $(if $(MEMBERS),--members)
 	$(SOAK) --seeds $(SEEDS) --regions
 	$(SOAK) --seeds $(SEEDS) --survivor
+	$(SOAK) --seeds $(CHAIN_SEEDS) --chain
 
 soak: $(SOAK)
 	$(SOAK) --first $$(date +%s)000
@@ -68,7 +71,7 @@ soak: $(SOAK)
 # One seed again, with everything that happens in it: make replay SEED=169, or, of two regions, SEED=169 REGIONS=1
 replay: $(SOAK)
 	PRODHA_TRACE=1 $(SOAK) --first $(SEED) --seeds 1 $(if $(REGIONS),--regions) $(if $(MEMBERS),--members) \
-	    $(if $(SURVIVOR),--survivor)
+	    $(if $(SURVIVOR),--survivor) $(if $(CHAIN),--chain)
 
 .PHONY: $(SOAK)
 $(SOAK): packages

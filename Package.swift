@@ -160,12 +160,20 @@ let tests: [Target] = [
         name: "Simulation",
         dependencies: ["Antelope", "Failover", "ProducerHA", "Raft", "SimulatedDisk", "Storage", "Vocabulary"],
         path: "Tests/Simulation"),
-    .testTarget(name: "SimulationTests", dependencies: ["Simulation"]),
+    .target(
+        name: "ChainSimulation",
+        dependencies: [
+            "Antelope", "GateRules", "Keys", "Leadership", "ProducerHA", "Raft", "Simulation", "Transactions",
+            "Vocabulary",
+        ], path: "Tests/ChainSimulation"),
+    .testTarget(name: "SimulationTests", dependencies: ["ChainSimulation", "Simulation"]),
     .target(name: "Scenarios", dependencies: ["Raft"], path: "Tests/Scenarios/Player"),
     .testTarget(name: "RaftTests", dependencies: ["Raft", "Scenarios"]),
     .executableTarget(
         name: "soak",
-        dependencies: ["Scenarios", "Simulation", product("ArgumentParser", "swift-argument-parser")],
+        dependencies: [
+            "ChainSimulation", "Scenarios", "Simulation", product("ArgumentParser", "swift-argument-parser"),
+        ],
         path: "Tests/Soak"),
     .testTarget(name: "ProducerHATests", dependencies: ["Antelope", "ProducerHA", "Raft", "Vocabulary"]),
     .testTarget(name: "LeadershipTests", dependencies: ["Leadership", "ProducerHA", "Raft", "Vocabulary"]),

@@ -168,7 +168,7 @@ def hunt(soak, bug, seeds):
     """By what it was found: scenarios, and the first seed with what that broke. None: it was not."""
     scenarios = []
     # The beginning of a bug's name can ask for another kind of run, which has no scenarios.
-    kind = [f"--{name}" for name in ("regions", "survivor") if bug.name.startswith(f"{name}-")]
+    kind = [f"--{name}" for name in ("regions", "survivor", "chain") if bug.name.startswith(f"{name}-")]
     for file in [] if kind else sorted(glob.glob(os.path.join(ROOT, "Tests/Scenarios/*.txt"))):
         if run(soak, bug.number, ["play", file])[0] != 0:
             scenarios.append(os.path.basename(file)[:-4])
@@ -198,7 +198,7 @@ def simulate(bugs, tree, options):
     """The names of those that were not found."""
     build(options.swift, tree, ["-c", "release", "--product", "soak"])
     soak = os.path.join(PLACE, "build/release/soak")
-    for kind in [], ["--regions"], ["--survivor"]:
+    for kind in [], ["--regions"], ["--survivor"], ["--chain"]:
         code, output = run(soak, 0, ["run", "--seeds", "20", "--threads", "2"] + kind)
         if code != 0:
             sys.exit(output + "\nthe planted copy fails with no bug switched on")

@@ -13,9 +13,11 @@ extension World {
         let running = hosts.indices.filter { hosts[$0].replica != nil && !hosts[$0].isStopped }
         guard !running.isEmpty else { return }
         guard time >= quietUntil else { return }
-        // Blocks go to the peers that believe they lead, and sometimes to another one.
-        for host in leading where running.contains(host) { proposeBlock(at: host) }
-        if random.chance(1, in: 10) { proposeBlock(at: random.pick(running)) }
+        if program == nil {
+            // Blocks go to the peers that believe they lead, and sometimes to another one.
+            for host in leading where running.contains(host) { proposeBlock(at: host) }
+            if random.chance(1, in: 10) { proposeBlock(at: random.pick(running)) }
+        }
         if plan.spares > 0, !isCalm, random.chance(1, in: 20), let leader = newestLeader, running.contains(leader) {
             changeMembers(leader)
         }
@@ -96,7 +98,7 @@ extension World {
 
     /// Proposes `count` blocks, each before its parent is committed.
     func proposeChain(of count: Int, at host: Int) {
-        guard var head = hosts[host].replica?.state.head?.block else { return }
+        guard program == nil, var head = hosts[host].replica?.state.head?.block else { return }
         for _ in 0..<count {
             slot += 1
             let builder = BlockBuilder(
@@ -127,7 +129,7 @@ extension World {
     }
 
     func proposeBlock(at host: Int) {
-        guard let replica = hosts[host].replica else { return }
+        guard program == nil, let replica = hosts[host].replica else { return }
         var builder: BlockBuilder
         let head = replica.state.head
         nextSlot(after: head?.block.slot)

@@ -261,7 +261,7 @@ extension World {
         let peers = (0..<plan.peers).map { PeerID($0 + 1) } + (isNew ? [PeerID(host + 1)] : [])
         var settings = Settings(
             id: PeerID(host + 1), peers: peers, quorum: isNew ? peers.count / 2 + 1 : plan.quorum, leaseLength: lease,
-            shortestLease: shortest,
+            shortestLease: plan.shortestLease.map { min($0, lease) } ?? shortest,
             maxClockDrift: plan.maxClockDrift, heartbeatInterval: heartbeat, electionTimeout: election..<election * 2,
             limits: plan.limits)
         settings.joins = isNew || hosts[host].mustJoin

@@ -5,17 +5,17 @@ import ProducerHA
 import Raft
 
 /// A machine: its clock, its disk and its process. It is a class because copies are expensive.
-final class Host {
+package final class Host {
     var clock: Clock
     var disk: Disk
     /// The contents of the disks that were replaced.
     var lostDisks: [Image] = []
     /// nil while the process is down.
-    var replica: Replica?
+    package var replica: Replica?
     /// Counts the starts of the process. Events for an earlier start are dropped.
     var life = 0
     /// Stopped by SIGSTOP: its clock goes on, all else waits in `inbox`.
-    var isStopped = false
+    package var isStopped = false
     /// Whether its process should run: it is an initial or added member, and was not removed.
     var isInService = true
     /// The marks in its data directory.

@@ -19,9 +19,12 @@ extension World {
 
     private func distance(_ a: Int, _ b: Int) -> Int64 { plan.site(of: a) == plan.site(of: b) ? 0 : plan.distance }
 
+    func delay(from: Int, to: Int) -> Int64 {
+        Int64.random(in: plan.network.delay, using: &random) + network[from, to].slowness + distance(from, to)
+    }
+
     func carry(_ message: Message, _ connection: Int, from: Int, to: Int) {
-        let delay =
-            Int64.random(in: plan.network.delay, using: &random) + network[from, to].slowness + distance(from, to)
+        let delay = delay(from: from, to: to)
         switch plan.network.kind {
         case .streams:
             let arrival = max(time + delay, network[from, to].lastArrival + 1)

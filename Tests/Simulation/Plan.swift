@@ -23,6 +23,8 @@ public struct Plan: Sendable {
     /// The real drift: the fastest clock runs this much faster than the slowest.
     public var clockSpread: Double
     public var leaseLength: Duration
+    /// Nil: peers choose one at each start.
+    public var shortestLease: Duration?
     /// Peers choose other timings at each start.
     public var settingsDiffer: Bool
     public var heartbeatInterval: Duration
@@ -132,12 +134,12 @@ public struct Plan: Sendable {
 }
 
 extension SplitMix64 {
-    mutating func pick<T>(_ choices: [T]) -> T { choices[Int.random(in: 0..<choices.count, using: &self)] }
+    package mutating func pick<T>(_ choices: [T]) -> T { choices[Int.random(in: 0..<choices.count, using: &self)] }
 
     /// True `times` in `all`.
-    mutating func chance(_ times: Int, in all: Int) -> Bool { Int.random(in: 0..<all, using: &self) < times }
+    package mutating func chance(_ times: Int, in all: Int) -> Bool { Int.random(in: 0..<all, using: &self) < times }
 
-    mutating func milliseconds(_ range: ClosedRange<Int64>) -> Int64 {
+    package mutating func milliseconds(_ range: ClosedRange<Int64>) -> Int64 {
         Int64.random(in: range.lowerBound * 1_000_000...range.upperBound * 1_000_000, using: &self)
     }
 }

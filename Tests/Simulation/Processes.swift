@@ -22,6 +22,7 @@ extension World {
         options.returnGate = plan.region?.returnGate
         options.snapshotDistance = plan.snapshotDistance
         options.producers = plan.producers
+        options.awaitsBootstrap = program != nil
         (options.checksReturn, options.listensToChain) = (plan.checksReturn, plan.checksReturn)
         options.supersededBy = hosts[host].supersededBy
         hosts[host].life += 1
@@ -47,6 +48,7 @@ extension World {
         hosts[host].replica = replica
         hosts[host].upSince = time
         setWallClock(host)
+        program?.started(host, log: hosts[host].disk.image.entries)
         readFile(host)
         if hosts[host].file != nil {
             agenda.add(.reportFlag(host: host, life: hosts[host].life), at: time + 200_000_000)
@@ -76,6 +78,7 @@ extension World {
         hosts[host].stopToken += 1
         hosts[host].inbox = []
         leading.removeAll { $0 == host }
+        program?.ended(host)
         // The others notice at once, or, if the machine lost its power, after a while.
         let notice: ClosedRange<Int64> = random.chance(1, in: 2) ? 0...5 : 100...2000
         for other in hosts.indices where other != host {
@@ -116,6 +119,7 @@ extension World {
         let inbox = hosts[host].inbox
         hosts[host].inbox = []
         if hosts[host].isFileUnread { readFile(host) }
+        program?.resumed(host)
         // Timers and what came in meanwhile: a process may see either first.
         if random.chance(1, in: 2) { step(host, .tick) }
         for event in inbox { step(host, event) }
@@ -147,6 +151,7 @@ extension World {
     }
 
     func step(_ host: Int, _ event: Event) {
+        if case .linkDown(let peer) = event { program?.lostLink(of: host, to: peer) }
         let now = hosts[host].clock.reading(at: time)
         guard let actions = hosts[host].replica?.step(event, at: now) else { return }
         perform(actions, host)
@@ -190,6 +195,7 @@ extension World {
                 followMembers(host)
             case .notice(let notice): noted(notice, host)
             }
+            program?.saw(action, of: host)
         }
         if let replica = hosts[host].replica {
             let leads = replica.raft.role == .leader
@@ -199,6 +205,7 @@ extension World {
             }
         }
         scheduleWake(host)
+        program?.stepped(host)
     }
 
     private func note(_ write: StoreWrite, _ host: Int) {

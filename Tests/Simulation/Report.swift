@@ -141,12 +141,21 @@ public struct Violation: Error, Sendable, CustomStringConvertible {
     public var trace: [String] = []
     public var isOfRegions = false
     public var isOfSurvivor = false
+    public var isOfChain = false
+
+    package init(
+        seed: UInt64, checker: String, facts: String, trace: [String] = [], isOfRegions: Bool = false,
+        isOfSurvivor: Bool = false
+    ) {
+        (self.seed, self.checker, self.facts, self.trace) = (seed, checker, facts, trace)
+        (self.isOfRegions, self.isOfSurvivor) = (isOfRegions, isOfSurvivor)
+    }
 
     public var description: String {
         """
         seed \(seed): \(checker): \(facts)
         \(trace.suffix(Trace.linesKept).joined(separator: "\n"))
-        replay: make replay SEED=\(seed)\(isOfRegions ? " REGIONS=1" : "")\(isOfSurvivor ? " SURVIVOR=1" : "")
+        replay: make replay SEED=\(seed)\(isOfRegions ? " REGIONS=1" : "")\(isOfSurvivor ? " SURVIVOR=1" : "")\(isOfChain ? " CHAIN=1" : "")
         """
     }
 }

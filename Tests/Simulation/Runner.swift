@@ -43,7 +43,7 @@ public struct Runner: Sendable {
         return runEach(SurvivorReport(), +) { SurvivorRun(seed: $0, isPrinted: isPrinted).run() }
     }
 
-    private func runEach<Result: Sendable>(
+    package func runEach<Result: Sendable>(
         _ nothing: Result, _ sum: @Sendable (Result, Result) -> Result,
         _ run: @Sendable (UInt64) -> (Result, Violation?)
     ) -> (Result, Violation?) {

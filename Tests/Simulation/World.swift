@@ -48,6 +48,8 @@ public final class World {
     var onApplied: (Entry, Applied) -> Void = { _, _ in }
     var onChanged: (Ticket, ChangeAnswer) -> Void = { _, _ in }
     var onLeader: (Int) -> Void = { _ in }
+    /// Makes the blocks instead of `Clients`.
+    weak var program: (any PeerProgram)?
     /// The last block of the chain, wherever it was made.
     var chainHead: () -> [UInt8]? = { nil }
 
@@ -111,12 +113,17 @@ public final class World {
         time = next
     }
 
-    func check() { checkers.standsAlone(hosts, leading: leading, at: time, canProduceToo: true) }
+    func check() {
+        if checksEachMoment { checkers.standsAlone(hosts, leading: leading, at: time, canProduceToo: true) }
+    }
+
+    /// A run with a program has many more events. It leaves the checks of a single leader to the other runs.
+    private var checksEachMoment: Bool { leading.count > (program == nil ? 0 : 1) }
 
     /// Between two events nothing changes but the time: where two leases overlap, they do so when one of them begins,
     /// at the last event or when a wait is over; or at the next event.
     private func checkMoments(until next: TrueTime) {
-        guard !leading.isEmpty, next > time else { return }
+        guard checksEachMoment, next > time else { return }
         if leading.count > 1 {
             for index in leading {
                 guard let replica = hosts[index].replica else { continue }

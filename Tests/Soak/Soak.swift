@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import ArgumentParser
+import ChainSimulation
 import Foundation
 import Scenarios
 import Simulation
@@ -28,11 +29,18 @@ struct Run: ParsableCommand {
     @Flag(help: "Change the members in every seed, instead of in about half of them.") var members = false
 
     @Flag(help: "A group loses its quorum, one peer goes on alone, and the others return.") var survivor = false
+    @Flag(help: "Whole peers on a chain, compared with a plain producer.") var chain = false
+    @Flag(help: "With --chain: fail on the known shortfalls, too.") var strict = false
+    @Flag(help: "Go on after a broken promise, and print one line for each.") var keepGoing = false
 
     private static let batch = 250
 
     func run() throws {
-        if survivor {
+        if chain {
+            try run(ChainReport(), +, \.runs, \.simulatedSeconds, ChainReport.shortfalls) {
+                $0.runChains(isStrict: strict)
+            }
+        } else if survivor {
             try run(SurvivorReport(), +, \.runs, \.simulatedSeconds, SurvivorReport.shortfalls) { $0.runSurvivors() }
         } else if regions {
             try run(RegionsReport(), +, \.runs, \.simulatedSeconds, RegionsReport.shortfalls) { [seconds] runner in
@@ -57,18 +65,21 @@ struct Run: ParsableCommand {
         let start = ContinuousClock.now
         var report = nothing
         var next = first
+        var hasFailed = false
         while seeds.map({ runs(report) < $0 }) ?? true {
-            let runner = Runner(
-                firstSeed: next, seeds: min(Self.batch, seeds.map { $0 - runs(report) } ?? .max), threads: threads)
+            let count = keepGoing ? 1 : min(Self.batch, seeds.map { $0 - runs(report) } ?? .max)
+            let runner = Runner(firstSeed: next, seeds: count, threads: threads)
             let (more, violation) = batch(runner)
             report = sum(report, more)
             if let violation {
-                print(violation)
-                throw ExitCode.failure
+                print(keepGoing ? "\(violation.description.prefix { $0 != "\n" })" : "\(violation)")
+                guard keepGoing else { throw ExitCode.failure }
+                fflush(nil)
+                hasFailed = true
             }
             next += UInt64(runner.seeds)
             let rate = Double(runs(report)) / ((ContinuousClock.now - start) / .seconds(1))
-            if !quiet {
+            if !quiet, !keepGoing {
                 print(
                     "seeds \(first) to \(next - 1): clean, \(oneDecimal(time(report) / 3600)) simulated hours,"
                         + " \(oneDecimal(rate)) seeds/s")
@@ -79,7 +90,7 @@ struct Run: ParsableCommand {
         // A few seeds are a replay, and prove nothing either way.
         let missing = runs(report) < 100 ? [] : shortfalls(report)()
         for shortfall in missing { print("too little happened: \(shortfall)") }
-        guard missing.isEmpty else { throw ExitCode.failure }
+        guard missing.isEmpty, !hasFailed else { throw ExitCode.failure }
     }
 
     private func oneDecimal(_ number: Double) -> String { String(format: "%.1f", number) }

@@ -1,0 +1,139 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import Simulation
+import Transactions
+
+/// What must hold on a chain, besides all that `Checkers` demands of the group.
+final class ChainCheckers {
+    /// A fault or an operator's act explains changes of leader for so long.
+    private static let aftermath = milliseconds(20_000)
+
+    private let plan: ChainPlan
+    private let timeline: Timeline
+    private(set) var broken: (checker: String, facts: String)?
+    private(set) var counts: [String: Int] = [:]
+
+    /// The group's blocks that have left a gate.
+    private var publicBySlot: [BlockTimestamp: Block] = [:]
+    private var publicByHeight: [UInt32: Block] = [:]
+    private var answers: [(transaction: Transaction, isCommitted: Bool)] = []
+    private var elections: [Time] = []
+    private var operatorActs: [Time] = []
+
+    init(_ plan: ChainPlan, on timeline: Timeline) {
+        self.plan = plan
+        self.timeline = timeline
+    }
+
+    private func check(_ holds: Bool, _ checker: String, _ facts: @autoclosure () -> String) {
+        if !holds, broken == nil { broken = (checker, facts()) }
+    }
+
+    private func count(_ name: String, _ number: Int = 1) { counts[name, default: 0] += number }
+
+    // MARK: - Blocks
+
+    /// A message leaves a gate.
+    func leaves(_ message: P2PMessage, from host: Int) {
+        switch message {
+        case .block(let block) where block.isSignedByGate:
+            for other in [publicBySlot[block.slot], publicByHeight[block.number]] {
+                check(other ?? block === block, "one public block", "\(block) is public, and so is \(other ?? block)")
+            }
+            check(block.isCommitted, "only committed blocks are public", "\(block) leaves peer \(host + 1)")
+            (publicBySlot[block.slot], publicByHeight[block.number]) = (block, block)
+        case .vote(let vote) where vote.block.isSignedByGate:
+            check(
+                vote.block.isCommitted, "only committed blocks are public",
+                "a vote for \(vote.block) leaves peer \(host + 1)")
+        default: break
+        }
+    }
+
+    /// A peer reports that another nodeos has the key.
+    func alarm(of host: Int, about id: BlockID, in chain: Chain) {
+        count("alarms")
+        check(
+            chain.block(id)?.isSignedByGate == false, "no false alarm",
+            "peer \(host + 1) says that the group did not commit block \(id.blockNumber)")
+    }
+
+    // MARK: - Transactions
+
+    func answered(_ transaction: Transaction, _ answer: TransactionTracker.Answer) {
+        let name: String
+        switch answer {
+        case .committed: name = "committed"
+        case .expired: name = "expired"
+        // Clients wait for the commit, so this is an error of nodeos.
+        case .nodeos: name = "refused"
+        case .unknown, .overloaded: return count("transactions unknown")
+        }
+        timeline.note { "transaction \(transaction.number) is answered as \(name)" }
+        count("transactions \(name)")
+        answers.append((transaction, name == "committed"))
+    }
+
+    /// Call this at the end of the run.
+    func checkAnswers(against chain: Chain) {
+        for (transaction, isCommitted) in answers {
+            // Among other producers the chain decides, and otherwise the log.
+            let block = chain.blocks(with: transaction).first {
+                plan.isSole ? $0.isCommitted : chain.network.head.descends(from: $0)
+            }
+            check(
+                isCommitted == (block != nil), isCommitted ? "committed stays committed" : "refused is never committed",
+                "transaction \(transaction.number) is in \(block?.description ?? "no block")")
+        }
+    }
+
+    // MARK: - The comparison with a plain producer
+
+    func noteElection() { elections.append(timeline.time) }
+
+    func noteOperator() { operatorActs.append(timeline.time) }
+
+    /// In each turn the group keeps as many blocks as a plain producer, less one for each change of leader.
+    /// - Parameters:
+    ///   - disturbed: when the group may have lacked a quorum or a healthy nodeos.
+    ///   - faults: for the message, and for `KnownShortfall`.
+    func compare(guarded: [Block], plain: [Block], disturbed: Range<Time>?, faults: [PlannedFault]) {
+        for turn in plan.ownTurns {
+            // A turn is still open to a fork during the next one.
+            if disturbed?.overlaps(turn.start..<turn.end + Turn.length) == true { continue }
+            let isInTurn = { (block: Block) in Turn(containing: block.slot) == turn }
+            let (kept, expected) = (guarded.count(where: isInTurn), plain.count(where: isInTurn))
+            let changes = elections.count {
+                (turn.start - milliseconds(1000)..<turn.end + milliseconds(1000)).contains($0)
+            }
+            count("turns compared")
+            count("blocks of the group", kept)
+            count("blocks of the plain producer", expected)
+            count("changes of leader in turns", changes)
+            let recent = faults.filter { (turn.start - 2 * Turn.length..<turn.end).contains($0.at) }
+            guard kept + changes < expected else { continue }
+            let known = KnownShortfall.allCases.first {
+                $0.explains(turn, faults: recent, changesOfLeader: changes, hasSavanna: plan.hasSavanna)
+            }
+            if let known {
+                count("short turns after \(known.rawValue)")
+                count("blocks lost to known shortfalls", expected - kept)
+            }
+            check(
+                known != nil && !plan.isStrict, "as many blocks as a plain producer",
+                "the turn at \(turn.start.inSeconds) s has \(kept) blocks instead of \(expected), with \(changes) changes of"
+                    + " leader, after \(recent)")
+        }
+    }
+
+    /// Otherwise a group could buy itself lost blocks with changes of leader.
+    func checkElections(disturbed: Range<Time>?, faults: [PlannedFault]) {
+        let causes = [0] + faults.filter(\.mayMoveLeadership).map(\.at) + operatorActs
+        for time in elections where disturbed?.contains(time) != true {
+            check(
+                causes.contains { ($0..<$0 + Self.aftermath).contains(time) }, "no needless change of leader",
+                "a peer was elected at \(time.inSeconds) s, after \(faults.filter { $0.at < time }.suffix(2))")
+        }
+    }
+}

@@ -1,0 +1,112 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Foundation
+import Simulation
+
+/// The statistics of one or more runs on a chain.
+public struct ChainReport: Sendable {
+    public var runs = 0
+    public var simulatedSeconds = 0.0
+    var counts: [String: Int] = [:]
+    /// Two runs of one seed have the same.
+    public var traceHash: UInt64 = 0
+
+    public init() {}
+
+    public static func + (a: ChainReport, b: ChainReport) -> ChainReport {
+        var sum = a
+        sum.runs += b.runs
+        sum.simulatedSeconds += b.simulatedSeconds
+        sum.counts.merge(b.counts, uniquingKeysWith: +)
+        sum.traceHash ^= b.traceHash
+        return sum
+    }
+
+    /// The minimum average counts per run, without which the runs prove nothing. They are well below the usual counts.
+    private static let minima: [(names: [String], perRun: Double)] = [
+        (["blocks of the group", "blocks of the plain producer"], 20),
+        (["turns compared", "transactions committed", "transactions refused"], 1.5),
+        (["changes of leader in turns", "crashes", "partitions"], 0.3),
+        (["transactions expired", "schedule changes", "key changes"], 0.1),
+        (
+            [
+                "lateBlocks", "absentProducer", "backlog", "cutOff", "allLag", "allNodeosRestart", "strangers",
+                "nodeosLags", "nodeosHangs", "nodeosRestarts", "peerKilled", "peerRestarts", "peerCutOff", "transfer",
+                "rollingRestart", "slowCommit", "turnByHand", "alarms",
+            ], 0.02
+        ),
+    ]
+
+    /// The counts that are below their minimum.
+    public func shortfalls() -> [String] {
+        Self.minima.flatMap { names, perRun in
+            let needed = Int(perRun * Double(runs))
+            return names.filter { counts[$0] ?? 0 < needed }.map { "\(counts[$0] ?? 0) \($0), \(needed) are needed" }
+        }
+    }
+}
+
+extension ChainReport: CustomStringConvertible {
+    public var description: String {
+        "\(runs) runs on a chain, \(Int(simulatedSeconds)) simulated seconds\n"
+            + counts.sorted { $0.key < $1.key }.map { "\($0.value) \($0.key)" }.joined(separator: ", ")
+    }
+}
+
+extension Runner {
+    /// Like `run`, for whole peers on a chain.
+    public func runChains(isStrict: Bool = false) -> (ChainReport, Violation?) {
+        let isPrinted = ProcessInfo.processInfo.environment["PRODHA_TRACE"] == "1"
+        return runEach(ChainReport(), +) { seed in
+            var plan = ChainPlan(seed: seed)
+            plan.isStrict = isStrict
+            return plan.run(isPrinted: isPrinted)
+        }
+    }
+}
+
+extension ChainPlan {
+    /// Runs the group, then the plain producer, and compares them.
+    public func run(isPrinted: Bool = false) -> (ChainReport, Violation?) {
+        if isPrinted { print(self) }
+        let run = GuardedRun(self, isPrinted: isPrinted)
+        defer { run.end() }
+        run.run()
+        if run.broken == nil {
+            run.checkers.checkAnswers(against: run.chain)
+            run.checkers.compare(
+                guarded: run.chain.keptBlocks, plain: blocksOfPlainProducer(isPrinted: isPrinted),
+                disturbed: run.disturbed, faults: run.injected)
+            run.checkers.checkElections(disturbed: run.disturbed, faults: run.injected)
+        }
+        var violation = run.broken.map { Violation(seed: seed, checker: $0.checker, facts: "\($0.facts) (\(self))") }
+        violation?.isOfChain = true
+        return (report(of: run), violation)
+    }
+
+    private func blocksOfPlainProducer(isPrinted: Bool) -> [Block] {
+        let chain = Chain(self, on: Timeline(label: "plain", isPrinted: isPrinted))
+        defer { chain.end() }
+        chain.addOwnNodeos("nodeos")
+        chain.begin()
+        while chain.timeline.step(until: Self.duration) {}
+        // The first checker forbids the group these.
+        return chain.keptBlocks.filter { !chain.isSecondOfItsSlot($0) }
+    }
+
+    private func report(of run: GuardedRun) -> ChainReport {
+        var report = ChainReport()
+        (report.runs, report.simulatedSeconds, report.traceHash) = (
+            1, run.timeline.time.inSeconds, run.timeline.traceHash
+        )
+        report.counts = run.checkers.counts
+        for fault in run.injected { report.counts[fault.name, default: 0] += 1 }
+        let group = run.group.report
+        let more = [
+            "events": run.timeline.events, "crashes": group.crashes, "partitions": group.partitions,
+            "schedule changes": schedules.count - 1, "key changes": keyChange == nil ? 0 : 1,
+        ]
+        report.counts.merge(more, uniquingKeysWith: +)
+        return report
+    }
+}

@@ -1,0 +1,153 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import GateRules
+import Raft
+import Simulation
+
+// Injects the faults that hit only the group.
+
+extension GuardedRun {
+    func scheduleFaults() {
+        for planned in plan.faults { timeline.after(planned.at) { [self] in inject(planned) } }
+        guard let badTimes = plan.badTimes else { return }
+        timeline.after(badTimes.lowerBound) { [self] in
+            disturbed = badTimes.lowerBound..<Time.max
+            group.disturb()
+            disturbNodeos(until: badTimes.upperBound)
+        }
+        timeline.after(badTimes.upperBound) { [self] in
+            group.calmDown()
+            disturbed = badTimes.lowerBound..<timeline.time + group.recoveryTime
+        }
+    }
+
+    private func inject(_ planned: PlannedFault) {
+        // Outside bad times, a fault must leave a quorum and a healthy nodeos.
+        let peers = disturbed?.contains(timeline.time) == true ? [] : group.interchangeablePeers
+        switch planned.kind {
+        case .chain(.strangers(let length, let atLeaderOnly)):
+            let victims = atLeaderOnly ? group.leader.map { [machines[$0]] } ?? [] : machines
+            sendStrangers(to: victims.compactMap { $0 }, until: timeline.time + length)
+        case .chain: break
+        case .machine(let fault, let hitsLeader):
+            let victims = peers.filter { ($0 == group.leader) == hitsLeader }
+            guard !victims.isEmpty, let machine = machines[chain.random.pick(victims)] else { return }
+            timeline.note(machine.host) { "fault: \(planned)" }
+            inject(fault, into: machine, successors: peers)
+        case .group(let fault):
+            guard !peers.isEmpty else { return }
+            timeline.note { "fault: \(planned)" }
+            inject(fault, peers: peers)
+        }
+        injected.append(planned)
+    }
+
+    private func inject(_ fault: MachineFault, into machine: Machine, successors: [Int]) {
+        switch fault {
+        case .nodeosLags(let length):
+            for port in machine.nodeos.ports { port.far?.stalledUntil = timeline.time + length }
+        case .nodeosHangs(let length, let isFrozen): machine.nodeos.hang(for: length, isFrozen: isFrozen)
+        case .nodeosRestarts(let start, let delay): restart(machine.nodeos, start, after: delay)
+        case .peerKilled(let length):
+            group.kill(machine.host)
+            group.start(machine.host, after: length)
+        case .peerRestarts(let delay): restartPeer(on: machine, after: delay)
+        case .peerCutOff(let length): group.cutOff(machine.host, for: length)
+        case .transfer:
+            guard let leader = group.leader, let successor = successors.first(where: { $0 != leader }) else { return }
+            machines[leader]?.peer?.handOver(to: PeerID(successor + 1))
+        }
+    }
+
+    private func inject(_ fault: GroupFault, peers: [Int]) {
+        switch fault {
+        case .rollingRestart(let withSnapshots): restartOneByOne(peers[...], withSnapshots: withSnapshots)
+        case .slowCommit(let length): for host in machines.indices { group.stallDisk(of: host, for: length) }
+        case .turnByHand(let turn):
+            spare?.start(.fromSnapshot)
+            for host in machines.indices {
+                group.kill(host)
+                group.start(host, after: turn.end - timeline.time + chain.random.milliseconds(500...3000))
+            }
+            timeline.after(turn.end - timeline.time) { [self] in spare?.stop() }
+        }
+    }
+
+    func restart(_ nodeos: Nodeos, _ start: Nodeos.Start, after delay: Time) {
+        guard nodeos.isRunning else { return }
+        nodeos.stop()
+        timeline.after(delay) { nodeos.start(start) }
+    }
+
+    private func restartPeer(on machine: Machine, after delay: Time, meanwhile: @escaping () -> Void = {}) {
+        machine.peer?.shutDown { [unowned self, host = machine.host] in
+            group.kill(host)
+            group.start(host, after: delay)
+            meanwhile()
+        }
+    }
+
+    /// Like an operator, goes on to the next machine when the previous one is ready.
+    private func restartOneByOne(_ hosts: ArraySlice<Int>, withSnapshots: Bool) {
+        guard let host = hosts.first, let machine = machines[host], plan.badTimes?.contains(timeline.time) != true
+        else { return }
+        checkers.noteOperator()
+        restartPeer(on: machine, after: milliseconds(300)) { [unowned self, unowned machine] in
+            if withSnapshots { restart(machine.nodeos, .fromSnapshot, after: milliseconds(200)) }
+            whenReady(host, patience: 100) { self.restartOneByOne(hosts.dropFirst(), withSnapshots: withSnapshots) }
+        }
+    }
+
+    private func whenReady(_ host: Int, patience: Int, _ work: @escaping () -> Void) {
+        timeline.after(milliseconds(100)) { [self] in
+            let healthy = group.leader.flatMap { group.hosts[$0].replica?.peersWithHealthyNodeos } ?? []
+            if healthy.contains(PeerID(host + 1)), group.interchangeablePeers.contains(host) { return work() }
+            if patience > 0 { whenReady(host, patience: patience - 1, work) }
+        }
+    }
+
+    /// In bad times any nodeos fails at any time.
+    private func disturbNodeos(until end: Time) {
+        guard timeline.time < end else { return }
+        timeline.after(chain.random.milliseconds(500...4000)) { [self] in disturbNodeos(until: end) }
+        let host = chain.random.chance(1, in: 2) ? group.leader : nil
+        guard let machine = host.map({ machines[$0] }) ?? chain.random.pick(machines) else { return }
+        let length = chain.random.milliseconds(100...3000)
+        let fault: MachineFault = chain.random.pick([
+            .nodeosLags(length: length), .nodeosHangs(length: length, isFrozen: true),
+            .nodeosHangs(length: length, isFrozen: false), .nodeosRestarts(.clean, after: length),
+            .nodeosRestarts(.fromSnapshot, after: length),
+        ])
+        inject(fault, into: machine, successors: [])
+    }
+
+    // MARK: - Strangers
+
+    private func sendStrangers(to victims: [Machine], until end: Time) {
+        guard timeline.time < end else { return }
+        timeline.after(chain.random.milliseconds(50...500)) { [self] in sendStrangers(to: victims, until: end) }
+        for machine in victims {
+            let nodeos = machine.nodeos
+            switch Int.random(in: 0..<5, using: &chain.random) {
+            case 0:
+                let key = chain.random.pick([1, Vote.keyOfOthers, Vote.keyOfStranger])
+                // Votes come only at first, so that they also seem to end.
+                guard end - timeline.time > milliseconds(12_000) else { continue }
+                machine.strangerPort.arrive(.vote(Vote(for: nodeos.head, key: key, isStrong: true, isGenuine: false)))
+            case 1, 2:
+                // The header may be just the one that nodeos makes next.
+                let slot = BlockTimestamp(slot: nodeos.head.slot.slot + chain.random.pick([1, 1, 2, 30]))
+                let block = chain.makeBlock(
+                    by: nodeos, slot: slot, transactions: [], finality: nodeos.finalityOfNextBlock)
+                block.sign(with: Signature(of: block.id.checksum, key: 9), isGenuine: false)
+                machine.strangerPort.arrive(.block(block))
+            case 3:
+                let head = chain.network.head
+                machine.strangerPort.arrive(.block(head.ancestor(at: head.number - chain.random.pick([1, 5, 40]))))
+            // The gate takes a closed link for a sign that nodeos may have ended.
+            default: machine.peer?.whenRunning { $0.handle(.linksLost) }
+            }
+        }
+    }
+}

@@ -1,0 +1,108 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import GateRules
+import Simulation
+
+/// One of the group's machines: a nodeos, the peer that guards it, and the local calls between them.
+final class Machine {
+    /// One way between two processes.
+    static let loopback: Time = 200_000
+    /// The time limit of `NodeosClient`.
+    private static let callTimeout = milliseconds(1000)
+
+    let host: Int
+    let nodeos: Nodeos
+    private unowned let group: SimulatedGroup
+    /// Nil while its process is down.
+    var peer: Peer?
+    /// The link of strangers.
+    let strangerPort: Port
+    private var signingRequests = 0
+    private var connections: UInt64 = 0
+
+    init(host: Int, nodeos: Nodeos, group: SimulatedGroup) {
+        (self.host, self.nodeos, self.group) = (host, nodeos, group)
+        strangerPort = Port(of: nodeos, delay: 0)
+        nodeos.machine = self
+    }
+
+    var clockError: Time { group.clockError(of: host) }
+    private var timeline: Timeline { nodeos.timeline }
+
+    // MARK: - Calls to nodeos
+
+    private final class Call {
+        var isOver = false
+    }
+
+    /// Calls nodeos over HTTP. A call that has timed out may still be carried out.
+    /// - Parameter work: runs in nodeos, and is given the function that responds.
+    func call<Answer>(
+        isInfo: Bool = false, timeout: Time = callTimeout,
+        _ work: @escaping (_ respond: @escaping (Result<Answer, NodeosFailure>) -> Void) -> Void,
+        then done: @escaping (Peer, Result<Answer, NodeosFailure>) -> Void
+    ) {
+        guard let peer else { return }
+        guard nodeos.isRunning else {
+            return peer.after(Self.loopback) { done($0, .failure(.unreachable("connection refused"))) }
+        }
+        let (call, nodeos, life) = (Call(), nodeos, nodeos.life)
+        let end = { (result: Result<Answer, NodeosFailure>) in
+            guard !call.isOver else { return }
+            call.isOver = true
+            peer.after(Self.loopback) { done($0, result) }
+        }
+        timeline.after(Self.loopback) { [timeline] in
+            guard nodeos.life == life else { return end(.failure(.noAnswer("connection closed"))) }
+            nodeos.serve(isInfo: isInfo) { work(end) }
+            guard !call.isOver else { return }
+            timeline.after(timeout) {
+                end(.failure(nodeos.life == life ? .late("no answer in time") : .noAnswer("connection closed")))
+            }
+        }
+    }
+
+    // MARK: - Calls to the signature gate
+
+    /// Sends nodeos's signing request, and returns its number.
+    /// - Parameter done: gets that number, and nil after a refusal or a failure.
+    func requestSignature(of digest: Checksum256, key: Int, then done: @escaping (Int, Signature?) -> Void) -> Int {
+        signingRequests += 1
+        if nodeos.production.connection == nil {
+            connections += 1
+            nodeos.production.connection = connections
+        }
+        let (number, call, nodeos) = (signingRequests, Call(), nodeos)
+        let end = { (signature: Signature?, closesConnection: Bool) in
+            guard !call.isOver, nodeos.production.signing == number else { return }
+            call.isOver = true
+            if closesConnection { nodeos.production.connection = nil }
+            done(number, signature)
+        }
+        let request = SigningRequest(number: number, digest: digest, key: key, connection: connections) {
+            signature, closes in
+            nodeos.after(Self.loopback) { end(signature, closes) }
+        }
+        guard let peer else {
+            request.respond(nil, true)
+            return number
+        }
+        peer.after(Self.loopback) { $0.received(request) }
+        nodeos.after(nodeos.chain.plan.signingTimeout) {
+            guard !call.isOver else { return }
+            peer.after(Self.loopback) { $0.nodeosGaveUp(on: number) }
+            end(nil, true)
+        }
+        return number
+    }
+}
+
+struct SigningRequest {
+    let number: Int
+    let digest: Checksum256
+    let key: Int
+    let connection: UInt64
+    /// Takes the signature, or nil for a refusal, and whether the connection is closed.
+    let respond: (Signature?, Bool) -> Void
+}

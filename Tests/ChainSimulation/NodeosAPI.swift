@@ -1,0 +1,79 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import GateRules
+import Simulation
+import Transactions
+
+// The calls that prodha makes to the model of nodeos.
+
+extension Nodeos {
+    static let chainID = Checksum256.sha256([1])
+
+    /// Runs `work` in the thread that serves this call. Spring answers `get_info` from a copy, also while its main thread
+    /// is busy.
+    func serve(isInfo: Bool, _ work: @escaping () -> Void) {
+        guard isSpring, isInfo else { return onMainThread(work) }
+        if isFrozen { whenNotHanging(work) } else { work() }
+    }
+
+    func answer(_ request: NodeosRequest) -> Result<NodeosAnswer, NodeosFailure> {
+        switch request {
+        case .info:
+            let info = NodeosInfo(
+                chainID: Self.chainID, head: head.id, headTime: head.slot, headProducer: head.header.producer,
+                irreversible: root.id)
+            return .success(.info(info))
+        case .isPaused: return .success(.isPaused(production.isPaused || isPausedForVotes))
+        case .pause:
+            // The block in progress is still finished.
+            note { "is paused" }
+            production.isPaused = true
+        case .resume:
+            note { "is resumed at \(head)" }
+            resume()
+        case .push(let block): if let block = chain.block(block.id) { receive(.block(block), over: nil) }
+        case .blockID(let number): return .success(.blockID(shownBlock(at: number)?.id))
+        case .previous(let id):
+            return .success(
+                .previous(shownBlock(at: id.blockNumber).flatMap { $0.id == id ? $0.header.previous : nil }))
+        case .rawBlock(let id):
+            guard let block = chain.block(id), canShow(block), let found = try? FeedBlock(block.bytes) else {
+                return .failure(.refused(status: 400, message: "unknown block"))
+            }
+            return .success(.rawBlock(found))
+        }
+        return .success(.done)
+    }
+
+    /// Spring shows a block as soon as it has checked the header, which is before it applies the block.
+    private func shownBlock(at number: UInt32) -> Block? {
+        let block = (best.descends(from: head) ? best : head).ancestor(at: number)
+        return block.number == number && canShow(block) ? block : nil
+    }
+
+    /// `get_producer_schedule`. A change is announced during the turn before it.
+    var schedule: ActiveSchedule {
+        let turn = Turn(containing: head.slot)
+        let (active, next) = (chain.plan.schedule(in: turn), chain.plan.schedule(in: turn + 1))
+        let keys = Dictionary((active + next).map { ($0, Set(["key of \($0.rawValue)"])) }) { $1 }
+        var schedule = ActiveSchedule(turns: ProducerSchedule(active), keys: keys)
+        schedule.isAboutToChange = active != next
+        return schedule
+    }
+
+    /// `send_transaction`. A paused nodeos does not respond, and executes the transaction when it is resumed.
+    func execute(_ transaction: Transaction, reply: @escaping (NodeosReply) -> Void) {
+        guard !production.isPaused else {
+            return deferredRequests.append { [unowned self] in execute(transaction, reply: reply) }
+        }
+        func error(_ code: Int) { reply(NodeosReply(status: 500, body: Array(#"{"error":{"code":\#(code)}}"#.utf8))) }
+        if transaction.hasExpired(at: max(BlockTimestamp(at: clock), head.slot).next) { return error(3_040_005) }
+        if pool.contains(where: { $0 === transaction }) || chain.branch(of: head, contains: transaction) {
+            return error(3_040_008)
+        }
+        if transaction.isMarginal, chain.random.chance(1, in: 2) { return error(3_050_003) }
+        keep(transaction, from: nil)
+        reply(NodeosReply(status: 202, body: Array(#"{"transaction_id":"\#(transaction.id)"}"#.utf8)))
+    }
+}

@@ -1,0 +1,135 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import GateRules
+import Raft
+import Transactions
+
+// Carries out the decisions of `TransactionTracker` and `IrreversibleBlocks`.
+
+extension Peer {
+    struct Tracking {
+        var tracker: TransactionTracker
+        /// Only among other producers.
+        var irreversible: IrreversibleBlocks?
+        var leader: TransactionTracker.Leader?
+        var timer: Instant?
+        var isFetching = false
+
+        init(isSole: Bool) {
+            tracker = TransactionTracker(source: isSole ? .wholeLog : .irreversibleBlocks)
+            irreversible = isSole ? nil : IrreversibleBlocks()
+        }
+    }
+
+    private typealias Outcome = TransactionTracker.Outcome
+
+    /// The time limits of `TransactionService`.
+    private static let (nodeosTime, peerTime) = (milliseconds(5000), milliseconds(5500))
+
+    func handIn(_ transaction: Transaction) {
+        let handIn = TransactionTracker.HandIn(
+            ticket: UInt64(transaction.number), call: .sendTransaction, body: transaction.body, wait: .committed,
+            deadline: now + .seconds(60))
+        track(.handedIn(handIn))
+    }
+
+    func followLeaderWithTransactions() {
+        let term = process.replica?.raft.hardState.term ?? 0
+        let leader = process.replica?.raft.leader.map { TransactionTracker.Leader(peer: $0, term: term) }
+        guard leader != transactions.leader else { return }
+        transactions.leader = leader
+        track(.leader(leader))
+    }
+
+    // MARK: - Blocks
+
+    func trackCommitted(_ block: Block) {
+        guard let receipts = block.receipts else { return }
+        pass(transactions.irreversible?.add(receipts, previous: block.header.previous) ?? [.block(receipts)])
+    }
+
+    func trackRestored(head: Block?) {
+        guard transactions.irreversible == nil else { return }
+        track(.gap)
+        if let head { trackCommitted(head) }
+    }
+
+    func followChainWithTransactions() {
+        let status = nodeosStatus
+        guard status.isReachable, let head = status.head, let irreversible = status.irreversible else { return }
+        pass(transactions.irreversible?.nodeosReported(head: head, irreversible: irreversible) ?? [])
+    }
+
+    private func pass(_ steps: [IrreversibleBlocks.Step]) {
+        for step in steps {
+            if case .block(let block) = step { track(.committed(block)) } else { track(.gap) }
+        }
+        guard !transactions.isFetching, let id = transactions.irreversible?.wanted else { return }
+        transactions.isFetching = true
+        machine.call { [nodeos] respond in
+            respond(.success(nodeos.chain.block(id).flatMap { nodeos.canShow($0) ? $0 : nil }))
+        } then: { (peer, result: Result<Block?, NodeosFailure>) in
+            peer.transactions.isFetching = false
+            switch result {
+            case .success(let block?): peer.trackCommitted(block)
+            case .success(nil): peer.pass(peer.transactions.irreversible?.skip(id) ?? [])
+            case .failure: break
+            }
+        }
+    }
+
+    // MARK: - The tracker
+
+    private func track(_ event: TransactionTracker.Event) {
+        for action in transactions.tracker.step(event, at: now) {
+            switch action {
+            case .send(let attempt, let leader, _, let body):
+                guard let transaction = run.transactionsByBody[body] else { continue }
+                send(transaction, to: leader.value - 1) { $0.track(.outcome(attempt, $1)) }
+            case .answer(let ticket, let answer): run.checkers.answered(run.transactions[Int(ticket)], answer)
+            case .ended, .resent: break
+            }
+        }
+        guard let wake = transactions.tracker.nextWake, transactions.timer.map({ wake < $0 }) ?? true else { return }
+        transactions.timer = wake
+        at(wake) { peer in
+            guard peer.transactions.timer == wake else { return }
+            peer.transactions.timer = nil
+            peer.track(.tick)
+        }
+    }
+
+    private func send(_ transaction: Transaction, to leader: Int, then done: @escaping (Peer, Outcome) -> Void) {
+        guard leader != host else { return execute(transaction) { outcome in self.after(0) { done($0, outcome) } } }
+        let group = run.group
+        guard group.isLinked(host, to: leader) else { return after(0) { done($0, .notTaken("no link")) } }
+        var isOver = false
+        let end = { (peer: Peer, outcome: Outcome) in
+            guard !isOver else { return }
+            isOver = true
+            done(peer, outcome)
+        }
+        after(Self.peerTime) { end($0, .unknown("no answer")) }
+        guard let there = group.delay(from: host, to: leader) else { return }
+        run.machines[leader]?.peer?.after(there) { [host] leader in
+            leader.execute(transaction) { outcome in
+                if let back = group.delay(from: leader.host, to: host) { self.after(back) { end($0, outcome) } }
+            }
+        }
+    }
+
+    private func execute(_ transaction: Transaction, then done: @escaping (Outcome) -> Void) {
+        guard obstacleToProducing == nil, nodeosStatus.isReadyToProduce else {
+            return done(.notTaken("does not produce"))
+        }
+        machine.call(timeout: Self.nodeosTime) { [unowned nodeos] respond in
+            nodeos.execute(transaction) { respond(.success($0)) }
+        } then: { (_, result: Result<NodeosReply, NodeosFailure>) in
+            switch result {
+            case .success(let reply): done(.answered(reply))
+            case .failure(.unreachable(let why)): done(.notTaken(why))
+            case .failure(let failure): done(.unknown(failure.description))
+            }
+        }
+    }
+}

@@ -1,0 +1,79 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Simulation
+
+enum P2PMessage {
+    case block(Block)
+    case vote(Vote)
+    case handshake(head: Block)
+    /// Asks for the blocks that the sender lacks.
+    case request
+    case transaction(Transaction)
+}
+
+/// One end of a p2p link. Messages arrive in order, or not at all if the link breaks before.
+final class Port {
+    /// A nodeos that lacks blocks asks over one link at most so often.
+    static let requestInterval = milliseconds(300)
+
+    let number: UInt64
+    unowned let nodeos: Nodeos
+    /// Nil for a stranger, who reads nothing.
+    private(set) weak var far: Port?
+    private let delay: Time
+    private var session = 0
+    private var lastArrival: Time = 0
+    private(set) var isUp = false
+    /// The link cannot be made before this time.
+    var cutUntil: Time = 0
+    /// What is sent from here arrives no earlier.
+    var stalledUntil: Time = 0
+    var nextRequest: Time = 0
+
+    init(of nodeos: Nodeos, delay: Time) {
+        number = UInt64(nodeos.ports.count)
+        self.nodeos = nodeos
+        self.delay = delay
+        nodeos.ports.append(self)
+    }
+
+    /// Returns the end of `a`.
+    @discardableResult
+    static func link(_ a: Nodeos, _ b: Nodeos, delay: Time) -> Port {
+        let (one, other) = (Port(of: a, delay: delay), Port(of: b, delay: delay))
+        (one.far, other.far) = (other, one)
+        return one
+    }
+
+    /// Makes the link if both ends are ready for it.
+    func dial() {
+        guard !isUp, let far, max(cutUntil, far.cutUntil) <= nodeos.timeline.time, nodeos.acceptsLinks,
+            far.nodeos.acceptsLinks
+        else { return }
+        (isUp, far.isUp) = (true, true)
+        for end in [self, far] { end.nodeos.send(.handshake(head: end.nodeos.head), over: end) }
+    }
+
+    func close() {
+        for end in [self, far].compactMap({ $0 }) where end.isUp {
+            end.isUp = false
+            end.session += 1
+            end.lastArrival = 0
+        }
+    }
+
+    /// Sends what has passed the gate, if there is one.
+    func transmit(_ message: P2PMessage) {
+        guard isUp, let far else { return }
+        let (timeline, session) = (nodeos.timeline, session)
+        lastArrival = max(max(timeline.time, stalledUntil) + delay, lastArrival)
+        timeline.after(lastArrival - timeline.time) { [self] in
+            if self.session == session { far.arrive(message) }
+        }
+    }
+
+    func arrive(_ message: P2PMessage) {
+        guard let machine = nodeos.machine else { return nodeos.receive(message, over: self) }
+        machine.peer?.whenRunning { $0.passIn(message, over: self) }
+    }
+}

@@ -1,0 +1,163 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import ProducerHA
+import Raft
+
+/// What runs in a peer's process around its replica. The methods must not call the group at once, only from the
+/// `Timeline`.
+package protocol PeerProgram: AnyObject {
+    /// - Parameter log: the entries that the store has.
+    func started(_ host: Int, log: [Entry])
+    func ended(_ host: Int)
+    /// The process goes on after it was stopped.
+    func resumed(_ host: Int)
+    func lostLink(of host: Int, to peer: PeerID)
+    /// The replica asks for this, and the group has carried it out.
+    func saw(_ action: Action, of host: Int)
+    /// All actions of one step are done.
+    func stepped(_ host: Int)
+}
+
+/// Virtual time, in nanoseconds since the run began, and what is to happen in it.
+package final class Timeline {
+    private var agenda = Agenda<() -> Void>()
+    private var trace: Trace
+    private var ownTime: TrueTime = 0
+    fileprivate var world: World?
+    package private(set) var events = 0
+
+    /// - Parameter label: begins each line of the trace, unless a group joins.
+    package init(label: String, isPrinted: Bool) {
+        trace = Trace(isWritten: false, isPrinted: isPrinted)
+        trace.label = label
+    }
+
+    package var time: Int64 { world?.time ?? ownTime }
+    package var traceHash: UInt64 { world?.traceHash ?? trace.hash }
+
+    package func after(_ delay: Int64, _ work: @escaping () -> Void) { agenda.add(work, at: time + max(delay, 0)) }
+
+    package func note(_ host: Int? = nil, _ text: () -> String) {
+        if let world { world.trace.add(time, host, text) } else { trace.add(time, host, text) }
+    }
+
+    /// Lets the next thing happen, here or in the group. Returns false if there is none until `end`.
+    package func step(until end: Int64) -> Bool {
+        let (own, ofGroup) = (agenda.earliest ?? .max, world?.agenda.earliest ?? .max)
+        guard min(own, ofGroup) <= end else { return false }
+        events += 1
+        if ofGroup < own {
+            world?.goOn()
+        } else if let (time, work) = agenda.next() {
+            ownTime = time
+            if let world, time > world.time { world.advance(to: time) }
+            work()
+        }
+        return true
+    }
+
+    /// Drops what has not happened, and all that it refers to.
+    package func clear() { agenda = Agenda() }
+}
+
+/// A `World` for other simulations: its peers run a `PeerProgram`, which makes the blocks.
+package final class SimulatedGroup {
+    private let world: World
+
+    package init(_ plan: Plan, program: any PeerProgram, on timeline: Timeline, isPrinted: Bool) {
+        world = World(plan, isPrinted: isPrinted)
+        world.program = program
+        timeline.world = world
+    }
+
+    package var hosts: [Host] { world.hosts }
+    package var leader: Int? { world.newestLeader }
+    package var broken: (checker: String, facts: String)? { world.checkers.broken }
+    package var report: Report { world.report }
+    /// How long a group may take to commit a block after all faults were healed, in nanoseconds.
+    package var recoveryTime: Int64 { world.recoveryBound.inNanoseconds }
+
+    package func isWitness(_ host: Int) -> Bool { world.plan.isWitness(host) }
+
+    package func now(on host: Int) -> Instant { world.hosts[host].clock.reading(at: world.time) }
+
+    /// By how many nanoseconds the machine's time of day is wrong.
+    package func clockError(of host: Int) -> Int64 { world.hosts[host].clock.wallError }
+
+    /// In true nanoseconds.
+    package func delay(until instant: Instant, on host: Int) -> Int64 {
+        world.hosts[host].clock.time(of: instant) - world.time
+    }
+
+    package func isLinked(_ host: Int, to other: Int) -> Bool { world.network[other, host].established != nil }
+
+    /// How long a message beside Raft's takes now; nil if it is lost.
+    package func delay(from host: Int, to other: Int) -> Int64? {
+        guard isLinked(host, to: other), isLinked(other, to: host), world.network[host, other].cuts == 0
+        else { return nil }
+        return world.delay(from: host, to: other)
+    }
+
+    package func entry(at index: LogIndex, on host: Int) -> Entry? {
+        world.hosts[host].replica?.raft.entriesInMemory(from: index, through: index).first
+            ?? world.hosts[host].disk.image.entry(at: index)
+    }
+
+    package func perform(on host: Int, _ work: (inout Replica, Instant) -> [Action]) {
+        let now = now(on: host)
+        guard let actions = world.hosts[host].replica?.perform(work, at: now) else { return }
+        world.perform(actions, host)
+    }
+
+    // MARK: - Faults
+
+    package func begin() {
+        for host in world.hosts.indices { start(host, after: world.random.milliseconds(0...300)) }
+        world.agenda.add(.client, at: 0)
+    }
+
+    /// Begins all faults of a `World`, and its operators' acts.
+    package func disturb() { world.disturb() }
+
+    /// Ends them, and sets the clocks.
+    package func calmDown() {
+        world.calmDown()
+        for host in world.hosts { host.clock.wallError = 0 }
+    }
+
+    package func kill(_ host: Int) { world.crash(host, restartsAfter: nil, .cache) }
+
+    package func start(_ host: Int, after delay: Int64) { world.agenda.add(.start(host: host), at: world.time + delay) }
+
+    package func stallDisk(of host: Int, for length: Int64) {
+        world.hosts[host].disk.stalledUntil = world.time + length
+    }
+
+    package func cutOff(_ host: Int, for length: Int64) {
+        let others = world.hosts.indices.filter { $0 != host }
+        world.cut(others.flatMap { [(host, $0), ($0, host)] }, "\(host + 1) alone", for: length)
+    }
+
+    /// The voters that have a nodeos, if the group can lose any one of them and all have the planned settings. Otherwise
+    /// none.
+    package var interchangeablePeers: [Int] {
+        guard let leader, let replica = world.hosts[leader].replica else { return [] }
+        let members = replica.raft.members
+        let voters = members.voters.map { $0.value - 1 }
+        let areWhole = voters.allSatisfy { host in
+            guard let raft = world.hosts[host].replica?.raft, !world.hosts[host].isStopped else { return false }
+            return raft.isVoter && raft.settings.leaseLength == world.plan.leaseLength
+                && raft.hardState.grant <= world.plan.leaseLength * 2
+                && voters.allSatisfy { $0 == host || isLinked(host, to: $0) }
+        }
+        let withNodeos = voters.filter { !isWitness($0) }
+        let hasSpare = voters.count > members.quorum && withNodeos.count > 1
+        return areWhole && hasSpare && replica.state.maintenance.isEmpty ? withNodeos : []
+    }
+}
+
+extension Replica {
+    fileprivate mutating func perform(_ work: (inout Replica, Instant) -> [Action], at now: Instant) -> [Action] {
+        work(&self, now)
+    }
+}

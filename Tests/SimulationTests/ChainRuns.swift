@@ -1,0 +1,21 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import ChainSimulation
+import Simulation
+import Testing
+
+/// Whole peers on a chain; how many seeds, and which, as for `RandomRuns`.
+@Suite(.serialized) struct ChainRuns {
+    @Test func allPromisesHoldOnAChain() {
+        let runner = Runner.fromEnvironment(seeds: 6)
+        let (report, violation) = runner.runChains()
+        print(report)
+        if let violation { Issue.record("\(violation)") }
+        if runner.seeds >= 100 { #expect(report.shortfalls() == []) }
+    }
+
+    @Test(arguments: [7, 8] as [UInt64]) func aSeedAlwaysGivesTheSameRun(seed: UInt64) {
+        let hashes = (0..<2).map { _ in ChainPlan(seed: seed).run().0.traceHash }
+        #expect(hashes[0] == hashes[1])
+    }
+}
