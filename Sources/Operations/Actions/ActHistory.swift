@@ -19,10 +19,10 @@ extension ActRunner {
     func outcome(of entry: HistoryEntry, _ run: ActRun) -> ActOutcome? {
         let facts: Tree = ["index": entry.index, "epoch": entry.epoch]
         let evidence = "its answer was lost, and the history has it as entry \(entry.index)"
-        let detail = entry.outcome.map { printable($0) }
+        let ending = entry.outcome.map { "; \(printable($0))" } ?? ""
         return switch entry.result {
-        case .done: run.outcome(.done, "it was done: \(evidence)\(detail.map { "; \($0)" } ?? "")", facts)
-        case .failed: run.outcome(.failed, reason: "transfer_failed", "\(evidence): \(detail ?? "it failed")", facts)
+        case .done: run.outcome(.done, "it was done: \(evidence)\(ending)", facts)
+        case .failed: run.outcome(.failed, reason: "transfer_failed", "it failed: \(evidence)\(ending)", facts)
         default: nil
         }
     }

@@ -62,7 +62,8 @@ public struct ActivateAct: Act {
             .refused, reason: "no_start_block",
             """
             nothing was done: the leader found no block to start at. Either another nodeos still makes blocks (stop it, or \
-            give --take-over), or no quorum of the group's nodeos has the latest block (see prodha status)
+            give --take-over), or the leader's nodeos lacks the latest block (prodha transfer to a peer that has it), or no \
+            quorum of the group's nodeos has it (see prodha status)
             """)
     }
 
