@@ -14,6 +14,11 @@ import Testing
         if runner.seeds >= 100 { #expect(report.shortfalls() == []) }
     }
 
+    /// In this run, a peer that is elected again signs a height that the leader in between has committed.
+    @Test func noVoteLeavesForABlockAtACommittedHeight() {
+        #expect(ChainPlan(seed: 468).run().1 == nil)
+    }
+
     @Test(arguments: [7, 8] as [UInt64]) func aSeedAlwaysGivesTheSameRun(seed: UInt64) {
         let hashes = (0..<2).map { _ in ChainPlan(seed: seed).run().0.traceHash }
         #expect(hashes[0] == hashes[1])

@@ -41,12 +41,13 @@ extension NodeosGuard {
     /// Decides about a vote from the local nodeos.
     /// - Parameter wasHeld: nodeos sent the block that it names, and the gate held it back.
     package func judgeOutgoing(voteFor id: BlockID, wasHeld: Bool) -> P2PVoteVerdict {
+        // nodeos sends its vote before the block. With Savanna, the signed digest is the block's id.
+        let isMadeHere = wasHeld || outstandingDigest == id.checksum
         switch height(of: id) {
-        case .committed(let committed): return committed == id || !wasHeld ? .pass : .drop
-        case .orphaned, .maybeOrphaned: return wasHeld ? .drop : .pass
+        case .committed(let committed): return committed == id || !isMadeHere ? .pass : .drop
+        case .orphaned, .maybeOrphaned: return isMadeHere ? .drop : .pass
         case .belowTheLog: return .pass
-        // With Savanna, the signed digest is the block's id.
-        case .aboveTheHead: return wasHeld || outstandingDigest == id.checksum ? .hold : .pass
+        case .aboveTheHead: return isMadeHere ? .hold : .pass
         }
     }
 
