@@ -165,7 +165,8 @@ extension RaftCore {
             case .snapshot: break
             case .replicating: if previous > follower.match { follower.probe(from: follower.match + 1) }
             case .probing:
-                guard previous == follower.next - 1 else { break }
+                // All logs agree at index 0. A conflict there refuses a message that this peer sent in an earlier term.
+                guard previous == follower.next - 1, previous > 0 else { break }
                 // The follower had acknowledged more than this, so it has lost its data.
                 if hintIndex < follower.match { follower.match = 0 }
                 let agreed = log.highest(atOrBelow: hintIndex, termAtMost: hintTerm).index

@@ -165,6 +165,10 @@ final class SurvivorRun {
         }
         // No operator is faster than the longest absence that a peer could overlook.
         try pass((world.longestElection * 4 + world.longestLease * 2 + .seconds(3)).inNanoseconds)
+        // A peer that has restarted meanwhile counts from its first timer.
+        try require("the survivor knows that the quorum is gone") {
+            self.world.hosts[survivor].replica?.refusalOfSurvival(at: self.now(survivor)) != .hasQuorum
+        }
         return lost
     }
 
