@@ -36,7 +36,7 @@ demo-sites: packages
 # With your own nodeos: make demo-nodeos NODEOS=/usr/bin/nodeos. Otherwise it fetches one, once.
 demo-nodeos: packages
 	$(SWIFT) build --product prodha
-	nodeos=$(if $(NODEOS),"$(NODEOS)",$$(Tests/Nodeos/get-nodeos)) && .build/debug/prodha demo --nodeos "$$nodeos" $(DEMO)
+	nodeos=$(if $(NODEOS),"$(NODEOS)",$$(Tests/System/Nodeos/get-nodeos)) && .build/debug/prodha demo --nodeos "$$nodeos" $(DEMO)
 
 # Lint, build, and the tests that Tests/parts.txt calls quick.
 test: test-packages
@@ -77,13 +77,13 @@ replay: $(SOAK)
 $(SOAK): packages
 	Tests/prebuilt.py $(SWIFT) build --scratch-path .build-soak -c release --product soak
 
-# Every deliberate bug of Tests/Bugs must be found.
+# Every deliberate bug of Tests/Simulation/Bugs must be found.
 bugs: packages
-	python3 Tests/Bugs/find.py --seeds $(BUG_SEEDS) --swift $(SWIFT)
+	python3 Tests/Simulation/Bugs/find.py --seeds $(BUG_SEEDS) --swift $(SWIFT)
 
 # Those of what stands around the core, by the unit tests.
 bugs-units: test-packages
-	python3 Tests/Bugs/find.py --units --swift $(SWIFT)
+	python3 Tests/Simulation/Bugs/find.py --units --swift $(SWIFT)
 
 # Bytes from outside: make fuzz SECONDS=3600 TARGETS="blocks gate-stream"
 fuzz: packages
@@ -91,7 +91,7 @@ fuzz: packages
 
 lint:
 	$(SWIFT) format lint --strict --parallel --recursive $(CODE)
-	@Tests/Bugs/find.py --check
+	@Tests/Simulation/Bugs/find.py --check
 	@! grep -rnE 'try!|Thread\.sleep' Sources || (echo 'Sources must not use these' && false)
 
 # The linters are installed from PyPI, into a folder of their own.

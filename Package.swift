@@ -16,7 +16,7 @@ let prebuilt = (Context.environment["PRODHA_PREBUILT"] ?? "").split(separator: "
 
 func product(_ name: String, _ package: String) -> Target.Dependency { .product(name: name, package: package) }
 
-// The layers, bottom to top. A layer depends on layers above it in this list only; Tests/LayersTests checks that.
+// The layers, bottom to top. A layer depends on layers above it in this list only; Tests/Unit/LayersTests checks that.
 let layers: [Target] = [
     .target(name: "POSIX"),
     .target(name: "Vocabulary"),
@@ -137,12 +137,14 @@ let layers: [Target] = [
 ]
 
 let tests: [Target] = [
-    .testTarget(name: "LayersTests"),
-    .testTarget(name: "ConfigurationTests", dependencies: ["Configuration"]),
+    .target(name: "Repository", path: "Tests/Support/Repository"),
+    .testTarget(name: "LayersTests", dependencies: ["Repository"]),
+    .testTarget(name: "ConfigurationTests", dependencies: ["Configuration", "Repository"]),
     .testTarget(name: "AntelopeTests", dependencies: ["Antelope", "Raft"], resources: [.copy("Fixtures")]),
-    .target(name: "KeyRecovery", dependencies: ["Antelope", "CSecp256k1", "Keys"], path: "Tests/KeyRecovery"),
+    .target(name: "KeyRecovery", dependencies: ["Antelope", "CSecp256k1", "Keys"], path: "Tests/Support/KeyRecovery"),
     .testTarget(
-        name: "KeysTests", dependencies: ["Antelope", "KeyRecovery", "Keys", product("Crypto", "swift-crypto")]),
+        name: "KeysTests",
+        dependencies: ["Antelope", "KeyRecovery", "Keys", "Repository", product("Crypto", "swift-crypto")]),
     .testTarget(
         name: "TransportTests",
         dependencies: [
@@ -159,39 +161,42 @@ let tests: [Target] = [
     .target(
         name: "Simulation",
         dependencies: ["Antelope", "Failover", "ProducerHA", "Raft", "SimulatedDisk", "Storage", "Vocabulary"],
-        path: "Tests/Simulation"),
+        path: "Tests/Simulation/Replicas"),
     .target(
         name: "ChainSimulation",
         dependencies: [
             "Antelope", "GateRules", "Keys", "Leadership", "ProducerHA", "Raft", "Simulation", "Transactions",
             "Vocabulary",
-        ], path: "Tests/ChainSimulation"),
-    .testTarget(name: "SimulationTests", dependencies: ["ChainSimulation", "Simulation"]),
-    .target(name: "Scenarios", dependencies: ["Raft"], path: "Tests/Scenarios/Player"),
-    .testTarget(name: "RaftTests", dependencies: ["Raft", "Scenarios"]),
+        ], path: "Tests/Simulation/Chain"),
+    .testTarget(
+        name: "SimulationTests", dependencies: ["ChainSimulation", "Simulation"],
+        path: "Tests/Simulation/SimulationTests"),
+    .target(name: "Scenarios", dependencies: ["Raft"], path: "Tests/Simulation/Scenarios/Player"),
+    .testTarget(name: "RaftTests", dependencies: ["Raft", "Repository", "Scenarios"]),
     .executableTarget(
         name: "soak",
         dependencies: [
             "ChainSimulation", "Scenarios", "Simulation", product("ArgumentParser", "swift-argument-parser"),
         ],
-        path: "Tests/Soak"),
+        path: "Tests/Simulation/Soak"),
     .testTarget(name: "ProducerHATests", dependencies: ["Antelope", "ProducerHA", "Raft", "Vocabulary"]),
     .testTarget(name: "LeadershipTests", dependencies: ["Leadership", "ProducerHA", "Raft", "Vocabulary"]),
     .testTarget(
         name: "GateTests",
         dependencies: [
             "API", "Antelope", "Configuration", "Gate", "GateRules", "HTTP", "Harness", "KeyRecovery", "Keys",
-            "ProducerHA", "Raft", "Vocabulary", product("Logging", "swift-log"),
+            "ProducerHA", "Raft", "Repository", "Vocabulary", product("Logging", "swift-log"),
             product("NIOConcurrencyHelpers", "swift-nio"), product("NIOCore", "swift-nio"),
             product("NIOHTTP1", "swift-nio"), product("NIOPosix", "swift-nio"),
         ]),
-    .testTarget(name: "TransactionsTests", dependencies: ["API", "Antelope", "CZlib", "Raft", "Transactions"]),
+    .testTarget(
+        name: "TransactionsTests", dependencies: ["API", "Antelope", "CZlib", "Raft", "Repository", "Transactions"]),
     .testTarget(name: "QueueTests", dependencies: ["Antelope", "Keys", "Queue", "Raft", "Transactions", "Vocabulary"]),
     .testTarget(
         name: "NodeTests",
         dependencies: [
             "API", "Antelope", "Configuration", "GateRules", "HTTP", "Leadership", "Node", "ProducerHA", "Raft",
-            "Storage", "Transactions",
+            "Repository", "Storage", "Transactions",
             "Transport", "Vocabulary", product("Logging", "swift-log"), product("NIOCore", "swift-nio"),
             product("NIOEmbedded", "swift-nio"),
         ]),
@@ -201,39 +206,42 @@ let tests: [Target] = [
             "API", "Antelope", "Configuration", "Gate", "HTTP", "Keys", "Operations", "ProducerHA", "Queue", "Raft",
             "Transactions", "Transport", "Vocabulary",
         ], path: "Fuzz/Targets", exclude: ["Main.swift"]),
-    .testTarget(name: "FuzzTests", dependencies: ["FuzzTargets"]),
-    .testTarget(name: "APITests", dependencies: ["API", "Raft", "Vocabulary"]),
-    .testTarget(name: "ChecksTests", dependencies: ["API", "Checks", "Operations", "StatusFixtures"]),
+    .testTarget(name: "FuzzTests", dependencies: ["FuzzTargets", "Repository"]),
+    .testTarget(name: "APITests", dependencies: ["API", "Raft", "Repository", "Vocabulary"]),
+    .testTarget(name: "ChecksTests", dependencies: ["API", "Checks", "Operations", "Repository", "StatusFixtures"]),
     .testTarget(name: "FailoverTests", dependencies: ["Failover", "Raft", "Vocabulary"]),
-    .target(name: "Harness", dependencies: ["Antelope", "Lab", "Vocabulary"], path: "Tests/Harness"),
-    .testTarget(name: "HarnessTests", dependencies: ["Harness"]),
+    .target(
+        name: "Harness", dependencies: ["Antelope", "Lab", "Repository", "Vocabulary"], path: "Tests/Support/Harness"),
+    .testTarget(name: "HarnessTests", dependencies: ["Harness"], path: "Tests/Support/HarnessTests"),
     .target(
         name: "BrokerHarness",
         dependencies: ["CRabbitMQ", "Harness", product("NIOConcurrencyHelpers", "swift-nio")],
-        path: "Tests/BrokerHarness"),
+        path: "Tests/Support/BrokerHarness"),
     .testTarget(
         name: "AMQPTests",
         dependencies: [
             "AMQP", "BrokerHarness", "CRabbitMQ", "Configuration", "Harness", "Queue", product("Logging", "swift-log"),
             product("NIOConcurrencyHelpers", "swift-nio"), product("NIOCore", "swift-nio"),
             product("NIOPosix", "swift-nio"),
-        ]),
+        ], path: "Tests/System/AMQPTests"),
     // The daemon of a later version, for tests of how versions follow each other.
     .executableTarget(
         name: "prodha-next",
         dependencies: ["Configuration", "Node", "Storage", "Transport", product("NIOCore", "swift-nio")],
-        path: "Tests/NextVersion"),
-    .testTarget(name: "PackagingTests", dependencies: ["Harness"]),
-    .target(name: "CHeldThread", path: "Tests/CHeldThread"),
+        path: "Tests/Support/NextVersion"),
+    .testTarget(name: "PackagingTests", dependencies: ["Harness", "Repository"], path: "Tests/System/PackagingTests"),
+    .target(name: "CHeldThread", path: "Tests/Support/CHeldThread"),
     .testTarget(
-        name: "AcceptanceTests", dependencies: ["API", "Antelope", "CHeldThread", "Harness", "Raft"],
-        path: "Tests/Acceptance"),
+        name: "AcceptanceTests", dependencies: ["API", "Antelope", "CHeldThread", "Harness", "Raft", "Repository"],
+        path: "Tests/System/Acceptance"),
     .testTarget(
         name: "NodeosTests",
-        dependencies: ["Antelope", "BrokerHarness", "Harness", "Keys", "Lab", product("Crypto", "swift-crypto")],
-        path: "Tests/Nodeos", exclude: ["README.md", "get-nodeos"]),
-    .target(name: "CSimulatedDisk", dependencies: ["CSQLite"], path: "Tests/CSimulatedDisk"),
-    .target(name: "SimulatedDisk", dependencies: ["CSimulatedDisk", "CSQLite"], path: "Tests/SimulatedDisk"),
+        dependencies: [
+            "Antelope", "BrokerHarness", "Harness", "Keys", "Lab", "Repository", product("Crypto", "swift-crypto"),
+        ],
+        path: "Tests/System/Nodeos", exclude: ["README.md", "get-nodeos"]),
+    .target(name: "CSimulatedDisk", dependencies: ["CSQLite"], path: "Tests/Support/CSimulatedDisk"),
+    .target(name: "SimulatedDisk", dependencies: ["CSimulatedDisk", "CSQLite"], path: "Tests/Support/SimulatedDisk"),
     .testTarget(
         name: "StorageTests",
         dependencies: [
@@ -250,7 +258,7 @@ let tests: [Target] = [
         ]),
     .target(
         name: "StatusFixtures", dependencies: ["API", "Configuration", "Operations", "Vocabulary"],
-        path: "Tests/StatusFixtures"),
+        path: "Tests/Support/StatusFixtures"),
     .testTarget(
         name: "ConsoleTests",
         dependencies: ["API", "Configuration", "Console", "Operations", "StatusFixtures", "Vocabulary"]),
@@ -263,6 +271,11 @@ let tests: [Target] = [
             product("NIOHTTP1", "swift-nio"), product("NIOPosix", "swift-nio"),
         ], exclude: ["Snapshots"]),
 ]
+
+// A test target without a path is a unit test.
+for target in tests where target.path == nil {
+    target.path = "Tests/Unit/\(target.name)"
+}
 
 let compiled = (layers + tests).filter { $0.type != .system && $0.type != .plugin }
 

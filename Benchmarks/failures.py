@@ -12,7 +12,7 @@ import os
 import signal
 import sys
 
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'Tests', 'Hosts'))
+sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'Tests', 'System', 'Hosts'))
 from guarded import Group, figures  # noqa: E402
 from chain import is_spring  # noqa: E402
 from machines import PATIENCE, workshop  # noqa: E402

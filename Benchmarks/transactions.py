@@ -279,7 +279,7 @@ async def measure(options, place):
 
 parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
 parser.add_argument('--prodha', required=True)
-parser.add_argument('--nodeos', required=True, help='what Tests/Nodeos/get-nodeos prints')
+parser.add_argument('--nodeos', required=True, help='what Tests/System/Nodeos/get-nodeos prints')
 parser.add_argument('--count', type=int, default=200, help='transactions for each latency')
 parser.add_argument('--rates', type=int, nargs='*', default=[250, 500], help='transactions per second')
 parser.add_argument('--seconds', type=int, default=10, help='of each rate')

@@ -32,7 +32,7 @@ deb: package-packages $(PROGRAM)
 
 package-test: package
 	$(MAKE) deb DEB_SUFFIX=+next
-	$$([ "$$(id -u)" = 0 ] || echo sudo) Tests/Package/run $(DEB_PLACE)/prodha_$(DEB_VERSION)_*.deb $(DEB_PLACE)/prodha_$(DEB_VERSION)+next_*.deb
+	$$([ "$$(id -u)" = 0 ] || echo sudo) Tests/System/Package/run $(DEB_PLACE)/prodha_$(DEB_VERSION)_*.deb $(DEB_PLACE)/prodha_$(DEB_VERSION)+next_*.deb
 
 package-packages:
 	@$(call install,$(PACKAGE_PACKAGES))

@@ -1,0 +1,286 @@
+#!/usr/bin/env python3
+# Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+"""Plants the deliberate bugs of a list and checks that each is found: those of bugs.txt by the scenarios or the simulator,
+those of units.txt by the unit tests of their layer.
+
+All of a list go into one copy of the sources, which is built once; PRODHA_BUG says which one a run has. Each is a
+change of the very line that `prodha run` executes: where that line is not there any more, exactly once, this script fails.
+
+usage: find.py [--units] [--in PATH...] [--seeds N] [--swift COMMAND] [NAME...]
+       find.py --check      only whether all lines are there
+"""
+import argparse
+import concurrent.futures
+import glob
+import os
+import re
+import shutil
+import subprocess
+import sys
+
+ROOT = os.path.abspath(os.path.join(__file__, "../../../.."))
+PLACE = os.path.join(ROOT, ".build-planted")
+PREBUILT = os.path.join(ROOT, "Tests/prebuilt.py")
+# Tests of a layer that take a minute with a bug that others find in seconds, and those that need a real nodeos.
+SLOW = {"Gate": "NodeosControl", "GateRules": "NodeosControl"}
+# Layers that the tests of other layers cover, too.
+TESTED_IN = {"Raft": ["Raft", "ProducerHA"], "GateRules": ["Gate", "Node"]}
+NEVER = "NodeosAcceptance|P2PNodeos"
+# Of one run of the tests or the simulator, in seconds.
+LONGEST = 3600
+MARK = re.compile(r"<<<(.*?) => (.*?)>>>")
+SWITCH = """import Glibc
+
+/// The number of the planted bug that is on.
+let plantedBug = getenv("PRODHA_BUG").flatMap { Int(String(cString: $0)) } ?? 0
+"""
+
+
+class Bug:
+    def __init__(self, number, name, meaning, file, line):
+        self.number, self.name, self.meaning, self.file, self.line = number, name, meaning, file, line
+        marks = MARK.findall(line)
+        if len(marks) != 1:
+            sys.exit(f"{name}: its line must have one <<<right => wrong>>>")
+        (self.right, self.wrong), = marks
+        self.original = MARK.sub(lambda _: self.right, line)
+
+    def value(self):
+        """Both ways, as a value."""
+        return f"(plantedBug == {self.number} ? ({self.wrong}) : ({self.right}))"
+
+    def planted(self):
+        """The line with both ways in it."""
+        before, after = self.line.split("<<<", 1)[0], self.line.rsplit(">>>", 1)[1]
+        is_statement = (before.strip() == "" or before.rstrip().endswith("{")) and after.strip() in ("", "}")
+        looks_like_value = re.search(r" == | != | >= | < |^leaseLength", self.right)
+        if is_statement and not looks_like_value:
+            return f"{before}if plantedBug == {self.number} {{ {self.wrong} }} else {{ {self.right} }}{after}"
+        return f"{before}{self.value()}{after}"
+
+
+def read_bugs(name):
+    bugs = []
+    with open(os.path.join(ROOT, "Tests/Simulation/Bugs", name)) as file:
+        blocks = file.read().split("\n\n")
+    for block in blocks:
+        lines = [line for line in block.split("\n") if line and not line.startswith("#")]
+        if not lines:
+            continue
+        if len(lines) != 3 or ": " not in lines[0]:
+            sys.exit(f"{name}: not a name, a file and a line:\n{block}")
+        title, meaning = lines[0].split(": ", 1)
+        bugs.append(Bug(len(bugs) + 1, title, meaning, lines[1], lines[2]))
+    return bugs
+
+
+def planted_files(bugs):
+    """The changed files, by path, and for each bug whose line is not there what is wrong."""
+    texts, places, stale = {}, {}, {}
+    for bug in bugs:
+        if bug.file not in texts:
+            path = os.path.join(ROOT, bug.file)
+            if not os.path.exists(path):
+                stale[bug.name] = f"there is no {bug.file}"
+                continue
+            with open(path) as file:
+                texts[bug.file] = file.read().split("\n")
+        lines = texts[bug.file]
+        if (bug.file, bug.original) in places:
+            # Another bug's line, too.
+            at = places[bug.file, bug.original]
+            if lines[at].count(bug.right) != 1:
+                stale[bug.name] = f"its part of the line is there {lines[at].count(bug.right)} times, not once"
+                continue
+            lines[at] = lines[at].replace(bug.right, bug.value())
+        elif lines.count(bug.original) != 1:
+            stale[bug.name] = f"{bug.file} has its line {lines.count(bug.original)} times, not once:\n{bug.original}"
+        else:
+            at = places[bug.file, bug.original] = lines.index(bug.original)
+            lines[at] = bug.planted()
+    return {name: "\n".join(lines) for name, lines in texts.items()}, stale
+
+
+def plant(bugs, tree):
+    """Makes the copy: the layers that change, and links to the others. What is there and right stays untouched, so that it
+    need not be compiled again."""
+    changed, stale = planted_files(bugs)
+    if stale:
+        sys.exit("\n".join(f"{name}: {what}" for name, what in stale.items()))
+    layers = {name.split("/")[1] for name in changed}
+    for layer in layers:
+        changed[f"Sources/{layer}/PlantedBug.swift"] = SWITCH
+    with open(os.path.join(ROOT, "Package.swift")) as file:
+        wanted = {"Tests": None, "Fuzz": None, "Documentation": None, "Man": None, "Config": None,
+                  "Package.swift": file.read()}
+    for layer in os.listdir(os.path.join(ROOT, "Sources")):
+        if layer not in layers:
+            wanted[f"Sources/{layer}"] = None
+            continue
+        for folder, _, names in os.walk(os.path.join(ROOT, "Sources", layer)):
+            for name in names:
+                with open(os.path.join(folder, name)) as file:
+                    wanted[os.path.relpath(os.path.join(folder, name), ROOT)] = file.read()
+    wanted.update(changed)
+    for folder, folders, names in os.walk(tree):
+        for name in names + [name for name in folders if os.path.islink(os.path.join(folder, name))]:
+            if os.path.relpath(os.path.join(folder, name), tree) not in wanted:
+                os.unlink(os.path.join(folder, name))
+    for name, text in wanted.items():
+        path, original = os.path.join(tree, name), os.path.join(ROOT, name)
+        if text is None and os.path.islink(path) and os.readlink(path) == original:
+            continue
+        if text is not None and os.path.isfile(path) and not os.path.islink(path):
+            with open(path) as file:
+                if file.read() == text:
+                    continue
+        if os.path.islink(path):
+            os.unlink(path)
+        elif os.path.isdir(path):
+            # Its layer had a bug in it, and has none any more.
+            shutil.rmtree(path)
+        os.makedirs(os.path.dirname(path), exist_ok=True)
+        if text is None:
+            os.symlink(original, path)
+        else:
+            with open(path, "w") as file:
+                file.write(text)
+
+
+def build(swift, tree, arguments, environment={}):
+    command = [PREBUILT, swift, "build", "--package-path", tree, "--scratch-path", os.path.join(PLACE, "build")]
+    done = subprocess.run(command + arguments, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+                          env=dict(os.environ, **environment))
+    if done.returncode != 0:
+        errors = [line for line in done.stdout.split("\n") if "error: " in line]
+        sys.exit("\n".join((errors or [done.stdout]) + ["the planted copy does not build"]))
+
+
+def run(program, number, arguments):
+    environment = dict(os.environ, PRODHA_BUG=str(number), SWIFT_BACKTRACE="enable=no")
+    done = subprocess.run([program] + arguments, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+                          errors="replace", env=environment, timeout=LONGEST,
+                          stdin=subprocess.DEVNULL)
+    return done.returncode, done.stdout
+
+
+def hunt(soak, bug, seeds):
+    """By what it was found: scenarios, and the first seed with what that broke. None: it was not."""
+    scenarios = []
+    # The beginning of a bug's name can ask for another kind of run, which has no scenarios.
+    kind = [f"--{name}" for name in ("regions", "survivor", "chain") if bug.name.startswith(f"{name}-")]
+    for file in [] if kind else sorted(glob.glob(os.path.join(ROOT, "Tests/Simulation/Scenarios/*.txt"))):
+        if run(soak, bug.number, ["play", file])[0] != 0:
+            scenarios.append(os.path.basename(file)[:-4])
+    seed, broken = None, ""
+    # What a scenario finds need not be found by chance, too.
+    seeds = min(seeds, 50) if scenarios else seeds
+    code, output = run(soak, bug.number, ["run", "--seeds", str(seeds), "--threads", "1", "--quiet"] + kind)
+    if code != 0:
+        found = re.search(r"^seed (\d+): ([^:]*)", output, re.M)
+        trapped = re.search(r"trapped while running seed (\d+)", output)
+        if found:
+            seed, broken = int(found.group(1)), found.group(2)
+        elif trapped:
+            seed, broken = int(trapped.group(1)), "an invariant of the core"
+        else:
+            broken = output.strip().split("\n")[-1]
+    return bug, scenarios, seed, broken
+
+
+def each(bugs, find):
+    """What `find` gives for each, in order. Two at a time."""
+    with concurrent.futures.ThreadPoolExecutor(max_workers=2) as pool:
+        yield from pool.map(find, bugs)
+
+
+def simulate(bugs, tree, options):
+    """The names of those that were not found."""
+    build(options.swift, tree, ["-c", "release", "--product", "soak"])
+    soak = os.path.join(PLACE, "build/release/soak")
+    for kind in [], ["--regions"], ["--survivor"], ["--chain"]:
+        code, output = run(soak, 0, ["run", "--seeds", "20", "--threads", "2"] + kind)
+        if code != 0:
+            sys.exit(output + "\nthe planted copy fails with no bug switched on")
+    missed = []
+    for bug, scenarios, seed, broken in each(bugs, lambda bug: hunt(soak, bug, options.seeds)):
+        by_seed = f"seed {seed}: {broken}" if seed else "no seed"
+        print(f"{bug.name:34} {by_seed:44} {', '.join(scenarios) or 'no scenario'}", flush=True)
+        if not seed and not scenarios:
+            missed.append(bug)
+    return missed
+
+
+def test(bugs, tree, options):
+    """The same, by unit tests; what they need of a real nodeos is left to others."""
+    layers = sorted({bug.file.split("/")[1] for bug in bugs})
+    targets = sorted({f"{name}Tests" for layer in layers for name in TESTED_IN.get(layer, [layer])})
+    build(options.swift, tree, ["--product", "prodhaPackageTests"], {"PRODHA_TEST_TARGETS": ",".join(targets)})
+    bundle = os.path.join(PLACE, "build/debug/prodhaPackageTests.xctest")
+
+    def tests(number, names, without=NEVER):
+        return run(bundle, number, ["--testing-library", "swift-testing", "--no-parallel", "--filter", names,
+                                    "--skip", without])
+
+    code, output = tests(0, "^(" + "|".join(targets) + ")[.]")
+    if code != 0:
+        sys.exit(output + "\nthe planted copy fails with no bug switched on")
+
+    def find(bug):
+        layer = bug.file.split("/")[1]
+        names = f"^({'|'.join(TESTED_IN.get(layer, [layer]))})Tests[.]"
+        attempts = [(names, NEVER)]
+        if layer in SLOW:
+            attempts = [(names, f"{NEVER}|{SLOW[layer]}"), (f"{names}.*{SLOW[layer]}", NEVER)]
+            if "Control" in bug.file:
+                attempts = [(f"{names}.*NodeosDecision", NEVER), *reversed(attempts)]
+        for attempt in attempts:
+            code, output = tests(bug.number, *attempt)
+            if code != 0:
+                break
+        failed = re.findall(r"^\S+ Test (\w+)\(.*\).* failed after", output, re.M)
+        if code != 0 and not failed:
+            # It trapped.
+            failed = [(output.strip().split("\n") or ["?"])[-1]]
+        return bug, failed
+
+    missed = []
+    for bug, failed in each(bugs, find):
+        print(f"{bug.name:34} {', '.join(failed) or 'no test'}", flush=True)
+        if not failed:
+            missed.append(bug)
+    return missed
+
+
+def main():
+    parser = argparse.ArgumentParser()
+    parser.add_argument("--units", action="store_true", help="those of units.txt")
+    parser.add_argument("--check", action="store_true", help="only look whether the lines of both lists are there")
+    parser.add_argument("--in", action="append", default=[], dest="paths", metavar="PATH", help="only those below PATH")
+    parser.add_argument("--seeds", type=int, default=2000, help="how many the simulator may take for each")
+    parser.add_argument("--swift", default=os.environ.get("SWIFT", "swift"))
+    parser.add_argument("names", nargs="*", help="only these")
+    options = parser.parse_args()
+    if options.check:
+        stale = {name: what for file in ("bugs.txt", "units.txt") for name, what in planted_files(read_bugs(file))[1].items()}
+        for name, what in stale.items():
+            print(f"Tests/Simulation/Bugs: {name}: {what}")
+        sys.exit(1 if stale else 0)
+    bugs = read_bugs("units.txt" if options.units else "bugs.txt")
+    # Of the latest change: only what stands in its files, if it has any of them.
+    changed = os.environ.get("PRODHA_CHANGED", "").split("\n")
+    wanted = [bug for bug in bugs if (not options.names or bug.name in options.names)
+              and (not options.paths or any(f"{bug.file}/".startswith(f"{path}/") for path in options.paths))]
+    wanted = [bug for bug in wanted if bug.file in changed] or wanted
+    if not wanted:
+        sys.exit("there are no such bugs")
+    tree = os.path.join(PLACE, "units" if options.units else "core")
+    plant(bugs, tree)
+    missed = (test if options.units else simulate)(wanted, tree, options)
+    for bug in missed:
+        print(f"not found: {bug.name} ({bug.meaning})")
+    print(f"{len(wanted) - len(missed)} passed, {len(missed)} failed")
+    sys.exit(1 if missed else 0)
+
+
+main()

@@ -1,0 +1,116 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import ArgumentParser
+import ChainSimulation
+import Foundation
+import Scenarios
+import Simulation
+
+/// The simulator as a program, for release builds: many seeds at full speed.
+@main struct Soak: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        abstract: "Runs the simulator over many seeds, and stops at the first broken promise.",
+        discussion: """
+            Prints the seeds and simulated hours that were clean, and how many seeds a second. Without --seeds it goes on \
+            until it is stopped. Exit code 1: a promise was broken, or too little happened.
+            """,
+        subcommands: [Run.self, Play.self], defaultSubcommand: Run.self)
+}
+
+struct Run: ParsableCommand {
+    static let configuration = CommandConfiguration(abstract: "Run seeds, one after the other.")
+
+    @Option(help: "How many; without it, until stopped.") var seeds: Int?
+    @Option(help: "The first one.") var first: UInt64 = 1
+    @Option(help: "Threads.") var threads = 2
+    @Option(help: "Simulated seconds of each run.") var seconds = 60
+    @Flag(help: "Say nothing of what goes well.") var quiet = false
+    @Flag(help: "Two regions, and operators who switch between them.") var regions = false
+    @Flag(help: "Change the members in every seed, instead of in about half of them.") var members = false
+
+    @Flag(help: "A group loses its quorum, one peer goes on alone, and the others return.") var survivor = false
+    @Flag(help: "Whole peers on a chain, compared with a plain producer.") var chain = false
+    @Flag(help: "With --chain: fail on the known shortfalls, too.") var strict = false
+    @Flag(help: "Go on after a broken promise, and print one line for each.") var keepGoing = false
+
+    private static let batch = 250
+
+    func run() throws {
+        if chain {
+            try run(ChainReport(), +, \.runs, \.simulatedSeconds, ChainReport.shortfalls) {
+                $0.runChains(isStrict: strict)
+            }
+        } else if survivor {
+            try run(SurvivorReport(), +, \.runs, \.simulatedSeconds, SurvivorReport.shortfalls) { $0.runSurvivors() }
+        } else if regions {
+            try run(RegionsReport(), +, \.runs, \.simulatedSeconds, RegionsReport.shortfalls) { [seconds] runner in
+                runner.runRegions { $0.duration = .seconds(seconds) }
+            }
+        } else {
+            try run(Report(), +, \.runs, \.simulatedSeconds, Report.shortfalls) { [seconds, members] runner in
+                var runner = runner
+                runner.change = { plan in
+                    plan.duration = .seconds(seconds)
+                    if members, plan.spares == 0 { plan.spares = 3 }
+                }
+                return runner.run()
+            }
+        }
+    }
+
+    private func run<Result>(
+        _ nothing: Result, _ sum: (Result, Result) -> Result, _ runs: (Result) -> Int, _ time: (Result) -> Double,
+        _ shortfalls: (Result) -> () -> [String], _ batch: (Runner) -> (Result, Violation?)
+    ) throws {
+        let start = ContinuousClock.now
+        var report = nothing
+        var next = first
+        var hasFailed = false
+        while seeds.map({ runs(report) < $0 }) ?? true {
+            let count = keepGoing ? 1 : min(Self.batch, seeds.map { $0 - runs(report) } ?? .max)
+            let runner = Runner(firstSeed: next, seeds: count, threads: threads)
+            let (more, violation) = batch(runner)
+            report = sum(report, more)
+            if let violation {
+                print(keepGoing ? "\(violation.description.prefix { $0 != "\n" })" : "\(violation)")
+                guard keepGoing else { throw ExitCode.failure }
+                fflush(nil)
+                hasFailed = true
+            }
+            next += UInt64(runner.seeds)
+            let rate = Double(runs(report)) / ((ContinuousClock.now - start) / .seconds(1))
+            if !quiet, !keepGoing {
+                print(
+                    "seeds \(first) to \(next - 1): clean, \(oneDecimal(time(report) / 3600)) simulated hours,"
+                        + " \(oneDecimal(rate)) seeds/s")
+                fflush(nil)
+            }
+        }
+        if !quiet { print(report) }
+        // A few seeds are a replay, and prove nothing either way.
+        let missing = runs(report) < 100 ? [] : shortfalls(report)()
+        for shortfall in missing { print("too little happened: \(shortfall)") }
+        guard missing.isEmpty, !hasFailed else { throw ExitCode.failure }
+    }
+
+    private func oneDecimal(_ number: Double) -> String { String(format: "%.1f", number) }
+}
+
+struct Play: ParsableCommand {
+    static let configuration = CommandConfiguration(abstract: "Play scenarios, and say which failed.")
+
+    @Argument(help: "Files of Tests/Simulation/Scenarios.") var files: [String]
+
+    func run() throws {
+        var failed = false
+        for file in files {
+            do {
+                try Script.play(try String(contentsOfFile: file, encoding: .utf8))
+            } catch let failure as Script.Failure {
+                print("\(file), \(failure)")
+                failed = true
+            }
+        }
+        if failed { throw ExitCode.failure }
+    }
+}

@@ -1,0 +1,15 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Testing
+
+// Black-box tests of prodha's guarantees, with real processes, sockets and disks.
+//
+// `Tests/Support/Harness` starts the peers, plays the block producer and the HTTP client, and checks after each test that the
+// peers' logs agree and that no acknowledged block is missing. A test never relies on how long something takes: it
+// waits for what must come about, within generous bounds (`Bound`).
+//
+//     PRODHA_BINARY   the program; without it, `prodha` beside the test bundle
+//     PRODHA_ROUNDS   how often the tests that kill peers do so, 2 by default
+
+/// One group at a time: two at once on two cores would make each other's elections fail.
+@Suite(.serialized, .timeLimit(.minutes(5))) enum Acceptance {}

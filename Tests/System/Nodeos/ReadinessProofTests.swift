@@ -1,0 +1,163 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Foundation
+import Testing
+
+@testable import Harness
+
+/// The settings of the proof that green means ready.
+private enum Proof {
+    private static let environment = ProcessInfo.processInfo.environment
+
+    static let rounds = environment["PRODHA_PROOF_ROUNDS"].flatMap(Int.init) ?? 4
+    static let seed = environment["PRODHA_PROOF_SEED"].flatMap(UInt64.init) ?? 1
+    /// The limits of ten seconds and one slot hold on a machine with a free core. Without this they are only printed.
+    static let isTimed = environment["PRODHA_PROOF_TIMED"] == "1"
+    static let healthyMinutes = environment["PRODHA_HEALTHY_MINUTES"].flatMap(Int.init)
+}
+
+/// SplitMix64. The choices of a seed must not depend on the version of the standard library.
+private struct Dice {
+    var state: UInt64
+
+    mutating func pick<Element>(_ elements: [Element]) -> Element {
+        state &+= 0x9E37_79B9_7F4A_7C15
+        var value = (state ^ state >> 30) &* 0xBF58_476D_1CE4_E5B9
+        value = (value ^ value >> 27) &* 0x94D0_49BB_1331_11EB
+        return elements[Int((value ^ value >> 31) % UInt64(elements.count))]
+    }
+}
+
+/// Not below `Guarded`, whose time limit a long run would exceed.
+@Suite(.serialized, .enabled("there is no nodeos: see Tests/System/Nodeos/README.md") { await Nodeos.isWanted() })
+struct ReadinessProofTests {
+    /// Each round spoils the group in one or two ways. Either `status` names each cause, or it is green and the group
+    /// survives the death of a machine.
+    @Test(.enabled(if: FakeClock.library != nil, "there is no libfaketime: install the Debian package faketime"))
+    func greenMeansReady() async throws {
+        try #require(Spoil.harmful.count >= 25)
+        var dice = Dice(state: Proof.seed)
+        try await Scene.run { scene in
+            try await scene.verdict("a new group is ready", until: \.isGreen)
+            for round in 1...Proof.rounds {
+                // Every third round is harmless, so that machines are killed often enough.
+                let pool = round % 3 == 0 ? Spoil.harmless : Spoil.harmful
+                var spoils = [dice.pick(pool)]
+                if dice.pick([false, true]) { spoils.append(dice.pick(pool.filter(spoils[0].goesWith))) }
+                let places = [dice.pick([0, 1, 2]), dice.pick([0, 1]), dice.pick([0, 1, 2])]
+                let outcome = try await play(spoils, places: places, in: scene)
+                print("round \(round) of \(Proof.rounds), seed \(Proof.seed): \(outcome)")
+                fflush(nil)
+                try await scene.mend()
+            }
+        }
+    }
+
+    /// - Parameter places: which machine a single spoil gets, which follower the first one gets otherwise, and which
+    ///   machine is killed. The leader is place 0.
+    private func play(_ spoils: [Spoil], places: [Int], in scene: Scene) async throws -> String {
+        let leader = try await scene.chain.producer()
+        let followers = scene.chain.others(than: leader)
+        let victims =
+            spoils.count == 1 && !spoils[0].needsFollower
+            ? [([leader] + followers)[places[0]]] : [followers[places[1]], followers[1 - places[1]]]
+        // A spoil that takes a vote comes last, so that a restart by the other one does not cost the quorum.
+        let plan = zip(spoils, victims).sorted { $0.0.reach == .machine && $1.0.reach != .machine }
+        for (spoil, victim) in plan {
+            try await spoil.apply(scene, victim)
+            try await scene.chain.cluster.waitForVotes(unless: spoil.reach != .machine)
+        }
+        let what = plan.map { "\($0.name) (peer \($1.peer.id)\($1 === leader ? ", the leader" : ""))" }
+            .joined(separator: " and ")
+        guard spoils.contains(where: { !$0.checks.isEmpty }) else {
+            try await scene.verdict("\(what): status is green", until: \.isGreen)
+            return "\(what): green; " + (try await killMachine(at: places[2], in: scene, after: what))
+        }
+        let start = ContinuousClock.now
+        try await scene.verdict("\(what): status names the cause") { verdict in
+            !verdict.isGreen
+                && plan.allSatisfy { spoil, victim in
+                    verdict.findings.contains {
+                        spoil.checks.contains($0.check) && $0.peer ?? victim.peer.id == victim.peer.id
+                    }
+                }
+        }
+        let time = ContinuousClock.now - start
+        if Proof.isTimed { #expect(time <= .seconds(10), "\(what)") }
+        return "\(what): named after \(Int(time / .milliseconds(1))) ms"
+    }
+
+    private func killMachine(at place: Int, in scene: Scene, after what: String) async throws -> String {
+        let chain = scene.chain
+        try await chain.advances(by: 2)
+        try await scene.verdict("\(what): status stays green", until: \.isGreen)
+        let leader = try await chain.producer()
+        let machine = ([leader] + chain.others(than: leader))[place]
+        let height = try await chain.outside.head().number
+        try await machine.kill(.both)
+        try await chain.advances(by: 6)
+        let lost = try await Heights.missedSlots(chain.outside, height...(try await chain.outside.head().number))
+        if Proof.isTimed { #expect(lost <= 1, "\(what)") }
+        try await machine.restart(.both)
+        return "the death of \(machine === leader ? "the leader" : "a follower") cost \(lost) slots"
+    }
+
+    /// Half of the time in the schedule, and half outside.
+    @Test(.enabled(if: Proof.healthyMinutes != nil, "set PRODHA_HEALTHY_MINUTES"))
+    func aHealthyGroupHasNoFindingAndNoWarning() async throws {
+        try await RivalChain.run { chain in
+            let peers = chain.machines.map(\.peer)
+            func status() async throws -> Finished {
+                try await Program.run(["status", "--config", peers[0].configurationFile.path], in: peers[0].directory)
+            }
+            func watch(_ phase: String) async throws {
+                let end = ContinuousClock.now + .seconds((Proof.healthyMinutes ?? 0) * 30)
+                var looks = (all: 0, green: 0)
+                while ContinuousClock.now < end {
+                    let finished = try await status()
+                    #expect(finished.ending == .exit(0), "\(phase), \(Date()): \(finished.output)")
+                    looks = (looks.all + 1, looks.green + (finished.ending == .exit(0) ? 1 : 0))
+                    try await Task.sleep(for: .milliseconds(4700))
+                }
+                print(
+                    "\(phase): status was green in \(looks.green) of \(looks.all) looks\n\(try await status().output)")
+                fflush(nil)
+            }
+            try await chain.elect(["eosio", RivalChain.name])
+            try await chain.groupMakesATurn()
+            try await eventually("the group is ready") { try await status().ending == .exit(0) }
+            let starts = peers.map(\.log.count)
+            try await watch("in the schedule")
+            try await chain.voteOut()
+            try await watch("outside the schedule")
+            for (peer, start) in zip(peers, starts) {
+                let warnings = peer.log.dropFirst(start).split(separator: "\n").filter {
+                    $0.prefix(40).contains(/\b(warning|error|critical)\b/) || $0.contains(/check \w+ fails/)
+                }
+                #expect(warnings.isEmpty, "peer \(peer.id): \(warnings.prefix(10))")
+            }
+        }
+    }
+}
+
+extension Spoil {
+    /// Whether both causes can be seen at once, on different followers.
+    fileprivate func goesWith(_ other: Spoil) -> Bool {
+        let reaches = [reach, other.reach]
+        // While the region is paused there are no blocks to be behind with.
+        if reaches.contains(.group), checks.union(other.checks).contains("nodeos_head") { return false }
+        return other.name != name && reaches.contains(.machine)
+    }
+}
+
+extension Cluster {
+    /// Waits until every peer follows a leader again, as after a restart.
+    fileprivate func waitForVotes(unless isHopeless: Bool) async throws {
+        guard !isHopeless else { return }
+        for peer in peers {
+            try await eventually("peer \(peer.id) is in the quorum") {
+                try await peer.status()["evidence.in_quorum"]?.bool == true
+            }
+        }
+    }
+}

@@ -1,0 +1,57 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Checks
+import Foundation
+import Repository
+import Testing
+
+/// The sample alerts and the reference follow from the table. `PRODHA_UPDATE_SNAPSHOTS=1` writes them anew.
+@Suite struct GeneratedTextTests {
+    private func expect(_ text: String, in path: String, after start: String, before end: String) throws {
+        let file = Repository.file(path)
+        var content = try String(contentsOf: file, encoding: .utf8)
+        let first = try #require(content.firstRange(of: start)).upperBound
+        let range = try first..<#require(content[first...].firstRange(of: end)).lowerBound
+        guard ProcessInfo.processInfo.environment["PRODHA_UPDATE_SNAPSHOTS"] == "1" else {
+            #expect(content[range] == text, "PRODHA_UPDATE_SNAPSHOTS=1 writes \(path) anew")
+            return
+        }
+        content.replaceSubrange(range, with: text)
+        try content.write(to: file, atomically: true, encoding: .utf8)
+    }
+
+    @Test func theSampleHasAnAlertForEveryCheckThatPeersMake() throws {
+        func rule(_ check: Check, isOfPeer: Bool) -> String {
+            guard let alert = check.alert else { return "" }
+            let series = "prodha_check_failed{check=\"\(check.name)\"}"
+            // Only the leader has all the facts about the group.
+            let ofGroup = "max by (region) (\(series) and on (region, peer) prodha_is_leader == 1)"
+            let who = isOfPeer ? "peer {{ $labels.region }}/{{ $labels.peer }}" : "region {{ $labels.region }}"
+            return """
+                      - alert: \(alert.name)
+                        expr: \(isOfPeer ? series : ofGroup) == 1
+                        for: \(alert.delay)
+                        labels: {severity: \(alert.severity)}
+                        annotations:
+                          summary: "\(who): \(check.label)"
+                          description: "prodha doctor has the finding. Expected: \(check.promise)."
+                          action: "\(check.remedy(peer: "{{ $labels.peer }}"))"
+
+                """
+        }
+        let rules = Check.ofGroup.map { rule($0, isOfPeer: false) } + Check.ofPeer.map { rule($0, isOfPeer: true) }
+        try expect(
+            rules.joined(), in: "Config/alerts.yaml", after: "# begin of the checks\n", before: "# end of the checks")
+    }
+
+    @Test(arguments: ["group", "peer"]) func theReferenceListsEveryCheck(of scope: String) throws {
+        let rows = (scope == "peer" ? Check.ofPeer : Check.ofGroup).map { check in
+            let alert = check.alert.map { "`\($0.name)`" } ?? ""
+            return
+                "| `\(check.name)` | \(check.severity.rawValue) | \(check.promise) | \(check.remedy(peer: "ID")) | \(alert) |\n"
+        }
+        try expect(
+            "| check | severity | passes if | remedy | alert |\n|---|---|---|---|---|\n" + rows.joined(),
+            in: "Documentation/checks.md", after: "<!-- \(scope) checks -->\n", before: "<!-- end -->")
+    }
+}

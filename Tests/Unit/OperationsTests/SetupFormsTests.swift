@@ -1,0 +1,497 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Foundation
+import Testing
+import Vocabulary
+
+@testable import Configuration
+@testable import Operations
+
+private let publicKey = "EOS6MRyAjQq8ud7hVNYcfnVPJqcVpscN5So8BhtHuGYqET5GDW5CV"
+private let privateKey = "5KQwrPbwdL6PhXujxW37FSSQZ1JiwsST4cqQzDeyXtP79zkvFD3"
+private let friend = "EOS7s7hn59GKtNjiQ2t9CHwB9RWsdNDNecnqm9ZthD1TYrpQTFPp4"
+private let producer = "producer-name = yourbp\nsignature-provider = \(publicKey)=KEY:\(privateKey)\n"
+private let chainAPI = "plugin = eosio::chain_api_plugin\n"
+
+/// The result of setup for one file and the machines 192.0.2.1 to 192.0.2.3.
+private struct Outcome {
+    struct Files {
+        var host: String
+        var prodha: Configuration
+        var gate: NodeosSettings.P2P
+        var text: String
+        var nodeos: NodeosConfigFile { .options(in: text) }
+
+        func values(_ name: String) -> [String] { nodeos[name].map(\.value) }
+    }
+
+    let setup: Setup
+    let machines: [Files]
+    var consents: Set<SetupConsent> { Set(setup.notes.compactMap(\.consent)) }
+
+    init(
+        _ text: String, start: String = producer + chainAPI, hosts: String = "192.0.2.1,192.0.2.2,192.0.2.3",
+        name: String? = nil, others: [String] = [], choose: (inout Setup.Choices) -> Void = { _ in }
+    ) throws {
+        let files = try ([text] + others).map { text in
+            let file = FileManager.default.temporaryDirectory.appending(path: "prodha-form-\(UUID()).ini")
+            try (start + text).write(to: file, atomically: true, encoding: .utf8)
+            return file.path
+        }
+        defer { for file in files { try? FileManager.default.removeItem(atPath: file) } }
+        var choices = Setup.Choices()
+        choose(&choices)
+        let setup = try Setup(GroupPlan(["east=\(hosts)"], name: name), nodeosFiles: files, choices: choices)
+        self.setup = setup
+        machines = try setup.plan.machines.map { machine in
+            let nodeos = try #require(setup.nodeos[machine])
+            let bytes = Array(setup.plan.configuration(of: machine, beside: nodeos).utf8)
+            let result = ConfigurationLoader.load(bytes: bytes, file: "group.yaml", environment: [:], purpose: .tool)
+            let prodha = try #require(result.configuration, "\(result.diagnostics)")
+            return Files(
+                host: machine.address.host, prodha: prodha, gate: try #require(prodha.nodeos.p2p), text: nodeos.text)
+        }
+    }
+
+    func notes(_ words: String) -> Bool { setup.notes.contains { $0.text.contains(words) } }
+}
+
+private struct SeededNumbers: RandomNumberGenerator {
+    var state: UInt64
+
+    mutating func next() -> UInt64 {
+        state = state &* 6_364_136_223_846_793_005 &+ 1_442_695_040_888_963_407
+        return (state ^ state >> 32) &* 0x9e37_79b9_7f4a_7c15
+    }
+}
+
+private func refusal(_ body: () throws -> Outcome) -> String {
+    do {
+        _ = try body()
+        return "none"
+    } catch {
+        return "\(error)"
+    }
+}
+
+/// The forms that the configurations of real producers have. `Tests/System/Hosts/setup` gives them to real programs.
+@Suite struct SetupFormsTests {
+    // MARK: - HTTP
+
+    @Test func publicHTTPKeepsItsPublicAPIsAndNothingElse() throws {
+        let outcome = try Outcome(
+            "http-server-address = 0.0.0.0:8888\nplugin = eosio::db_size_api_plugin,eosio::net_api_plugin\n")
+        #expect(outcome.consents == [] && outcome.notes("net API was open"))
+        let files = outcome.machines[1]
+        let open = files.nodeos.httpCategories.filter(\.isOnTheNetwork).compactMap(\.category)
+        #expect(open == ["chain_ro", "chain_rw", "db_size"])
+        #expect(files.prodha.nodeos.http?.description == "http://127.0.0.1:12988")
+        #expect(files.values("http-category-address").contains("net_rw,127.0.0.1:12988"))
+    }
+
+    @Test func aVersionWithoutCategoriesNeedsConsentEitherWay() throws {
+        let server = "http-server-address = 0.0.0.0:8888\n"
+        for closed in [
+            try Outcome(server) { $0.version = NodeosVersion("4.0") }, try Outcome(server + "cpu-effort-percent = 80"),
+        ] {
+            #expect(closed.consents == [.closedHTTP])
+            #expect(closed.machines[0].values("http-server-address") == ["127.0.0.1:12988"])
+        }
+        let open = try Outcome(server) { $0.accepted = [.openAPI] }
+        #expect(open.consents == [.openAPI] && open.machines[0].values("http-server-address") == ["0.0.0.0:8888"])
+        #expect(try Outcome(server + "plugin = eosio::prometheus_plugin", start: producer).consents == [.publicInfo])
+    }
+
+    /// A proxy may publish any of these.
+    @Test(arguments: [
+        ("", "127.0.0.1:8888"), ("http-server-address = localhost:8080", "localhost:8080"),
+        ("http-server-address = /run/nodeos.sock", "/run/nodeos.sock"),
+        ("http-server-address =\nunix-socket-path = nodeos.sock", "./nodeos.sock"),
+    ])
+    func aLocalAddressGetsTheProducerAPIOnlyWithConsent(_ lines: String, _ address: String) throws {
+        let outcome = try Outcome(lines)
+        let files = outcome.machines[0]
+        let served = files.nodeos.httpCategories.filter { $0.address == address }.compactMap(\.category)
+        #expect(
+            served == ["chain_ro", "chain_rw"] && files.prodha.nodeos.http?.port == 12988 && outcome.consents == [])
+        #expect(try Outcome(lines) { $0.version = NodeosVersion("4.0") }.consents == [.openAPI])
+        #expect(try !Outcome(lines) { $0.accepted = [.openAPI] }.machines[0].nodeos.usesHTTPCategories)
+        let before = try Outcome(lines + "\nplugin = eosio::producer_api_plugin")
+        #expect(before.consents == [] && !before.machines[0].nodeos.usesHTTPCategories)
+    }
+
+    // MARK: - Links
+
+    @Test func anAllowListStaysAndAdmitsTheGroup() throws {
+        let outcome = try Outcome("allowed-connection = specified\npeer-key = \"\(friend)\"\n")
+        #expect(outcome.consents == [])
+        for files in outcome.machines {
+            let list = NodeosAllowList(files.nodeos)
+            #expect(list.mode == .knownKeys && list.peerKeys.first?.description == friend)
+            #expect(list.ownKeys == NodeosAllowList(outcome.machines[0].nodeos).ownKeys && list.ownKeys.count == 1)
+            #expect(files.gate.keyFile == "/etc/prodha/p2p.key")
+        }
+        #expect(!outcome.setup.text.contains("PVT_K1_"))
+        // A second key of its own could become the one that nodeos signs with.
+        let own = try Outcome("allowed-connection = producers\npeer-private-key = [\"\(publicKey)\",\"\(privateKey)\"]")
+        #expect(NodeosAllowList(own.machines[2].nodeos).ownKeys.map(\.description) == [publicKey])
+        let nobody = try Outcome("allowed-connection = none\npeer-key = \"\(friend)\"\n")
+        #expect(!nobody.machines[0].text.contains(friend) && nobody.consents == [])
+    }
+
+    @Test func linksKeepTheirMeaning() throws {
+        let outcome = try Outcome(
+            """
+            p2p-listen-endpoint = 0.0.0.0:9876:2MB/s
+            p2p-listen-endpoint = 0.0.0.0:9877:blk:1MiB/s
+            p2p-server-address = p2p.example.org:9876
+            p2p-peer-address = a.example.org:9876:blk
+            p2p-peer-address = b.example.org:9876:blk
+            p2p-peer-address = b.example.org:9876:trx
+            p2p-peer-address = 192.0.2.2:9876
+            p2p-auto-bp-peer = otherbp,c.example.org:9876:trx
+            p2p-bp-gossip-endpoint = yourbp,p2p.example.org:9876,198.51.100.1
+            max-clients = 150
+            p2p-max-nodes-per-host = 2
+            """)
+        let files = outcome.machines[1]
+        #expect(files.gate.listeners.map(\.description) == ["0.0.0.0:9876", "0.0.0.0:9877:blk"])
+        #expect(
+            files.gate.peers.map(\.description) == [
+                "192.0.2.1:9876", "192.0.2.3:9876", "a.example.org:9876:blk", "b.example.org:9876",
+                "c.example.org:9876:trx",
+            ])
+        #expect((files.gate.maxLinks, files.gate.maxLinksPerAddress) == (150, 2))
+        #expect(files.values("p2p-listen-endpoint") == ["127.0.0.1:9878:1MiB/s"])
+        #expect(files.values("p2p-server-address") == ["p2p.example.org:9876"])
+        #expect(outcome.notes("gossip") && outcome.notes("1MiB/s") && outcome.consents == [])
+    }
+
+    @Test func theSuffixOfAnAdvertisedAddressHoldsOnlyAtItsListener() throws {
+        let outcome = try Outcome(
+            """
+            p2p-listen-endpoint = 0.0.0.0:9877
+            p2p-listen-endpoint = 0.0.0.0:9876
+            p2p-server-address = p2p.example.org:9876:blk
+            p2p-peer-address = a.example.org:9876
+            """)
+        for files in outcome.machines {
+            #expect(files.values("p2p-server-address") == ["p2p.example.org:9876"])
+            #expect(files.gate.listeners.map(\.description) == ["0.0.0.0:9877", "0.0.0.0:9876:blk"])
+            #expect(
+                files.gate.peers.allSatisfy {
+                    $0.traffic == .all && ($0.address.port == 9877) == $0.address.host.hasPrefix("192.")
+                })
+        }
+        #expect(outcome.notes(":blk leaves"))
+        for files in try Outcome("p2p-server-address = 192.0.2.1:9876:trx").machines {
+            #expect(files.values("p2p-server-address") == ["\(files.host):9876"])
+            #expect(files.gate.listeners.map(\.traffic) == [.transactions] && files.gate.groupListen != nil)
+        }
+    }
+
+    @Test(arguments: ["p2p-listen-endpoint =", "p2p-listen-endpoint = 127.0.0.1:9876", "p2p-max-nodes-per-host = 0"])
+    func aClosedP2PPortIsOpenedToTheGroupOnly(_ line: String) throws {
+        let gate = try Outcome(line).machines[0].gate
+        #expect(gate.listeners.allSatisfy { $0.address.isLoopback })
+        #expect(gate.groupListen?.description == "0.0.0.0:13988" && gate.peers.first?.description == "192.0.2.2:13988")
+    }
+
+    // MARK: - Production
+
+    @Test func onlyTheOperatorOrTheChainSaysThatTheGroupMakesAllBlocks() throws {
+        func producers(_ text: String = "", _ choose: (inout Setup.Choices) -> Void) throws -> NodeosSettings.Producers
+        {
+            try Outcome(text, choose: choose).machines[0].prodha.nodeos.producers
+        }
+        let alone = RunningNodeos(version: nil, producers: ["yourbp"])
+        let among = RunningNodeos(version: nil, producers: ["yourbp", "otherbp"])
+        #expect(try producers("enable-stale-production = true") { _ in } == .only(["yourbp"]))
+        #expect(try producers { $0.running = among } == .only(["yourbp"]))
+        #expect(try producers { $0.running = alone } == .all)
+        #expect(try producers { $0.isSoleProducer = true } == .all)
+        #expect(refusal { try Outcome("") { ($0.isSoleProducer, $0.running) = (true, among) } }.contains("otherbp"))
+    }
+
+    // MARK: - Values and command lines
+
+    @Test func aValueThatNodeosRefusesIsReportedAtItsOriginalLineAndNeedsConsent() throws {
+        let outcome = try Outcome("p2p-peer-address = a:1\nwasm-runtime = wabt\n")
+        #expect(outcome.setup.findings.map(\.line) == [5] && outcome.consents == [.nodeosErrors])
+    }
+
+    @Test(arguments: [
+        ("producer-threads = 2", ["1.2"]), ("vote-threads = 2", ["4.0", "5.0"]), ("sync-peer-limit = 2", ["4.0"]),
+        ("cpu-effort-percent = 80", ["5.0", "1.2"]), ("wholly-unheard-of = 1", ["1.2"]),
+    ])
+    func anOptionThatTheGivenVersionLacksNeedsConsent(_ line: String, _ refusing: [String]) throws {
+        for version in ["4.0", "5.0", "1.2"] {
+            let outcome = try Outcome(line) { $0.version = NodeosVersion(version) }
+            #expect(outcome.consents.contains(.nodeosErrors) == refusing.contains(version), "\(version)")
+        }
+    }
+
+    @Test(arguments: ["max-clients = 0x10", "p2p-max-nodes-per-host = many", "pause-on-startup = maybe"])
+    func aValueThatNodeosCannotReadIsNotReplacedByAGuess(_ line: String) {
+        #expect(refusal { try Outcome(line) }.contains(":4: error: nodeos cannot read"))
+    }
+
+    @Test(arguments: ["0:8888", ":::8888", "0.0.0.0: 8888", "0.0.0.0:+8888"])
+    func anAddressIsReadInEverySpelling(_ address: String) throws {
+        let categories = "http-server-address = http-category-address\nhttp-category-address = producer_rw,"
+        for start in ["http-server-address = ", categories] {
+            let outcome = try Outcome("plugin = eosio::producer_api_plugin\n\(start)\(address)")
+            let open = outcome.machines[1].nodeos.httpCategories.filter { $0.address == address }
+            #expect(outcome.consents == [] && open.allSatisfy { $0.category?.hasPrefix("chain") == true })
+            #expect(outcome.notes("producer API was open"))
+        }
+    }
+
+    @Test func keysKeepTheQuotesThatPSShows() throws {
+        let pair = "[\"\(publicKey)\",\"\(privateKey)\"]"
+        for own in [pair, "'\(pair)'", pair.replacing(",", with: ", ")] {
+            let arguments = "nodeos --allowed-connection specified --peer-key \"\(friend)\" --peer-private-key \(own)"
+            let moved = try NodeosCommandLine(arguments: arguments).moved
+            #expect(moved.map(\.value) == ["specified", "\"\(friend)\"", pair])
+        }
+        #expect(throws: CommandError.self) {
+            try NodeosCommandLine(arguments: "nodeos --agent-name A&B --p2p-peer-address a:1")
+        }
+    }
+
+    @Test func aFileWithoutAUsableKeyIsRefusedWithoutShowingOne() {
+        for provider in [
+            "", "signature-provider = \(friend)=KEY:\(privateKey)", "signature-provider = \(privateKey)=KEY:x",
+        ] {
+            let text = refusal { try Outcome(provider, start: "producer-name = bp\n") }
+            #expect(text.contains("error: ") && !text.contains(privateKey), "\(text)")
+        }
+    }
+
+    @Test func theCommandLineOverridesTheFileAndMovesIntoIt() throws {
+        let outcome = try Outcome(
+            "http-server-address = 127.0.0.1:1111\np2p-peer-address = a:1\n", start: chainAPI
+        ) {
+            $0.arguments =
+                "/usr/bin/nodeos -ep yourbp -d /data --http-server-addr=127.0.0.1:2222 --p2p-peer-address b:1 "
+                + "--signature-provider \(publicKey)=KEY:\(privateKey) --blocks-dir /blocks --max-transaction-time -1"
+        }
+        let files = outcome.machines[0]
+        #expect(files.values("http-category-address").first == "chain_ro,127.0.0.1:2222")
+        #expect(files.gate.peers.suffix(2).map(\.description) == ["a:1", "b:1"])
+        #expect(files.nodeos.flag("enable-stale-production") && files.values("max-transaction-time") == ["-1"])
+        #expect(outcome.notes("--p2p-peer-address, --producer-name, --signature-provider from nodeos's command line"))
+        #expect(outcome.notes("keep --blocks-dir, --data-dir on"))
+        #expect(!(files.text + outcome.setup.text + "\(outcome.setup.notes)").contains(privateKey))
+    }
+
+    @Test(arguments: [
+        "PORT=9010\nHERE=$(pwd)\n$HERE/bin/nodeos \\\n  --p2p-listen-endpoint 0.0.0.0:$PORT \\\n  --data-dir $HERE\"/d\" -p 'bp' \"$@\" >> log 2>&1 & echo $! > pid",
+        "# nodeos --p2p-peer-address a:1\nexport ARGS=\"--p2p-listen-endpoint=0.0.0.0:9010 -pbp\"\nkillall nodeos\nexec nodeos ${ARGS}",
+        "[Service]\nEnvironment=\"NAME=bp\"\nExecStart=/usr/bin/nodeos --p2p-listen-endpoint 0.0.0.0:9010 \\\n --producer-name ${NAME}\nUser=eos",
+        "D=\"$( cd \"$( dirname \"$0\" )\" && pwd )\"\nnodeos -d \"$D\" --p2p-listen-endpoint 0.0.0.0:9010 -p bp",
+        "A='--p2p-listen-endpoint 0.0.0.0:9010 -p bp'\nif [ -d data ]; then nodeos $A; else nodeos --genesis-json g.json $A; fi",
+        "[Service]\n ExecStart = -/usr/bin/nodeos \\\n# --p2p-peer-address a:1 \\\n --p2p-listen-endpoint 0.0.0.0:9010 \\\n  ; why\n -p ${N}\nEnvironment=N=bp",
+        "ExecStart=/bin/nodeos -p old\nExecStart=\nExecStart=/bin/nodeos -d /a;b/%i --p2p-listen-endpoint 0.0.0.0:9010 -p bp",
+        "docker run --name nodeos --net=host -v /a:/nodeos -d img nodeos --p2p-listen-endpoint 0.0.0.0:9010 -p bp",
+        "sudo -u nodeos -H nodeos -d /var/nodeos --p2p-listen-endpoint 0.0.0.0:9010 -p bp",
+        "[ -d d ] || X=1\nP=9010\nmain() {\n N=bp\n if true; then nodeos --p2p-listen-endpoint 0.0.0.0:$P -p $N; fi\n}\nmain",
+    ])
+    func theOptionsOfAStartScriptAreFound(_ script: String) throws {
+        let moved = try NodeosCommandLine(script: script, file: "start.sh").moved
+        #expect(moved.map { "\($0.name)=\($0.value)" } == ["p2p-listen-endpoint=0.0.0.0:9010", "producer-name=bp"])
+    }
+
+    @Test(arguments: [
+        "echo hello", "nodeos --p2p-peer-address $SEED", "nodeos -e $MORE", "nodeos -p a\nnodeos -p b",
+        "P=a\n[ -f x ] && P=b\nnodeos -p $P", "A=(--p2p-peer-address a:1)\nnodeos \"${A[@]}\"",
+        "nodeos -p a $(cat more)", "if [ -f x ]; then\n X=\"--http-server-address 0.0.0.0:8888\"\nfi\nnodeos -e $X",
+        "if a; then P=a; else nodeos -p $P; fi", "[ -f x ] &&\n P=a\nnodeos -p $P", "a || { b; P=a; }\nnodeos -p $P",
+        "case $1 in a) P=a;; b) nodeos -p $P;; esac", "function f { P=a; }\nnodeos -p $P", "(P=a)\nnodeos -p $P",
+        "while a; do P=a; done\nnodeos -p $P", "P=a\nfor P in b; do nodeos -p $P; done", "P=a\n. ./env\nnodeos -p $P",
+        "P=a\nread P\nnodeos -p $P", "P=a\nP+=a\nnodeos -p $P", "ExecStart=/bin/nodeos -p %i",
+        "docker run --name nodeos -p 8888:8888 img nodeos -p bp",
+        "Environment=P=a\nEnvironmentFile=/etc/p\nExecStart=/bin/nodeos -p ${P}",
+    ])
+    func aScriptThatOnlyAShellCouldUnderstandIsRefused(_ script: String) {
+        #expect(throws: CommandError.self) { try NodeosCommandLine(script: script, file: "start.sh") }
+    }
+
+    // MARK: - Addresses
+
+    @Test func eachMachineGetsItsOwnAddresses() throws {
+        let outcome = try Outcome(
+            """
+            http-server-address = 192.0.2.2:8888
+            p2p-listen-endpoint = 192.0.2.2:9876
+            p2p-server-address = 192.0.2.2:9876
+            state-history-endpoint = 10.8.0.2:8080
+            """)
+        for files in outcome.machines {
+            #expect(files.gate.listeners.map(\.description) == ["\(files.host):9876"])
+            #expect(files.values("p2p-server-address") == ["\(files.host):9876"])
+            #expect(files.values("http-category-address").contains("chain_ro,\(files.host):8888"))
+            #expect(
+                files.values("state-history-endpoint") == [
+                    files.host == "192.0.2.2" ? "10.8.0.2:8080" : "127.0.0.1:8080"
+                ])
+        }
+        #expect(outcome.setup.nextSteps(in: "f").contains("If 192.0.2.2 produces now"))
+    }
+
+    private static let finalizer = "signature-provider = PUB_BLS_tCPH=KEY:PVT_BLS_secret\n"
+
+    @Test(arguments: [
+        "p2p-server-address = 192.0.2.2:9876", "http-alias = 192.0.2.2:8888",
+        "p2p-listen-endpoint = 192.0.2.2:9876\np2p-server-address = 192.0.2.3:9876",
+    ])
+    func aFinalizerKeyStaysOnTheMachineThatTheFileNames(_ lines: String) throws {
+        let outcome = try Outcome(Self.finalizer + lines)
+        #expect(outcome.machines.filter { $0.text.contains("PVT_BLS_") }.map(\.host) == ["192.0.2.2"])
+        #expect(outcome.consents == [] && outcome.notes("only 192.0.2.2 has the finalizer key"))
+    }
+
+    @Test func aGuessAtTheMachineOfAFinalizerKeyNeedsConsent() throws {
+        let outcome = try Outcome(Self.finalizer)
+        #expect(outcome.consents == [.finalizerHost] && outcome.notes("the finalizer key goes to 192.0.2.1"))
+        #expect(try Outcome(Self.finalizer, hosts: "127.0.0.11:7001,127.0.0.12:7002,127.0.0.13:7003").consents == [])
+        let second = Self.finalizer + "p2p-server-address = 192.0.2.2:9876"
+        #expect(try Outcome(second, others: ["", ""]).consents == [.finalizerHost])
+        #expect(try Outcome("", others: [second, ""]).consents == [])
+    }
+
+    @Test func aPortThatTheOperatorChoseIsNeverChangedSilently() throws {
+        let line = "http-server-address = 127.0.0.1:9988"
+        #expect(try Outcome(line).setup.plan.machines[0].address.port == 8989)
+        #expect(refusal { try Outcome(line, hosts: "a:8988,b,c") }.contains("uses 9988"))
+    }
+
+    @Test func aGuardedFileIsRecognized() throws {
+        let guarded = try Outcome("").machines[0].text
+        let byHand =
+            "producer-name = bp\nsignature-provider = \(publicKey)=KEOSD:http://127.0.0.1:10988/v1/wallet/sign_digest"
+        for text in [guarded, guarded.replacing(EditedINI.heading, with: ""), byHand] {
+            #expect(refusal { try Outcome(text, start: "") }.contains("already behind prodha"))
+        }
+        #expect(try Outcome(byHand.replacing("10988", with: "8900"), start: "").notes("keosd"))
+    }
+
+    @Test func aFileThatOnlyLooksGuardedIsTaken() throws {
+        let text = """
+            producer-name = bp
+            signature-provider = \(publicKey)=KEOSD:http://127.0.0.1:8900/v1/wallet/sign_digest
+            pause-on-startup = true
+            p2p-listen-endpoint = 127.0.0.1:9876
+            """
+        #expect(try Outcome(text, start: "").consents == [])
+        #expect(try Outcome(text.replacing("8900", with: "11000"), start: "").consents == [.realKeosd])
+    }
+
+    private static func listeners(of files: Outcome.Files) -> [HostPort] {
+        let own: [HostPort?] = [
+            files.prodha.selfPeer?.address, files.prodha.apiListen, files.prodha.nodeos.signer?.listen,
+        ]
+        var all = own.compactMap(\.self)
+        all += files.gate.allListeners.map(\.endpoint)
+        all += Set(files.nodeos.listeningAddresses)
+        if files.values("http-server-address").isEmpty { all.append(NodeosHTTPServer.usual) }
+        return all
+    }
+
+    @Test func twoChainsWithNamesShareNoPort() throws {
+        let ports = try [("eos", 0), ("wax", 1)].flatMap { name, step in
+            let text = "http-server-address = 0.0.0.0:\(8888 + step)\np2p-listen-endpoint = 0.0.0.0:\(9876 + step)"
+            return Self.listeners(of: try Outcome(text, name: name).machines[0]).map(\.port)
+        }
+        #expect(Set(ports).count == ports.count, "\(ports)")
+    }
+
+    @Test(arguments: ["", "http-server-address = 127.0.0.1:8888", "http-server-address = 0.0.0.0:8888"])
+    func twoChainsThatServedNoAPIShareNoPort(_ line: String) throws {
+        let ports = try [("telos", 9876), ("wax", 9877)].flatMap { name, port in
+            let outcome = try Outcome("\(line)\np2p-listen-endpoint = 0.0.0.0:\(port)", start: producer, name: name)
+            #expect(outcome.consents == [])
+            return Self.listeners(of: outcome.machines[0]).map(\.port)
+        }
+        #expect(Set(ports).count == ports.count, "\(ports)")
+    }
+
+    // MARK: - Mixtures
+
+    /// One line of each row, in any order and spelling. `HOST` and `PORT` stand for random ones.
+    private static let forms: [[String]] = [
+        [
+            "", "http-server-address = HOST:PORT", "http-server-address =",
+            "http-server-address = HOST:PORT\nunix-socket-path = nodeos.sock",
+            "http-server-address = http-category-address\nhttp-category-address = chain_ro,HOST:PORT",
+            "http-server-address = http-category-address\nplugin = eosio::producer_api_plugin\n"
+                + "http-category-address = producer_rw,HOST:PORT\nhttp-category-address = chain_rw,./chain.sock",
+        ],
+        ["", "plugin = eosio::producer_api_plugin", "plugin = eosio::net_api_plugin,eosio::db_size_api_plugin"],
+        ["", "plugin = eosio::state_history_plugin\nstate-history-endpoint = HOST:PORT"],
+        [
+            "", "p2p-listen-endpoint =", "p2p-listen-endpoint = HOST:PORT",
+            "p2p-listen-endpoint = HOST:PORT:blk\np2p-listen-endpoint = HOST:PORT:trx:5MB/s",
+        ],
+        ["", "p2p-peer-address = seed.example.org:9876:blk\np2p-peer-address = 127.0.0.1:PORT"],
+        ["", "p2p-auto-bp-peer = otherbp,bp.example.org:9876"],
+        [
+            "", "allowed-connection = any", "allowed-connection = none",
+            "allowed-connection = specified\npeer-key = \"\(friend)\"",
+        ],
+        ["", "max-clients = 0", "max-clients = +7", "max-clients = 100000"],
+        ["", "p2p-max-nodes-per-host = 150", "p2p-max-nodes-per-host = -1"],
+        ["", "pause-on-startup = off", "pause-on-startup = YES", "enable-stale-production = 1"],
+        ["", "keosd-provider-timeout = 5", "keosd-provider-timeout = -1", "agent-name = \"An agent\""],
+    ]
+
+    private static func mixture(seed: UInt64) -> String {
+        var random = SeededNumbers(state: seed)
+        // Those that setup would otherwise choose.
+        var ports = [8988, 8989, 9877, 9878, 9988, 10988, 11988, 12988, 13988].shuffled(using: &random)
+        let hosts = ["0.0.0.0", "[::]", "127.0.0.1", "192.0.2.1", "10.8.0.1"]
+        let lines = forms.shuffled(using: &random).flatMap {
+            ($0.randomElement(using: &random) ?? "").split(separator: "\n")
+        }
+        return lines.map { line in
+            var line = String(line).replacing("HOST", with: hosts.randomElement(using: &random) ?? "")
+            if line.contains("PORT") { line.replace("PORT", with: "\(ports.removeLast())") }
+            line.replace(" = ", with: ["=", " = ", "\t=  "].randomElement(using: &random) ?? "")
+            return line + (["\n", "\r\n", " # why\n"].randomElement(using: &random) ?? "")
+        }.joined()
+    }
+
+    @Test(arguments: UInt64(0)..<60) func anyMixtureGivesFilesThatFitAndOpenNothing(_ seed: UInt64) throws {
+        let text = Self.mixture(seed: seed)
+        let old = NodeosConfigFile.options(in: producer + chainAPI + text)
+        let outcome = try Outcome(text)
+        let context: Comment = "\(text)\n\(outcome.setup.findings)"
+        #expect(outcome.consents == [], context)
+        let oldPorts = Set(old.listeningAddresses.filter { !$0.isLoopback }.map(\.port))
+            .union(old["p2p-listen-endpoint"].isEmpty ? [9876] : [])
+        let seeds = (old["p2p-peer-address"] + old["p2p-auto-bp-peer"]).compactMap(NodeosConfigFile.address)
+        for files in outcome.machines {
+            let listeners = Self.listeners(of: files)
+            #expect(Set(listeners.map(\.port)).count == listeners.count, context)
+            #expect(!listeners.contains { seeds.contains(HostPort(host: "127.0.0.1", port: $0.port)) }, context)
+            let ownHosts = files.host == "192.0.2.1" ? [files.host, "10.8.0.1"] : [files.host]
+            #expect(listeners.allSatisfy { $0.isWildcard || $0.isLoopback || ownHosts.contains($0.host) }, context)
+
+            let open = (files.gate.listeners.map(\.address) + files.nodeos.listeningAddresses).filter { !$0.isLoopback }
+            #expect(oldPorts.isSuperset(of: open.map(\.port)), context)
+            #expect(files.nodeos.httpServer?.isOnTheNetwork != true, context)
+            let categories = files.nodeos.httpCategories.filter(\.isOnTheNetwork).compactMap(\.category)
+            #expect(Set(categories).isSubset(of: ["chain_ro", "chain_rw", "db_size"]), context)
+            #expect(
+                (NodeosAllowList(files.nodeos).mode == .anybody) == (NodeosAllowList(old).mode == .anybody), context)
+
+            #expect(Set(files.gate.peers.map(\.address)).isSuperset(of: seeds), context)
+            #expect(files.nodeos.number("p2p-max-nodes-per-host", default: 1) ?? 0 >= files.gate.mostLinks, context)
+            for other in outcome.machines where other.host != files.host {
+                let port = files.gate.peers.first { $0.address.host == other.host }?.address.port
+                #expect(
+                    other.gate.allListeners.contains { $0.endpoint.port == port && !$0.endpoint.isLoopback }, context)
+            }
+        }
+    }
+}
