@@ -32,15 +32,18 @@ import struct Raft.SplitMix64
     }
 
     @Test func everyFlippedBitOfABlockIsNoticed() throws {
+        var parsed = 0
         for recorded in Recording.shapes.prefix(12) {
             let block = try SignedBlock(parsing: recorded.packed)
             for bit in 8 * block.header.packedSize..<8 * recorded.packed.count {
                 guard let other = try? SignedBlock(parsing: flip(bit, of: recorded.packed)) else { continue }
+                parsed += 1
                 #expect(
                     other.signature != block.signature || other.transactionRoot != block.header.transactionRoot,
                     "block \(recorded.number), bit \(bit)")
             }
         }
+        #expect(parsed > 0)
     }
 
     @Test func bytesBehindTheEndAreRefused() throws {

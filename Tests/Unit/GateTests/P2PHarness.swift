@@ -7,7 +7,6 @@ import Logging
 import NIOConcurrencyHelpers
 import NIOCore
 import NIOPosix
-import Repository
 import Testing
 
 @testable import Configuration
@@ -30,14 +29,12 @@ func eventually(_ what: String, _ holds: () async throws -> Bool) async throws {
 // MARK: - Frames
 
 enum Frames {
-    private static let fixtures = Repository.recordings
-
     /// The recorded output of a real nodeos on two consecutive links.
-    static let recorded: [UInt8] = (try? Array(Data(contentsOf: fixtures.appending(path: "nodeos-p2p.bin")))) ?? []
+    static let recorded: [UInt8] = recording("nodeos-p2p.bin")
 
     /// Real blocks from number 2 on, packed.
     static let blocks: [[UInt8]] = {
-        var rest = ((try? Array(Data(contentsOf: fixtures.appending(path: "nodeos-blocks.bin")))) ?? [])[...]
+        var rest = recording("nodeos-blocks.bin")[...]
         var blocks: [[UInt8]] = []
         while rest.count >= 4 {
             let length = rest.prefix(4).reversed().reduce(0) { $0 << 8 | Int($1) }
@@ -72,7 +69,7 @@ enum Frames {
 
     /// A session between two Spring nodes: what the one that dialled sent, and the other one.
     static let springSession: (dialler: [UInt8], dialled: [UInt8]) = {
-        var rest = ((try? Array(Data(contentsOf: fixtures.appending(path: "spring-p2p.bin")))) ?? [])[...]
+        var rest = recording("spring-p2p.bin")[...]
         var sides: (dialler: [UInt8], dialled: [UInt8]) = ([], [])
         while let side = rest.popFirst() {
             let frame = rest.prefix(4 + rest.prefix(4).reversed().reduce(0) { $0 << 8 | Int($1) })

@@ -11,11 +11,20 @@ import struct Raft.SplitMix64
 @testable import Gate
 @testable import Keys
 
+/// The bytes of a recorded file. A file that cannot be read fails the test, so that no loop over it passes unchecked.
+func recording(_ name: String) -> [UInt8] {
+    do {
+        return Array(try Data(contentsOf: Repository.recordings.appending(path: name)))
+    } catch {
+        Issue.record(error, "\(name) cannot be read")
+        return []
+    }
+}
+
 /// The blocks that a real nodeos made: Tests/Unit/AntelopeTests/Fixtures/README.md.
 enum RecordedBlocks {
     static let packed: [[UInt8]] = {
-        let file = Repository.recordings.appending(path: "nodeos-blocks.bin")
-        var rest = ((try? Data(contentsOf: file)).map(Array.init) ?? [])[...]
+        var rest = recording("nodeos-blocks.bin")[...]
         var blocks: [[UInt8]] = []
         while rest.count >= 4 {
             let length = rest.prefix(4).reversed().reduce(0) { $0 << 8 | Int($1) }
@@ -108,6 +117,7 @@ enum RecordedBlocks {
             try RecordedBlocks.packed.map { try SignedBlock(parsing: $0).json() }
                 .max { $0.count < $1.count })
         var generator = SplitMix64(seed: 7)
+        var decoded = 0
         for _ in 0..<2000 {
             var changed = json
             for _ in 0..<Int.random(in: 1...3, using: &generator) {
@@ -116,7 +126,9 @@ enum RecordedBlocks {
             }
             if let block = try? SignedBlock(json: changed) {
                 #expect(try SignedBlock(json: block.json()).bytes == block.bytes)
+                decoded += 1
             }
         }
+        #expect(decoded > 0)
     }
 }

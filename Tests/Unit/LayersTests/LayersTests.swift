@@ -53,6 +53,7 @@ private let pure: [String: Set<String>] = [
 
 @Test func everyImportIsDeclared() throws {
     let names = Set(Layer.all.map(\.name))
+    try #require(names.count > 20)
     for layer in Layer.all {
         for (file, module) in try layer.imports() where !layer.permitted.contains(module) {
             #expect(!names.contains(module), "\(file) imports \(module), which Package.swift does not say")

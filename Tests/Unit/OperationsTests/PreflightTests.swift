@@ -296,6 +296,7 @@ let flaws: [Flaw] = [
     }
 
     @Test func aStandbyRegionIsAsReadyAsThePreflightSays() throws {
+        var compared = 0
         for flaw in flaws {
             var regions = TwoRegions()
             flaw.change(&regions)
@@ -305,7 +306,9 @@ let flaws: [Flaw] = [
             #expect(readiness.isReady == Preflight(view.regions, to: "west", kind: .planned).passes, "\(flaw)")
             #expect(readiness.isReady || west.verdict == .degraded, "\(flaw): not ready is not well")
             #expect(readiness.isReady || view.headline.contains("not ready: "), "\(flaw)")
+            compared += 1
         }
+        #expect(compared > 0)
     }
 
     @Test func readinessIsDescribedInWords() throws {

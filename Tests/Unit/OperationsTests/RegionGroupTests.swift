@@ -171,9 +171,14 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
         ]
         let source = PeerSource.directory(try directory("east", ports))
         let net = net
-        return await withCheckedContinuation { continuation in
+        return try await withCheckedThrowingContinuation {
+            (continuation: CheckedContinuation<[RegionLoss], any Error>) in
             Thread.detachNewThread {
-                continuation.resume(returning: (try? net.inspector(source).losses(region: nil)) ?? [])
+                do {
+                    continuation.resume(returning: try net.inspector(source).losses(region: nil))
+                } catch {
+                    continuation.resume(throwing: error)
+                }
             }
         }
     }

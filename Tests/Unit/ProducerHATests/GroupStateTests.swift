@@ -244,6 +244,7 @@ import Vocabulary
                 let cut = Snapshot(index: 1, term: 1, state: Array(snapshot.state[..<length]))
                 #expect(GroupState(cut) == nil)
             }
+            var decoded = 0
             for _ in 0..<3000 {
                 var damaged = snapshot
                 for _ in 0..<Int.random(in: 1...3, using: &random) {
@@ -255,7 +256,9 @@ import Vocabulary
                 // Earlier versions have fewer fields, and the missing ones get defaults.
                 guard damaged.state[0] == snapshot.state[0] else { continue }
                 #expect(asVersion(damaged.state[0], read) == damaged)
+                decoded += 1
             }
+            #expect(decoded > 0)
         }
     }
 

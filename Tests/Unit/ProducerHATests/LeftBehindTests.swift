@@ -229,13 +229,16 @@ import Vocabulary
         _ = try region.isLeft(by: forced(from: other(95)))
         let snapshot = region.state.snapshot()
         var random = SplitMix64(seed: 5)
+        var decoded = 0
         for _ in 0..<3000 {
             var damaged = snapshot
             damaged.state[.random(in: 0..<damaged.state.count, using: &random)] = .random(in: 0...255, using: &random)
             // Older snapshot versions have a different layout.
             guard damaged.state[0] == snapshot.state[0], let read = GroupState(damaged) else { continue }
             #expect(read.snapshot().state == damaged.state)
+            decoded += 1
         }
+        #expect(decoded > 0)
     }
 
     // MARK: - In a group

@@ -151,6 +151,7 @@ import Testing
 
     /// The quorums before and after any single change have a voter in common.
     @Test func quorumsOfSuccessiveMembershipsOverlap() throws {
+        var removals = 0
         for count in 3...9 {
             for quorum in count / 2 + 1...count {
                 let members = GroupMembers((1...count).map { .init(id: PeerID($0)) }, quorum: quorum)
@@ -159,8 +160,10 @@ import Testing
                 #expect(larger.raft.overlaps(members.raft))
                 guard let smaller = members.after(.leave, of: .init(id: PeerID(1))) else { continue }
                 #expect(smaller.raft.overlaps(members.raft))
+                removals += 1
             }
         }
+        #expect(removals > 0)
         let some = [[1, 2, 3], [1, 4, 5]].map { Members(voters: $0.map { PeerID($0) }, quorum: 2) }
         #expect(!some[0].overlaps(some[1]))
     }

@@ -52,6 +52,7 @@ import Testing
 
     @Test func damagedRecordsDoNotTrap() {
         var random = SplitMix64(seed: 8)
+        var decoded = 0
         for record in Self.records {
             let bytes = record.encoded()
             for _ in 0..<2000 {
@@ -59,9 +60,12 @@ import Testing
                 let at = Int.random(in: 0..<damaged.count, using: &random)
                 damaged[at] = UInt8.random(in: 0...255, using: &random)
                 // Any record that decodes must encode to the same bytes.
-                if let read = Record(encoded: damaged) { #expect(read.encoded() == damaged) }
+                guard let read = Record(encoded: damaged) else { continue }
+                #expect(read.encoded() == damaged)
+                decoded += 1
             }
         }
+        #expect(decoded > 0)
     }
 
     /// An entry must stay small, whatever somebody types.

@@ -108,10 +108,11 @@ import Testing
         case .truncation: bytes.removeLast(bytes.count - at)
         case .swappedPages:
             let pages = bytes.count / 4096
-            guard pages > 2 else { return }
-            let (a, b) = (
-                Int.random(in: 1..<pages, using: &random) * 4096, Int.random(in: 1..<pages, using: &random) * 4096
-            )
+            try #require(pages > 2, "\(path) has no two pages to swap")
+            let first = Int.random(in: 1..<pages, using: &random)
+            var second = first
+            while second == first { second = Int.random(in: 1..<pages, using: &random) }
+            let (a, b) = (first * 4096, second * 4096)
             let kept = Array(bytes[a..<a + 4096])
             bytes.replaceSubrange(a..<a + 4096, with: bytes[b..<b + 4096])
             bytes.replaceSubrange(b..<b + 4096, with: kept)
@@ -127,9 +128,11 @@ import Testing
         // All is in the database by now; the log would hide the damage.
         try FileManager.default.removeItem(atPath: place.log)
         try Self.harm(place.database, damage, &random)
+        // SQLite takes a file of at most one byte for a new database. No other damage may yield an empty store.
+        let expected = Place.size(place.database) <= 1 ? Model() : models[models.count - 1]
         do {
             let found = try Model(try place.open())
-            #expect(found == models.last || found == Model(), "seed \(seed)")
+            #expect(found == expected, "seed \(seed)")
         } catch let error as StoreError {
             #expect(!error.description.isEmpty)
         }
