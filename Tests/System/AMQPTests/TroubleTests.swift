@@ -216,7 +216,7 @@ extension BrokerTests {
                 }
             }
             try await lost(stuck, "silent")
-            try await eventually("the thread has ended") { threads(named: "prodha-amqp") == 0 }
+            try await eventually("the thread has ended") { try threads(named: "prodha-amqp") == 0 }
             try broker.resume()
         }
 
@@ -262,7 +262,7 @@ extension BrokerTests {
                 }
             }
             try await session.close()
-            try await eventually("the thread has ended") { threads(named: "prodha-amqp") == 0 }
+            try await eventually("the thread has ended") { try threads(named: "prodha-amqp") == 0 }
             try broker.resume()
         }
 
@@ -298,10 +298,10 @@ extension BrokerTests {
             }
             // Warm up, so that one-time allocations are not counted.
             for _ in 0..<2 { try await cycle() }
-            try await eventually("the threads have ended") { threads(named: "prodha-amqp") == 0 }
+            try await eventually("the threads have ended") { try threads(named: "prodha-amqp") == 0 }
             let before = try openFiles()
             for _ in 0..<50 { try await cycle() }
-            try await eventually("the threads have ended") { threads(named: "prodha-amqp") == 0 }
+            try await eventually("the threads have ended") { try threads(named: "prodha-amqp") == 0 }
             try await eventually("the file descriptors are closed") {
                 let now = try openFiles()
                 guard now.count <= before.count else { throw BrokerError("before: \(before), now: \(now)") }
@@ -318,8 +318,8 @@ private func waitForEnd(_ connection: Int32) {
 }
 
 /// The number of this process's threads with this name.
-private func threads(named name: String) -> Int {
-    let tasks = (try? FileManager.default.contentsOfDirectory(atPath: "/proc/self/task")) ?? []
+private func threads(named name: String) throws -> Int {
+    let tasks = try FileManager.default.contentsOfDirectory(atPath: "/proc/self/task")
     return tasks.filter {
         (try? String(contentsOfFile: "/proc/self/task/\($0)/comm", encoding: .utf8))?.hasPrefix(name) ?? false
     }.count

@@ -216,6 +216,10 @@ extension Acceptance {
                     try #require(now["raft.term"] == before["raft.term"], "\(what)")
                     try #require(load.doubts == 0, "\(what)")
                 }
+                // Both figures fall back to 0, which would pass the comparisons below.
+                for peer in cluster.running {
+                    try #require(peer.openFiles > 0 && peer.residentMemory > 0, "/proc does not show peer \(peer.id)")
+                }
                 try await eventually("connections are closed") {
                     zip(cluster.peers, files).allSatisfy { $0.openFiles <= $1 + 8 }
                 }

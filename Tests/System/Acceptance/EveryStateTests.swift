@@ -115,7 +115,12 @@ extension Acceptance {
             // The leader shown must be the peer that claims to lead in the latest term.
             let leads = truth.values.filter { $0["raft.role"]?.string == "leader" }
                 .max { $0["raft.term"]?.int ?? 0 < $1["raft.term"]?.int ?? 0 }
-            if let leads { try #require(region["leader_id"]?.int == leads["peer.id"]?.int, "\(region)") }
+            if let leads {
+                try #require(region["leader_id"]?.int == leads["peer.id"]?.int, "\(region)")
+            } else if let named = region["leader_id"]?.int {
+                // No peer that answers claims to lead, so only a silent peer may be shown as the leader.
+                try #require(!truth.keys.contains(named), "\(region)")
+            }
 
             let headline = try #require(shown["headline"]?.string)
             for word in words { try #require(headline.contains(word), "\(word) is not in: \(headline)") }

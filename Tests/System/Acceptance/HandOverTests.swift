@@ -92,14 +92,13 @@ extension Acceptance {
                 try await cluster.underLoad { load in
                     let leader = try await cluster.leader()
                     let others = cluster.others(than: leader)
-                    // An unknown target, and malformed requests.
+                    // Unknown targets, and malformed requests.
                     let unknown = try await leader.post(target, ["to": 99])
-                    try #require([400, 409].contains(unknown.status), "\(unknown)")
-                    try unknown.error(unknown.status, nil)
-                    for body: JSON in [["to": "x"], [], ["to": -1], ["to": .number(1.5)], ["to": 1, "reason": 2]] {
+                    try unknown.error(409, "unknown_peer")
+                    try await leader.post(target, ["to": -1]).error(409, "unknown_peer")
+                    for body: JSON in [["to": "x"], [], ["to": .number(1.5)], ["to": 1, "reason": 2]] {
                         let answer = try await leader.post(target, body)
-                        try #require([400, 409].contains(answer.status), "\(answer)")
-                        try answer.error(answer.status, nil)
+                        try answer.error(400, "malformed_request")
                     }
                     // A request to a peer that is not the leader.
                     let details = try await others[0].post(target, ["to": .int(others[1].id)]).error(409, "not_leader")

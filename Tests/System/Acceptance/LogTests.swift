@@ -113,6 +113,7 @@ extension Acceptance {
                 let good = try await Program.run(
                     ["log", "--data-dir", peer.dataDirectory.path, "--from", "1", "-o", "json"], in: cluster.directory)
                 let sound = try entries(good.output)
+                try #require(!sound.isEmpty, "\(good)")
                 var told = 0
                 for round in 0..<8 * rounds {
                     let copy = cluster.directory.appending(path: "copy-\(round)")

@@ -64,15 +64,18 @@ extension Acceptance {
         }
 
         private func pages(in folder: URL) throws -> [String] {
-            try FileManager.default.contentsOfDirectory(atPath: folder.path).filter { name in
+            let names = try FileManager.default.contentsOfDirectory(atPath: folder.path).filter { name in
                 name.wholeMatch(of: /prodha.*\.[1-9]/) != nil
             }.sorted()
+            try #require(names.count > 20, "\(folder.path) has only \(names)")
+            return names
         }
 
         @Test func everyCommandAndOptionHasItsPlaceInTheManual() async throws {
             let help = try JSON(parsing: Array(try await run("--experimental-dump-help").utf8))
             let commands = try #require(help["command.subcommands"]?.array)
             let overview = try page("prodha")
+            var checkedOptions = 0
             for command in commands {
                 let name = try #require(command["commandName"]?.string)
                 if name == "help" { continue }
@@ -87,9 +90,11 @@ extension Acceptance {
                         if ["help", "version"].contains(long) { continue }
                         let isThere = text.contains("Fl -\(long)")
                         #expect(isThere, "\(name): --\(long) is not in its page")
+                        checkedOptions += 1
                     }
                 }
             }
+            #expect(checkedOptions > 20)
         }
 
         /// An alert on a metric that is not there never fires.
@@ -105,7 +110,8 @@ extension Acceptance {
                 let names = Set(text.matches(of: /prodha_[a-z_]+/).map { String($0.output) })
                 try #require(names.count > 8)
                 for name in names {
-                    // The two that follow are there only beside a nodeos or a queue.
+                    // This group has no nodeos and no queue, so their metrics are checked only against the
+                    // reference. `MetricTests` checks that the reference lists exactly the metrics that exist.
                     let isServed =
                         served.contains("\n\(name){") || name.hasPrefix("prodha_nodeos_")
                         || name.hasPrefix("prodha_queue_")

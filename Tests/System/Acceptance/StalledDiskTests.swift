@@ -42,8 +42,13 @@ extension Acceptance {
 
         /// The follower's match index at the leader; nil for the leader itself, or if it no longer leads.
         private func match(of peer: Peer, at leader: Peer) async throws -> Int? {
-            let links = try await leader.status()["peers"]?.array ?? []
-            return links.first { $0["id"]?.int == peer.id }?["match_index"]?.int
+            let status = try await leader.status()
+            let links = status["peers"]?.array ?? []
+            let index = links.first { $0["id"]?.int == peer.id }?["match_index"]?.int
+            if peer !== leader, status["raft.role"]?.string == "leader" {
+                try #require(index != nil, "the leader shows no match index for peer \(peer.id): \(status)")
+            }
+            return index
         }
 
         private func isReady(_ peer: Peer) async throws -> Bool { try await peer.get("/health/ready").status == 200 }
@@ -65,6 +70,7 @@ extension Acceptance {
             try await load.advances()
             let acknowledged = try await match(of: peer, at: leader)
             while ContinuousClock.now - begun < Self.longest { try await load.advances() }
+            // There is nothing to compare if the victim is the leader, or if a busy machine caused an election.
             if let acknowledged, let now = try await match(of: peer, at: leader) {
                 try #require(now == acknowledged, "it acknowledged what its disk had not taken")
             }

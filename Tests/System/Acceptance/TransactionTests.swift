@@ -61,7 +61,9 @@ extension Acceptance {
                 let early = Array(blocks.prefix(50))
                 try await cluster.commit(early)
                 try await cluster.allReach(early[49].number)
-                for transaction in transactions.filter({ $0.block.number > early[49].number }).prefix(5) {
+                let later = transactions.filter { $0.block.number > early[49].number }
+                try #require(later.count >= 5)
+                for transaction in later.prefix(5) {
                     let told = try await state(transaction.id, cluster.peers[0])
                     // A deferred transaction may already be known from its first receipt.
                     if told["state"]?.string != "committed" {
@@ -76,8 +78,10 @@ extension Acceptance {
                     for transaction in transactions { try await knows(peer, transaction) }
                 }
                 // Resubmitting a committed transaction reports that it is committed.
-                for transaction in transactions.suffix(10) {
-                    guard let body = transaction.body else { continue }
+                let resubmitted = transactions.suffix(10).filter { $0.body != nil }
+                try #require(!resubmitted.isEmpty)
+                for transaction in resubmitted {
+                    let body = try #require(transaction.body)
                     let response = try await cluster.peers[1].post("/v1/chain/push_transaction", body)
                     #expect(response.status == 202, "\(response)")
                     #expect(response.json?["transaction_id"]?.string == transaction.id)

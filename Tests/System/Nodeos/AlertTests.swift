@@ -98,7 +98,11 @@ extension Guarded {
 
                 let dashboard = try JSON(
                     parsing: Array(try Data(contentsOf: Prometheus.samples.appending(path: "dashboard.json"))))
-                for panel in dashboard["panels"]?.array ?? [] {
+                let panels = dashboard["panels"]?.array ?? []
+                let targets: [JSON] = panels.flatMap { $0["targets"]?.array ?? [] }
+                let hasQueries = targets.contains { $0["expr"]?.string != nil }
+                try #require(hasQueries, "the dashboard has no query")
+                for panel in panels {
                     for expression in panel["targets"]?.array?.compactMap({ $0["expr"]?.string }) ?? [] {
                         let filled = expression.replacing("$region", with: ".*").replacing(
                             "$__rate_interval", with: "5m")

@@ -66,7 +66,9 @@ extension Guarded {
 
         private func setKey(_ key: String, of machine: Machine) throws {
             try machine.peer.edit { document in
-                guard var nodeos = document["nodeos"], var signer = nodeos["signer"] else { return }
+                guard var nodeos = document["nodeos"], var signer = nodeos["signer"] else {
+                    throw Violation(description: "the file of peer \(machine.peer.id) has no nodeos.signer")
+                }
                 signer["public_key"] = .string(key)
                 nodeos["signer"] = signer
                 document["nodeos"] = nodeos

@@ -84,8 +84,11 @@ extension Guarded {
                 }
                 for first in stride(from: 0, to: ids.count, by: 2) {
                     let pair = ids[first...first + 1].compactMap { replies[$0] }
-                    if pair.contains(where: { Self.tooSlow.contains($0["error.code"]?.int ?? 0) }) { continue }
-                    #expect(pair.count { $0["block_num"] != nil } == 2, "\(pair)")
+                    try #require(pair.count == 2, "\(replies)")
+                    // A transaction that was too slow says nothing about the order, and a deletion fails if its
+                    // creation did. Every transaction before the first slow one must be in a block.
+                    let inTime = pair.prefix(while: { !Self.tooSlow.contains($0["error.code"]?.int ?? 0) })
+                    for reply in inTime { #expect(reply["block_num"] != nil, "\(pair)") }
                 }
             }
         }
