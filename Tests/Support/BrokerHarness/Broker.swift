@@ -9,9 +9,9 @@ struct BrokerError: Error, CustomStringConvertible {
     init(_ description: String) { self.description = description }
 }
 
-/// A real rabbitmq-server on loopback, with a directory, a node's name, ports and an epmd of its own.
+/// A real rabbitmq-server on loopback, with its own directory, node name, ports and epmd.
 final class Broker: Sendable {
-    /// Everything that a broker does is waited for this long at most; it takes some seconds on a machine at rest.
+    /// The timeout of every wait for the broker. An operation takes a few seconds on an idle machine.
     static let bound = Duration.seconds(180)
 
     private static let server = "/usr/lib/rabbitmq/bin/rabbitmq-server"
@@ -26,7 +26,7 @@ final class Broker: Sendable {
     }
 
     let port: Int
-    /// nil: without TLS.
+    /// Nil if the broker has no TLS listener.
     let tlsPort: Int?
     let directory: URL
     private let environment: [String: String]
@@ -62,7 +62,7 @@ final class Broker: Sendable {
         try configuration.write(to: file, atomically: false, encoding: .utf8)
         let plugins = directory.appending(path: "enabled_plugins")
         try "[].\n".write(to: plugins, atomically: false, encoding: .utf8)
-        // Without it the machine's own is read.
+        // Without this empty file, the broker would read the machine's rabbitmq-env.conf.
         let empty = directory.appending(path: "rabbitmq-env.conf")
         try "".write(to: empty, atomically: false, encoding: .utf8)
         environment = [
@@ -76,10 +76,10 @@ final class Broker: Sendable {
             "RABBITMQ_NODENAME": "\(name)@localhost", "RABBITMQ_DIST_PORT": "\(ports[1])",
             "ERL_EPMD_PORT": "\(ports[2])", "ERL_EPMD_ADDRESS": "127.0.0.1",
             "RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS": "-kernel inet_dist_use_interface {127,0,0,1}",
-            // The script then becomes the broker, in place of waiting for it.
+            // With this setting the start script execs the broker instead of running it as a child.
             "RABBITMQ_ALLOW_INPUT": "1",
         ]
-        // An epmd that the broker starts stays for ever.
+        // The harness starts epmd itself, because one that the broker starts would never exit.
         epmd = try await ChildProcess.start(
             ["/usr/bin/epmd", "-address", "127.0.0.1", "-port", "\(ports[2])"], in: directory,
             output: directory.appending(path: "epmd.log"), errors: directory.appending(path: "epmd.log"))
@@ -92,14 +92,14 @@ final class Broker: Sendable {
         }
     }
 
-    /// Starts one with no queue, the user guest with the password guest, and the virtual host `/`.
+    /// Starts a broker with no queue, the user guest with the password guest, and the virtual host `/`.
     static func start(tls: TLS? = nil) async throws -> Broker {
         let broker = try await Broker(tls: tls)
         try await settingUp { try await broker.start() }
         return broker
     }
 
-    /// For tests that leave the broker alone.
+    /// The broker shared by all tests that neither stop nor reconfigure it.
     static func shared() async throws -> Broker { try await sharedBroker.value }
 
     private static let sharedBroker = Task { try await Broker.start() }
@@ -112,7 +112,7 @@ final class Broker: Sendable {
 
     // MARK: - The process
 
-    /// Starts it again, with the data that there is.
+    /// Starts the broker, which keeps any data from an earlier run.
     func start() async throws {
         let log = log
         let before = (try? Data(contentsOf: log).count) ?? 0
@@ -139,14 +139,14 @@ final class Broker: Sendable {
         return process
     }
 
-    /// Asks it to end, by SIGTERM, and waits for that.
+    /// Sends SIGTERM and waits until the broker has exited.
     func stop() async throws {
         let process = try current()
         process.send(SIGTERM)
         try await process.end(within: Self.bound)
     }
 
-    /// kill -9.
+    /// Kills the broker with SIGKILL.
     func kill() async throws {
         let process = try current()
         process.killGroup()
@@ -158,7 +158,7 @@ final class Broker: Sendable {
         try await start()
     }
 
-    /// By SIGSTOP: connections stay, and nothing is answered.
+    /// Sends SIGSTOP. Connections stay open, but the broker answers nothing.
     func suspend() throws { try current().send(SIGSTOP) }
 
     func resume() throws { try current().send(SIGCONT) }
@@ -181,17 +181,17 @@ final class Broker: Sendable {
         "amqp://\(user):\(password)@127.0.0.1:\(port)\(path)"
     }
 
-    /// A durable one.
+    /// Declares a durable queue.
     func declare(_ queue: String, _ arguments: [String: QueueArgument] = [:]) async throws {
         try await client { try $0.declare(queue, arguments) }
     }
 
     func delete(_ queue: String) async throws { try await client { try $0.delete(queue) } }
 
-    /// Messages that wait: not those that were delivered and not acknowledged.
+    /// The number of ready messages. Delivered but unacknowledged messages do not count.
     func depth(_ queue: String) async throws -> Int { try await client { try $0.depth(queue) } }
 
-    /// Persistent ones. Returns when the broker has confirmed them all.
+    /// Publishes persistent messages, and returns when the broker has confirmed them all.
     func publish(_ messages: [BrokerMessage], to queue: String) async throws {
         try await client { try $0.publish(messages, to: queue) }
     }
@@ -201,7 +201,7 @@ final class Broker: Sendable {
         try await client { try $0.take(limit, from: queue) }
     }
 
-    /// On a connection of its own.
+    /// Runs `body` on a new connection.
     func client<Value: Sendable>(_ body: @escaping @Sendable (BrokerClient) throws -> Value) async throws -> Value {
         let port = port
         return try await offload {
@@ -211,7 +211,7 @@ final class Broker: Sendable {
     }
 }
 
-/// Directories of brokers that still are when the test process ends.
+/// The directories of the brokers that still exist when the test process ends.
 private final class Leftovers: Sendable {
     static let shared = Leftovers()
     private let directories = NIOLockedValueBox<[URL]>([])
@@ -231,7 +231,7 @@ enum QueueArgument: Hashable, Sendable {
     case number(Int64)
     case isSet
 
-    /// The replicated kind.
+    /// The arguments of a quorum queue, which is replicated.
     static let quorum = ["x-queue-type": text("quorum")]
     /// The arguments that Documentation/message-queue.md recommends.
     static let orderedQuorum = ["x-queue-type": text("quorum"), "x-single-active-consumer": isSet]

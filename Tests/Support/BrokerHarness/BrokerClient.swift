@@ -16,7 +16,7 @@ struct BrokerMessage: Hashable, Sendable {
     var text: String { String(decoding: body, as: UTF8.self) }
 }
 
-/// A connection that blocks, of one thread, for what tests do to a broker.
+/// A blocking connection through which tests control a broker. Only one thread may use it.
 final class BrokerClient {
     private let state: amqp_connection_state_t
     private let channel: amqp_channel_t = 1
@@ -63,7 +63,7 @@ final class BrokerClient {
         amqp_maybe_release_buffers(state)
     }
 
-    /// A durable one. An exclusive one is this connection's alone.
+    /// Declares a durable queue. Only this connection can use an exclusive one.
     func declare(_ queue: String, isExclusive: Bool = false, _ arguments: [String: QueueArgument] = [:]) throws {
         defer { forget() }
         var entries = arguments.map { name, value in
@@ -103,7 +103,7 @@ final class BrokerClient {
     func publish(_ messages: [BrokerMessage], to queue: String) throws {
         amqp_confirm_select(state, channel)
         try check("ask for confirms")
-        // No more unconfirmed than fit into the buffers on the way back.
+        // Publish in batches, so that the unread confirms fit into the socket's buffers.
         for start in stride(from: 0, to: messages.count, by: 500) {
             let some = messages[start..<min(start + 500, messages.count)]
             for message in some { try publish(message, to: queue) }
@@ -131,7 +131,7 @@ final class BrokerClient {
             entry.value.value.bytes = bytes(value.utf8)
             return entry
         }
-        // One that is no text.
+        // Add a header whose value is not a string.
         entries.append(crabbitmq_yes("a-boolean"))
         let status = entries.withUnsafeMutableBufferPointer { entries in
             properties.headers = amqp_table_t(num_entries: Int32(entries.count), entries: entries.baseAddress)
@@ -151,13 +151,14 @@ final class BrokerClient {
                 frame.payload.method.id == crabbitmq_basic_ack, let decoded = frame.payload.method.decoded
             else { throw BrokerError("no confirm came: \(String(cString: amqp_error_string2(status)))") }
             let ack = decoded.assumingMemoryBound(to: amqp_basic_ack_t.self).pointee
-            // In order for a durable queue and persistent messages, or else for several at once; the last one counts.
+            // A confirm may cover several messages. For persistent messages in a durable queue, confirms arrive in
+            // order, so only the highest tag matters.
             confirmed = max(confirmed, ack.delivery_tag)
             amqp_maybe_release_buffers(state)
         }
     }
 
-    /// They are in the queue until all have been read: if the broker dies in between, none is lost.
+    /// The messages stay in the queue until all have been read, so none is lost if the broker dies meanwhile.
     func take(_ limit: Int, from queue: String) throws -> [BrokerMessage] {
         var messages: [BrokerMessage] = []
         var last: UInt64 = 0
@@ -174,7 +175,7 @@ final class BrokerClient {
             defer { amqp_destroy_message(&message) }
             messages.append(Self.message(message))
         }
-        // Should it not arrive they come again.
+        // If this acknowledgement is lost, the broker delivers the messages again.
         if last > 0 { amqp_basic_ack(state, channel, last, 1) }
         return messages
     }

@@ -45,11 +45,11 @@ extension ChildProcess {
 
     private var state: Character? {
         guard runs, let stat = try? String(contentsOfFile: "/proc/\(pid)/stat", encoding: .utf8) else { return nil }
-        // The state follows the name, which is in brackets and may hold anything.
+        // The state follows the process name, which is in parentheses and may contain any character.
         return stat.split(separator: ")").last?.first { $0 != " " }
     }
 
-    /// Waits for the end.
+    /// Waits until the process exits.
     @discardableResult
     func end(within bound: Duration = Bound.outcome) async throws -> Ending {
         try await value("process \(pid) ends", within: bound) { self.ended }

@@ -5,7 +5,7 @@ import Testing
 
 /// A parsed console prompt, and the text typed after it.
 struct ConsolePrompt: Hashable, Sendable {
-    /// `region/id`, or an API.
+    /// The connected peer, as `region/id` or as the address of its API.
     let peer: String
     let role: String?
     let head: Int?
@@ -124,7 +124,7 @@ final class ConsoleSession: Sendable {
         return question
     }
 
-    /// The lines below the one in which `command` was typed, once a prompt has come again; nil before.
+    /// The lines below the one in which `command` was typed. Nil until the next prompt has appeared.
     static func output(of command: String, from row: Int, _ screen: TerminalScreen) -> [String]? {
         guard let (prompt, place) = edited(screen), prompt.typed.isEmpty, place == 0 else { return nil }
         let lines = screen.lines(from: row)
@@ -218,7 +218,7 @@ final class ConsoleSession: Sendable {
 }
 
 extension String {
-    /// Without such characters at its end.
+    /// The string without any trailing `character`.
     func trimmingSuffix(_ character: Character) -> String {
         var text = self[...]
         while text.last == character { text.removeLast() }
@@ -227,7 +227,7 @@ extension String {
 }
 
 extension GroupSettings {
-    /// A calm group of the region east.
+    /// A group of the region east with long election timeouts.
     static let east = {
         var settings = GroupSettings.calm
         settings.keys["region"] = "east"
@@ -251,7 +251,7 @@ func withEast(
 /// Runs `test` on a group of the region east that is configured but not running.
 func withDeadEast(_ test: (Cluster) async throws -> Void) async throws { try await withCluster(.east, test) }
 
-/// Has `leader` pause its region, or resume.
+/// Pauses or resumes the region through `leader`.
 func change(_ leader: Peer, _ call: String) async throws {
     let answer = try await leader.post("/v1/prodha/region/\(call)", [:])
     try #require(answer.status == 200, "\(answer)")

@@ -11,7 +11,7 @@ public struct Finalizer: Sendable {
     /// For `--signature-provider`.
     var provider: String { "\(publicKey)=KEY:\(privateKey)" }
 
-    /// The public key as it is packed: 96 bytes, in front of a checksum in the text.
+    /// The packed public key: the 96 bytes that precede the checksum in its text form.
     public var packed: [UInt8] {
         let base64 = publicKey.dropFirst("PUB_BLS_".count).replacing("-", with: "+").replacing("_", with: "/")
         return Array(Data(base64Encoded: String(base64) + "==")?.prefix(96) ?? Data())

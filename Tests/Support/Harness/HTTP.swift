@@ -12,14 +12,14 @@ extension Response {
     /// `error.name` of an error's answer.
     var reason: String? { json?["error.name"]?.string }
 
-    /// The document of an answer that must be 200 and JSON.
+    /// Requires status 200 and a JSON body, and returns the parsed body.
     func document(_ location: SourceLocation = #_sourceLocation) throws -> JSON {
         try #require(status == 200, "\(self)", sourceLocation: location)
         return try #require(json, "not JSON: \(self)", sourceLocation: location)
     }
 
-    /// The details of an answer that must be an error in the form that all errors have.
-    /// - Parameter name: nil: any.
+    /// Requires an error response in the standard format, and returns its details.
+    /// - Parameter name: the expected `error.name`, or nil to accept any.
     @discardableResult
     func error(_ status: Int, _ name: String?, _ location: SourceLocation = #_sourceLocation) throws -> JSON {
         try #require(self.status == status, "\(self)", sourceLocation: location)

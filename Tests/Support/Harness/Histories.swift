@@ -31,7 +31,7 @@ final class Ledger: Sendable {
         }
     }
 
-    /// For a test that begins anew with other data.
+    /// Forgets all acknowledged blocks, for a test that starts over with other data.
     func forget() {
         blocks.withLock { $0 = [:] }
     }
@@ -66,8 +66,8 @@ struct LogEntry: Hashable, Sendable {
 }
 
 extension Peer {
-    /// The committed entries that this peer still has, page by page.
-    /// - Parameter start: those before are left out.
+    /// The committed entries that this peer still has, read page by page.
+    /// - Parameter start: the index of the first entry to read.
     func committedEntries(pageSize: Int = 500, from start: Int = 1) async throws -> [LogEntry] {
         let status = try await status()
         let last = try #require(status["raft.commit_index"]?.int)
@@ -122,7 +122,7 @@ extension Cluster {
                 blockAt[number] = (id, peer.id)
             }
         }
-        // A minority need not have, nor know as committed, what a quorum acknowledged.
+        // A minority of the peers may lack an acknowledged block, or may not know that it is committed.
         let complete = running.count >= quorum
         for (number, id) in ledger.acknowledged {
             if let (other, owner) = blockAt[number], other != id {
@@ -133,7 +133,7 @@ extension Cluster {
             }
         }
         if complete, blockAt.isEmpty, let newest = ledger.acknowledged.keys.max() {
-            // All blocks are below the snapshots: then at least the head must be there.
+            // Snapshots have replaced all blocks, so only the height of the head can be checked.
             let heights = try await heights(of: running)
             guard heights.contains(where: { $0 >= newest }) else {
                 throw Violation(description: "acknowledged up to \(newest), but the peers are at \(heights)")

@@ -33,7 +33,7 @@ enum JSON: Hashable, Sendable {
 
     /// The value as multi-line text with sorted keys.
     var text: String { encoded([.prettyPrinted]) }
-    /// The same on one line.
+    /// The value as a single line of text.
     var line: String { encoded([]) }
 
     private func encoded(_ formatting: JSONEncoder.OutputFormatting) -> String {
@@ -42,7 +42,7 @@ enum JSON: Hashable, Sendable {
         return (try? encoder.encode(self)).map { String(decoding: $0, as: UTF8.self) } ?? "?"
     }
 
-    /// The member at `path`, keys with dots between them; nil if there is none.
+    /// The member at `path`, whose keys are separated by dots. Nil if there is none.
     subscript(path: String) -> JSON? {
         get {
             var value = self

@@ -91,7 +91,7 @@ final class Load: Sendable {
                 block = try doubt(block, &chain)
                 turn += 1
             case (409, "conflicts_with_head"), (409, "unlinkable"), (409, "stale"):
-                // Another block came first, or this peer does not know yet that it no longer leads.
+                // Either another block was committed first, or this peer does not know yet that it no longer leads.
                 if let newer = try? await newerHead(of: target, than: chain) {
                     try chain.append(number: newer.number, id: newer.id)
                     block = try chain.candidate()

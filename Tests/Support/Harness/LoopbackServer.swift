@@ -30,7 +30,7 @@ final class LoopbackServer: Sendable {
         try self.init { connection in
             var timeout = timeval(tv_sec: 5, tv_usec: 0)
             setsockopt(connection, SOL_SOCKET, SO_RCVTIMEO, &timeout, socklen_t(MemoryLayout<timeval>.size))
-            // One request is one segment here.
+            // On loopback, the tests' requests arrive in a single segment.
             var buffer = [UInt8](repeating: 0, count: 1 << 16)
             guard recv(connection, &buffer, buffer.count, 0) > 0 else { return }
             _ = answer.withUnsafeBytes { send(connection, $0.baseAddress, $0.count, Int32(MSG_NOSIGNAL)) }
@@ -83,7 +83,7 @@ final class LoopbackServer: Sendable {
         try self.init(answering: Array((head + body).utf8))
     }
 
-    /// Connections so far.
+    /// The number of connections so far.
     var connections: Int { accepted.withLock { $0 } }
 
     func stop() { shutdown(listener.descriptor, Int32(SHUT_RDWR)) }

@@ -18,12 +18,12 @@ package final class Nodeos: Sendable {
     package let directory: URL
     private let setup: NodeosSetup
     private let ownsDirectory: Bool
-    /// Which of `Finalizer.all` it votes with, if it is a Spring.
+    /// The index in `Finalizer.all` of the key that this node votes with. Only Spring uses it.
     private let finalizer: Int?
     private let process = Guarded<ChildProcess?>(nil)
     private let starts = Guarded(0)
 
-    /// - Parameter directory: nil: one that is removed with this object.
+    /// - Parameter directory: nil for a temporary directory that is removed with this object.
     package init(
         _ signing: Signing, finalizer: Int? = nil, genesisTime: String? = nil, in directory: URL? = nil
     ) throws {
@@ -144,7 +144,7 @@ package final class Nodeos: Sendable {
         }
     }
 
-    /// `PRODHA_NODEOS`, else what `Tests/System/Nodeos/get-nodeos` brings.
+    /// The path in `PRODHA_NODEOS`, or else the program that `Tests/System/Nodeos/get-nodeos` installs.
     package static func path() async throws -> String { try await program.value }
 
     /// Spring can have finalizers, Leap cannot.
@@ -176,7 +176,7 @@ package final class Nodeos: Sendable {
             within: bound)
     }
 
-    /// The document of an answer that must be a success.
+    /// Requires a successful response, and returns its parsed body.
     @discardableResult
     func ask(_ target: String, _ body: JSON = [:], within bound: Duration = Bound.call) async throws -> JSON {
         let response = try await post(target, body, within: bound)

@@ -23,7 +23,7 @@ enum Program {
         return path
     }
 
-    /// Runs it to its end.
+    /// Runs the program and waits until it exits.
     static func run(
         _ arguments: [String], in directory: URL, environment: [String: String] = [:],
         within bound: Duration = Bound.outcome
@@ -85,7 +85,7 @@ final class Peer: Sendable {
     /// Whether the test has neither signalled nor restarted it.
     var isUndisturbed: Bool { starts.withLock { $0 <= 1 } && !wasSignalled.withLock { $0 } }
 
-    /// - Parameter program: another one than the program under test.
+    /// - Parameter program: the program to run instead of the one under test.
     func start(
         _ arguments: [String] = [], environment: [String: String] = [:], program: String? = nil
     ) async throws {
@@ -122,13 +122,13 @@ final class Peer: Sendable {
         process.withLock { $0 }?.send(signal)
     }
 
-    /// kill -9.
+    /// Sends SIGKILL and waits until the process has exited.
     func kill() async throws {
         send(SIGKILL)
         try await end()
     }
 
-    /// SIGTERM.
+    /// Sends SIGTERM and waits until the process has exited.
     func terminate() async throws -> Ending {
         send(SIGTERM)
         return try await end()

@@ -34,7 +34,7 @@ final class PseudoTerminal: Sendable {
 
     private struct State: Sendable {
         var screen: TerminalScreen
-        /// The latest of what the program has written, at most `mostKept` bytes.
+        /// The program's most recent output, at most `mostKept` bytes.
         var log: [UInt8] = []
         var isClosing = false
         var isClosed = false
@@ -93,11 +93,11 @@ final class PseudoTerminal: Sendable {
         var buffer = [UInt8](repeating: 0, count: 1 << 14)
         while !state.withLock({ $0.isClosing }) {
             var entry = pollfd(fd: master, events: Int16(POLLIN), revents: 0)
-            // Wakes up now and then to see whether it is to end.
+            // The poll has a timeout, so that the thread notices when it should stop.
             guard poll(&entry, 1, 50) > 0 else { continue }
             let count = Foundation.read(master, &buffer, buffer.count)
             if count < 0, errno == EAGAIN || errno == EINTR { continue }
-            // EIO: nobody has the other end any more.
+            // EIO means that no process has the slave side open any more.
             guard count > 0 else { break }
             state.withLock { state in
                 state.screen.receive(buffer.prefix(count))
@@ -118,7 +118,7 @@ final class PseudoTerminal: Sendable {
     /// The program's raw output.
     var log: String { String(decoding: state.withLock { $0.log }, as: UTF8.self) }
 
-    /// All has been read, and nobody writes any more.
+    /// Whether all output has been read and no process can write more.
     private var isClosed: Bool { state.withLock { $0.isClosed } }
 
     /// Waits until `condition` returns a value for the screen. A failure includes the screen's content.
@@ -178,7 +178,7 @@ final class PseudoTerminal: Sendable {
         for key in keys { try await type(key.rawValue) }
     }
 
-    /// A character at a time, with `pause` between two of them.
+    /// Types one character at a time, with `pause` between characters.
     func type(_ text: String, eachAfter pause: Duration) async throws {
         for character in text {
             try await type(String(character))
@@ -198,7 +198,7 @@ final class PseudoTerminal: Sendable {
             let deadline = ContinuousClock.now + bound
             while !rest.isEmpty {
                 guard ContinuousClock.now < deadline else { throw SocketError.timedOut }
-                // Under the lock, so that the descriptor is still this terminal's.
+                // The lock ensures that the descriptor has not been closed and reused.
                 let problem: Int32? = state.withLock { state in
                     guard !state.isClosed else { return EIO }
                     let count = rest.withUnsafeBytes { Foundation.write(master, $0.baseAddress, $0.count) }
@@ -219,7 +219,7 @@ final class PseudoTerminal: Sendable {
 
     func send(_ signal: Int32) { process.send(signal) }
 
-    /// The window gets another size, and the program a SIGWINCH by the kernel.
+    /// Resizes the window. The kernel then sends SIGWINCH to the program.
     func resize(rows: Int, columns: Int) throws {
         try state.withLock { state in
             guard !state.isClosed else { return }
@@ -236,7 +236,7 @@ final class PseudoTerminal: Sendable {
 }
 
 extension PseudoTerminal: CustomStringConvertible {
-    /// The screen, and the end of what was written, for a failure.
+    /// The screen and the end of the raw output, for failure messages.
     var description: String {
         let screen = screen
         let frame = String(repeating: "-", count: screen.columns)

@@ -16,14 +16,14 @@ final class Relay: Sendable {
     }
 
     private struct Link {
-        /// Connections at a time; another one closes the oldest.
+        /// The limit on simultaneous connections. A further connection closes the oldest.
         static let maxConnections = 32
 
         /// The direction from the dialling peer.
         let way: Way
         let port: Int
         let target: Int
-        /// nil: connections are refused.
+        /// Nil while the relay refuses connections.
         var listener: RelaySocket?
         var connections: [RelayConnection] = []
         /// The bytes that closed connections delivered.
@@ -73,7 +73,7 @@ final class Relay: Sendable {
         }
     }
 
-    /// Closes everything. Nothing may be called after it.
+    /// Closes all sockets. The relay must not be used afterwards.
     func stop() {
         change {
             $0.links = []
@@ -108,7 +108,7 @@ final class Relay: Sendable {
         }
     }
 
-    /// Lets everything pass again, everywhere.
+    /// Restores normal forwarding on all links.
     func restore() throws {
         try change { state in
             state.rules = [:]
@@ -118,7 +118,7 @@ final class Relay: Sendable {
         }
     }
 
-    /// Lets everything pass again between the two peers of `way`.
+    /// Restores normal forwarding between the two peers of `way`.
     func restore(_ way: Way) throws {
         try change { state in
             state.rules[way] = nil

@@ -7,12 +7,12 @@ enum RelayRule: Hashable, Sendable {
     case pass
     /// Bytes arrive in order after this delay. Bytes in flight keep their original delay.
     case delay(Duration)
-    /// A black hole: connections stay, nothing arrives, not even that the other end has hung up. All of it arrives
-    /// once the rule changes.
+    /// Connections stay open, but nothing is delivered, not even the end of the stream. Everything is delivered once
+    /// the rule changes.
     case hold
 }
 
-/// One way of one connection.
+/// One direction of one connection.
 struct RelayFlow {
     /// The buffer limit. Beyond it the relay stops reading, and the sender's own buffers fill.
     static let maxBytes = 1 << 20
@@ -21,7 +21,7 @@ struct RelayFlow {
     private var kept = 0
     private var sourceEnded = false
     private var isEndForwarded = false
-    /// The receiver is gone: what still comes is thrown away.
+    /// Whether the receiver is gone. Further bytes are then discarded.
     private var discards = false
     private(set) var delivered = 0
 
@@ -33,7 +33,7 @@ struct RelayFlow {
         rule == .hold ? nil : chunks.first?.due
     }
 
-    /// Reads what has come and sends on what is due.
+    /// Reads the available bytes and forwards those that are due.
     mutating func pump(
         from source: RelaySocket, to sink: RelaySocket, _ rule: RelayRule, at now: ContinuousClock.Instant
     ) {
@@ -82,7 +82,7 @@ struct RelayFlow {
     }
 }
 
-/// A connection that was dialled to the relay, and the one that the relay dialled for it.
+/// A connection that the relay accepted, paired with the one that it opened to the target.
 struct RelayConnection {
     private let near: RelaySocket
     private let far: RelaySocket

@@ -2,12 +2,12 @@
 
 import Foundation
 
-/// The network between the peers of a group, under the test's control. The peers' APIs are reached all the time.
+/// The network between the peers of a group, under the test's control. The peers' APIs always stay reachable.
 final class Network: Sendable {
     enum Manner: CaseIterable, Sendable {
         /// Connections stay open, but nothing arrives.
         case hold
-        /// Links are closed, and refused.
+        /// Links are closed, and new ones are refused.
         case drop
     }
 
@@ -116,7 +116,7 @@ func withNetwork(
 }
 
 extension Cluster {
-    /// Runs `body` while every peer is asked all the time whether it may produce; throws if two might at once.
+    /// Runs `body` while every peer is continuously asked whether it may produce. Throws if two leases overlap.
     func underWatch(_ ending: LeaseWatch.Ending = .time, _ body: (LeaseWatch) async throws -> Void) async throws {
         let watch = LeaseWatch(self)
         try await alongside(watch.run, stop: watch.stop) { try await body(watch) }

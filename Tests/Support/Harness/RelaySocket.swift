@@ -42,7 +42,7 @@ final class RelaySocket: Sendable {
         return socket
     }
 
-    /// Begins to connect. That it failed shows in the first use.
+    /// Starts to connect. A failure shows only when the socket is first used.
     static func connecting(to port: Int) throws -> RelaySocket {
         let socket = try RelaySocket()
         guard withAddress(INADDR_LOOPBACK, port, { connect(socket.descriptor, $0, $1) }) == 0 || errno == EINPROGRESS
@@ -50,7 +50,7 @@ final class RelaySocket: Sendable {
         return socket
     }
 
-    /// A connection that waits at this listener.
+    /// Accepts a pending connection, if there is one.
     func accepted() -> RelaySocket? {
         let descriptor = accept(descriptor, nil, nil)
         guard descriptor >= 0 else { return nil }

@@ -5,7 +5,7 @@
 struct TerminalDecoder: Sendable {
     /// `CSI mark numbers final`.
     struct Sequence: Hashable, Sendable, CustomStringConvertible {
-        /// `?` or `>` of private ones, or nothing.
+        /// The prefix of a private sequence, `?` or `>`. Empty for other sequences.
         var mark: String
         var numbers: [Int?]
         var final: Character
@@ -37,7 +37,7 @@ struct TerminalDecoder: Sendable {
     private var bytes: [UInt8] = []
     private var missing = 0
 
-    /// Longer ones are cut off.
+    /// Longer sequences are truncated.
     private static let longestSequence = 64
 
     /// Returns the item that `byte` completes, if any.
@@ -56,7 +56,7 @@ struct TerminalDecoder: Sendable {
             (state, bytes, missing) = (.escape, [], 0)
             return nil
         }
-        // A control within a sequence is carried out, and the sequence goes on.
+        // A control character within a sequence takes effect, and the sequence continues.
         if byte < 0x20 || byte == 0x7f { return .control(byte) }
         switch state {
         case .ground: return character(byte)

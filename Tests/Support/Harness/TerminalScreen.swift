@@ -15,7 +15,7 @@ struct TerminalScreen: Sendable {
 
     /// A line as the program wrote it, however many rows it takes.
     struct Line: Hashable, Sendable {
-        /// Its first row, counted from the first one that there ever was.
+        /// The line's first row, counted from the start of the session.
         let row: Int
         /// Without the blanks at its end.
         let text: String
@@ -28,7 +28,7 @@ struct TerminalScreen: Sendable {
     private(set) var rows: Int
     private var grid: [Row]
     private var above: [Row] = []
-    /// Rows that have left the screen at its top, kept or not.
+    /// The number of rows that have scrolled off the top, including those no longer kept.
     private(set) var scrolled = 0
     private(set) var row = 0
     private(set) var column = 0
@@ -61,7 +61,7 @@ struct TerminalScreen: Sendable {
         return rows.prefix((rows.lastIndex { !$0.isEmpty } ?? -1) + 1).joined(separator: "\n")
     }
 
-    /// The row of the cursor, counted from the first one that there ever was.
+    /// The row of the cursor, counted from the start of the session.
     var cursorRow: Int { scrolled + row }
 
     /// All lines from the one in which `first` lies, down to the cursor or the last one with text.
@@ -203,7 +203,7 @@ struct TerminalScreen: Sendable {
         case ("", "T"): insertRows(count, at: 0)
         case ("", "h"), ("", "l"): if sequence[0] == 4 { inserts = sequence.final == "h" }
         case ("?", "h"), ("?", "l"): set(sequence.numbers.compactMap(\.self), to: sequence.final == "h")
-        // Colours, and the keyboard's way to report.
+        // Colours, keyboard modes and window operations do not change the text.
         case ("", "m"), (">", "m"), ("", "t"): break
         default: unknown.append("CSI \(sequence)")
         }
@@ -234,7 +234,7 @@ struct TerminalScreen: Sendable {
         if row < rows - 1 { row += 1 } else { leaveAtTop(isReplaced: true) }
     }
 
-    /// The first row goes above the screen.
+    /// The top row moves to the scrollback.
     private mutating func leaveAtTop(isReplaced: Bool = false) {
         above.append(grid.removeFirst())
         if above.count > Self.mostKept { above.removeFirst() }

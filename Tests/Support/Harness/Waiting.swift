@@ -3,15 +3,15 @@
 import Foundation
 import Testing
 
-/// Every bound on waiting, in one place. They are generous: no test is about how fast something is.
+/// All timeouts of the tests. They are generous, because no test measures speed.
 enum Bound {
-    /// An election, a catch-up, an end of a process, on a machine that is busy with other things.
+    /// The timeout for an election, a catch-up or the exit of a process on a busy machine.
     static let outcome = Duration.seconds(30)
     /// One HTTP call.
     static let call = Duration.seconds(15)
-    /// How long a state must last for a test to believe that it will: several election timeouts.
+    /// How long a state must last to count as stable: several election timeouts.
     static let calm = Duration.seconds(3)
-    /// Between two looks at a condition.
+    /// The interval between two checks of a condition.
     static let poll = Duration.milliseconds(10)
 }
 

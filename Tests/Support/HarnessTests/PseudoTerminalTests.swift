@@ -39,12 +39,12 @@ import Testing
     @Test func jobsAreSuspendedAndInterrupted() async throws {
         try await withShell { shell in
             try await prompt(shell)
-            // Line feeds: the shell takes the return key for one only while it edits a line.
+            // Type line feeds, because the shell treats a carriage return as one only while it edits a line.
             try await shell.type("echo ready; cat\n")
             // Input typed while the shell hands the terminal over may reach neither process.
             try await shell.shows("the shell has handed over") { $0.lines().contains { $0.text == "ready" } }
             try await shell.type("echoed\n")
-            // Once by the terminal, once by cat.
+            // The text appears twice: the terminal echoes it, and cat prints it.
             try await shell.shows("cat runs") { $0.lines().count { $0.text == "echoed" } == 2 }
             try await shell.press(.suspend)
             try await shell.shows(text: "Stopped")
@@ -129,7 +129,7 @@ import Testing
             let told = failure?.description ?? ""
             #expect(
                 told.contains("the impossible") && told.contains("|only this") && told.contains(#"only \u{1B}[1mthis"#))
-            // One that has ended is not waited for.
+            // The wait fails at once if the process has exited.
             try await shell.press(.enter)
             await #expect(throws: Violation.self) { try await shell.shows(text: "more", within: .seconds(100)) }
         }

@@ -39,7 +39,7 @@ import Testing
         expect("0123456789", shows: "0123456789", cursor: (0, 9))
         #expect(screen("0123456789").isWrapPending)
         expect("0123456789a", shows: "0123456789\na", cursor: (1, 1))
-        // A return takes the wait away, and so does a step to the left.
+        // A carriage return cancels the pending wrap, and so does a step to the left.
         expect("0123456789\rX", shows: "X123456789", cursor: (0, 1))
         expect("0123456789\u{8}X", shows: "01234567X9", cursor: (0, 9))
         expect("0123456789\r\na", shows: "0123456789\na")
@@ -117,7 +117,7 @@ import Testing
 
     @Test func charactersAreOfUTF8() {
         expect("žlutý", shows: "žlutý", cursor: (0, 5))
-        // A mark joins the character before it.
+        // A combining mark joins the character before it.
         expect("e\u{301}x", shows: "e\u{301}x", cursor: (0, 2))
         expect("\u{1f600}!", shows: "\u{1f600}!")
         var screen = TerminalScreen(rows: 2, columns: 10)
@@ -130,7 +130,7 @@ import Testing
         #expect(broken.text == "a\u{fffd}bcd")
     }
 
-    /// Sequences come in pieces, and with controls in their midst.
+    /// A sequence may arrive in pieces, and may contain control characters.
     @Test func sequencesMayBeCutAnywhere() {
         let written = "abc\u{1b}[2;3Hx\u{1b}[1\u{8}G\u{1b}]0;t\u{1b}\\y"
         let whole = screen(written)

@@ -12,11 +12,12 @@ import CSimulatedDisk
 public final class SimulatedDisk {
     /// Which unsynced writes survive a crash.
     public enum Survival: CaseIterable, Sendable {
-        /// The process alone was killed: the system still has everything, no more durable than before.
+        /// Only the process was killed. The operating system keeps all writes, but they are no more durable than
+        /// before.
         case cache
         case nothing
         case everything
-        /// Each sector of 512 bytes by chance.
+        /// Each sector of 512 bytes survives or is lost at random.
         case sectors
         /// The changes of all files up to a random one, of which random sectors survive.
         case prefix
@@ -54,11 +55,10 @@ public final class SimulatedDisk {
     /// and all that follows fail.
     public func cutPower(afterOperations count: Int) { simulated_disk_cut_power_after(disk, Int64(count)) }
 
-    /// Calls off what `cutPower` asked for, unless it has come.
+    /// Cancels a power cut that `cutPower` scheduled, unless it has already happened.
     public func keepPower() { simulated_disk_cut_power_after(disk, -1) }
 
-    /// Cuts the power at once, if that has not come by itself, lets `end` let go of what the process had open, and gives
-    /// power again.
+    /// Cuts the power if it is still on, calls `end` to close what the process had open, and restores the power.
     public func crash(_ survival: Survival, end: () -> Void = {}) {
         simulated_disk_cut_power_now(disk)
         end()
@@ -70,16 +70,17 @@ public final class SimulatedDisk {
     /// Bytes by which files may still grow; nil for no bound.
     public func setRoom(_ bytes: Int?) { simulated_disk_set_room(disk, bytes.map { Int64($0) } ?? -1) }
 
-    /// Fails a sync, 1 for the next one; 0 for none. What it should have made durable is lost by chance and for good.
+    /// Makes the `number`th sync from now fail; 0 disables this. A random part of the writes that it should have made
+    /// durable is lost permanently.
     public func failSync(_ number: Int) { simulated_disk_fail_sync(disk, Int64(number)) }
 
-    /// Syncs that do nothing, and say they did.
+    /// Whether syncs do nothing but report success.
     public func setLying(_ lies: Bool) { simulated_disk_set_lying(disk, lies) }
 
     // MARK: - Counters and contents
 
     public struct Counters: Hashable, Sendable {
-        /// All that count for a cut of the power.
+        /// The number of operations at which `cutPower` can cut the power.
         public var operations: Int
         public var writes: Int
         public var syncs: Int
@@ -93,7 +94,7 @@ public final class SimulatedDisk {
             bytesWritten: Int(counters.bytes_written))
     }
 
-    /// A file as it is read now; nil when there is none. What is set is durable.
+    /// The current contents of a file, or nil if it does not exist. Contents set here are durable.
     public subscript(name: String) -> [UInt8]? {
         get {
             let size = simulated_disk_size(disk, name)

@@ -15,7 +15,7 @@ struct PeerFixture {
     var applied: UInt64?
     var quorum = 2
     var members = [1, 2, 3]
-    /// The entry that changed the members last; nil: it does not say.
+    /// The index of the entry that last changed the members. Nil if the peer does not report it.
     var membersIndex: UInt64?
     /// Members without a vote.
     var joining: Set<Int> = []
@@ -34,7 +34,7 @@ struct PeerFixture {
     var headAge: Int64? = 400
     var uptime: Milliseconds = 93_000
     var version = "0.1.0"
-    /// By how many milliseconds its clock is ahead; nil: it does not say.
+    /// How far the peer's clock is ahead, in milliseconds. Nil if the peer does not report it.
     var clock: Int64?
     var pause: OperatorAct?
     var maintenance: [StatusDocument.Maintenance]?
@@ -44,14 +44,14 @@ struct PeerFixture {
     var queueTrouble: String?
     /// The last known status of the other peers.
     var knows: [KnownStatus] = []
-    /// When the answer came, after the first.
+    /// How much later than the first answer this one arrived.
     var later: Int64 = 0
     var state: RegionActivity?
     var activatedEpoch: UInt64?
     var openSwitch: OpenSwitch?
     var lastDrill: Drill?
     var superseded: LossDocument.Superseded?
-    /// The other regions; nil: it does not say.
+    /// The peer's view of the other regions. Nil if it does not report one.
     var hears: [StatusDocument.OtherRegion]?
 
     static let now: Int64 = 1_790_000_000_000

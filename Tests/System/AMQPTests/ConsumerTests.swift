@@ -10,7 +10,7 @@ import Vocabulary
 @testable import Harness
 
 extension BrokerTests {
-    /// Messages on their way, with a broker that stays well.
+    /// Delivery of messages and replies while the broker is healthy.
     @Suite struct Messages {
         @Test func aThousandMessagesComeInOrderAndOnce() async throws {
             let broker = try await Broker.shared()
@@ -27,7 +27,7 @@ extension BrokerTests {
             #expect(try await broker.depth(queue) == 0, "acknowledged messages are back in the queue")
         }
 
-        /// One read from the socket brings many frames, and after it the socket has nothing more.
+        /// A single read from the socket returns many frames, and leaves the socket empty.
         @Test func messagesThatArriveTogetherAreDeliveredTogether() async throws {
             let broker = try await Broker.shared()
             let queue = newQueue()
@@ -78,7 +78,7 @@ extension BrokerTests {
             let session = try TestSession(port: broker.port, queue: queue, prefetch: 7)
             try await session.delivered(7)
             #expect(try await broker.depth(queue) == 13)
-            // One more for one that is done with.
+            // Each acknowledgement lets the broker deliver one more message.
             try await session.onLoop { $0.acknowledge(4) }
             try await session.delivered(8)
             #expect(try await broker.depth(queue) == 12)
@@ -200,7 +200,7 @@ extension BrokerTests {
             #expect(try await broker.depth(queue) == 0)
             if signal == SIGKILL { try await broker.kill() } else { try await broker.stop() }
             try await broker.start()
-            // Its queues come a while after it says that it has started.
+            // The broker's queues become available a while after it reports that it has started.
             let kept = try await value("the queue of replies is there") { try await broker.take(from: replies) }
             #expect(kept.map(\.text) == texts(0..<20))
         }
@@ -244,7 +244,7 @@ extension BrokerTests {
                 #expect(throws: PlainError.self) {
                     try publish(body: [UInt8](repeating: 0, count: AMQPConsumer.maxBodyBytes + 1))
                 }
-                // The longest of everything goes.
+                // A reply whose fields all have their maximum length is published.
                 let longest = String(repeating: "x", count: 255)
                 try publish(
                     id: longest, type: longest,
@@ -277,7 +277,7 @@ extension BrokerTests {
             #expect(try await broker.depth(queue) == 0)
         }
 
-        /// Both sides tell each other that they are there.
+        /// Heartbeats in both directions keep the session open.
         @Test func anIdleSessionStaysOpen() async throws {
             let broker = try await Broker.shared()
             let queue = newQueue()
@@ -292,9 +292,9 @@ extension BrokerTests {
         }
     }
 
-    /// One consumer after the other.
+    /// One consumer takes over the queue from another.
     @Suite struct Consumers {
-        /// `leave` is what the first does, with whatever stands between it and the broker.
+        /// `leave` ends the first consumer. It gets that consumer's session and the relay between it and the broker.
         func messagesComeBackInOrder(
             heartbeat: Int = 10, _ leave: (TestSession, Relay) async throws -> Void
         ) async throws {
@@ -305,7 +305,7 @@ extension BrokerTests {
             let relay = try Relay(to: broker.port)
             let first = try TestSession(port: relay.port, queue: queue, prefetch: 20, heartbeat: heartbeat)
             try await first.delivered(20)
-            // Not the first ones alone.
+            // Acknowledge out of order, so that the unacknowledged messages have a gap.
             try await first.onLoop { for tag in [1, 2, 5] { $0.acknowledge(UInt64(tag)) } }
             try await first.delivered(23)
             #expect(first.texts == texts(0..<23))

@@ -5,7 +5,7 @@ import Testing
 
 @testable import AMQP
 
-/// No acknowledgement goes out before what was published before it is safe.
+/// An acknowledgement is sent only after the broker has confirmed everything that was published before it.
 @Suite struct HeldAcknowledgementsTests {
     private let start = NIODeadline.now()
 
@@ -41,7 +41,7 @@ import Testing
         #expect(held.release() == [4, 5])
     }
 
-    /// One client's queue that is full, or has no majority, stops nobody else.
+    /// A reply queue that is full or has lost its majority does not block other clients.
     @Test func anUndeliverableReplyIsNotWaitedFor() {
         var held = HeldAcknowledgements()
         held.notePublication(to: "full", at: start)

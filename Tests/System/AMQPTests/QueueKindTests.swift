@@ -7,9 +7,9 @@ import Testing
 @testable import Harness
 
 extension BrokerTests {
-    /// Queues that are more than a classic one without arguments.
+    /// Queues other than a classic queue without arguments.
     @Suite struct QueueKinds {
-        /// A client that does not read its replies stops nobody else.
+        /// A client that does not read its replies does not block other clients.
         @Test func aReplyToAFullQueueIsDroppedAndReported() async throws {
             let broker = try await Broker.shared()
             let (queue, full, well) = (newQueue(), newQueue(), newQueue())
@@ -44,7 +44,7 @@ extension BrokerTests {
             #expect(try await broker.take(from: well).map(\.text) == ["1", "3", "5"])
         }
 
-        /// A quorum queue would let both have messages, and so in any order.
+        /// By default a quorum queue delivers to both consumers, which would lose the order.
         @Test func aQuorumQueueHasOneConsumerAtATime() async throws {
             let broker = try await Broker.shared()
             for arguments in [
@@ -74,7 +74,7 @@ extension BrokerTests {
             }
         }
 
-        /// A classic queue of this kind takes no exclusive consumer, whoever else is there or not.
+        /// A classic queue of this kind refuses an exclusive consumer, even if it has no other consumer.
         @Test func aSingleActiveConsumerNeedNotBeExclusive() async throws {
             let broker = try await Broker.shared()
             let queue = newQueue()

@@ -18,7 +18,7 @@ func canConnect(to port: Int) throws -> Bool {
     return withAddress(INADDR_LOOPBACK, port) { connect(descriptor, $0, $1) } == 0
 }
 
-/// Stands between a client and a broker.
+/// A proxy between a client and a broker.
 final class Relay: Sendable {
     private struct State {
         var isHeld = false
@@ -94,7 +94,7 @@ final class Relay: Sendable {
                 sent += more
             }
         }
-        // The end is held as bytes are.
+        // The end of the stream is held back like data.
         mayPass.lock(whenValue: true)
         mayPass.unlock()
         shutdown(source, Int32(SHUT_RDWR))
@@ -109,7 +109,7 @@ final class Relay: Sendable {
         mayPass.unlock(withValue: false)
     }
 
-    /// Nothing passes any more once the client has sent this method, which passes; until `resume`.
+    /// Forwards traffic up to and including this method from the client, then holds everything until `resume`.
     func holdAfter(method: [UInt16]) { state.withLockedValue { $0.lastMethod = method } }
 
     func resume() {

@@ -29,7 +29,7 @@ final class TestSession: Sendable {
     init(_ settings: AMQPSettings, answer: @escaping Answer = { _, _ in }) {
         let state = NIOLockedValueBox(State())
         self.state = state
-        // Before anything can be reported.
+        // Create the consumer on the event loop, so that it is stored before it reports any event.
         try? Self.loop.submit {
             let consumer = AMQPConsumer(settings, eventLoop: Self.loop, logger: Logger(label: "test")) { event in
                 Self.loop.preconditionInEventLoop()
@@ -43,7 +43,7 @@ final class TestSession: Sendable {
         }.wait()
     }
 
-    /// With the broker at the port, which may be a relay's.
+    /// Connects to `port`, which belongs to the broker or to a relay.
     convenience init(
         port: Int, queue: String, prefetch: Int = 100, heartbeat: Int = 10, connectTimeout: TimeAmount = .seconds(60),
         password: String = "guest", vhost: String = "/", answer: @escaping Answer = { _, _ in }
@@ -93,7 +93,7 @@ final class TestSession: Sendable {
         }
     }
 
-    /// Waits for the end, and looks whether it is one.
+    /// Waits until the session ends, checks that it ended only once, and returns the reason.
     @discardableResult
     func ended(_ location: SourceLocation = #_sourceLocation) async throws -> AMQPCloseReason {
         let reason = try await value("the session ends") { closed }

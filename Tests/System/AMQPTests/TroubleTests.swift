@@ -13,7 +13,7 @@ import Testing
 extension BrokerTests {
     /// Sessions that never open.
     @Suite struct Refusals {
-        /// Opens a session that must end so.
+        /// Waits until the session closes, checks that it reported no other event, and returns the reason.
         func refusal(_ session: TestSession) async throws -> AMQPCloseReason {
             let reason = try await session.ended()
             #expect(session.events == [.closed(reason)])
@@ -91,7 +91,7 @@ extension BrokerTests {
         }
 
         @Test func aBrokerSuspendedAfterTheLoginTimesOut() async throws {
-            // It takes what a broker says up to the end of the login, and nothing that is asked for later.
+            // The client receives the broker's answers up to the end of the login, and none after that.
             let broker = try await Broker.shared()
             let relay = try Relay(to: broker.port)
             relay.holdAfter(method: [10, 40])
@@ -180,7 +180,7 @@ extension BrokerTests {
             let next = try TestSession(port: broker.port, queue: "q")
             try await next.delivered(9)
             #expect(next.texts == texts(1..<10))
-            // Nothing is asked of a broker that is gone.
+            // A broker that is killed ends the session without sending anything.
             try await broker.kill()
             try await lost(next, "broke")
             let late = try TestSession(port: broker.port, queue: "q")
@@ -199,7 +199,7 @@ extension BrokerTests {
             try broker.suspend()
             try await lost(silent, "silent", "heartbeat")
 
-            // One that does not read, either: what is published no longer fits into the buffers.
+            // The broker stops reading as well, so published messages fill the socket's buffers.
             try broker.resume()
             let stuck = try await value("the first is forgotten") {
                 let session = try TestSession(port: broker.port, queue: "q", prefetch: 10, heartbeat: 2)
@@ -220,7 +220,8 @@ extension BrokerTests {
             try broker.resume()
         }
 
-        /// It reads nothing from a connection that publishes, and must read the acknowledgements to have less.
+        /// Under a memory alarm the broker stops reading from connections that publish, but it needs the
+        /// acknowledgements to free memory.
         @Test func aBrokerThatIsShortOfMemoryStillGetsAcknowledgements() async throws {
             let broker = try await Broker.start()
             try await broker.declare("q")
@@ -235,7 +236,7 @@ extension BrokerTests {
                 try consumer.publish(to: "nobody", correlationID: nil, contentType: "", body: [1])
                 for tag in 1...10 { consumer.acknowledge(UInt64(tag)) }
             }
-            // Once the reply is given up.
+            // The deliveries continue once the consumer has given up on the reply.
             try await session.delivered(20)
             #expect(session.texts == texts(0..<20))
             let lost = session.events.flatMap { event -> [String] in
@@ -311,7 +312,7 @@ extension BrokerTests {
     }
 }
 
-/// Until the other end has closed.
+/// Reads until the other end closes the connection.
 private func waitForEnd(_ connection: Int32) {
     var buffer = [UInt8](repeating: 0, count: 4096)
     while recv(connection, &buffer, buffer.count, 0) > 0 {}

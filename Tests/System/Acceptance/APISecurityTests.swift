@@ -110,7 +110,7 @@ extension Acceptance {
                 try #require(untrusted.ending == .exit(69) && untrusted.output.contains("not trusted"), "\(untrusted)")
                 let plain = try await run(["status", "--peer", place], cluster)
                 try #require(plain.ending == .exit(69) && plain.output.contains("https?"), "\(plain)")
-                // The right authority, and another host's certificate.
+                // The certificate comes from the right authority, but names another host.
                 try await certificates.make("elsewhere", names: "DNS:elsewhere")
                 try certificates.put("elsewhere", inPlaceOf: "bp1")
                 cluster.peers[0].send(SIGHUP)
@@ -158,11 +158,11 @@ extension Acceptance {
                 ] {
                     try #require(try await rebound(leader, "GET", "/health/live", host).status == 200, "\(host)")
                 }
-                // A link that somebody followed.
+                // A link that a user opens in a browser must not change anything.
                 let followed = try await leader.call(
                     "GET", "/v1/producer_ha/take_leadership", headers: [("Sec-Fetch-Site", "none")])
                 try followed.error(403, "forbidden")
-                // Typed into a browser's address field.
+                // A user may read a page by typing its address into a browser.
                 let typed = try await leader.call("GET", "/metrics", headers: [("Sec-Fetch-Site", "none")])
                 try #require(typed.status == 200)
                 try #require(try await leader.status()["raft.commit_index"] == before, "something was done")
@@ -237,7 +237,7 @@ extension Acceptance {
                 try await peer.start()
                 try await peer.says("runs", after: start)
                 try #require(try mode() == 0o660)
-                // A second peer with the same path does not take it away.
+                // A second peer with the same path does not replace a socket that is in use.
                 let other = cluster.peers[1]
                 try #require(try await other.terminate() == .exit(0))
                 try #require(!FileManager.default.fileExists(atPath: socket(of: other)))
@@ -247,7 +247,7 @@ extension Acceptance {
                 try await other.says("another process serves it")
                 let answer = try await curl("--unix-socket", path, "http://x/health/live", cluster: cluster)
                 try #require(answer.status == 200)
-                // Nor is a file that is no socket removed.
+                // A file that is not a socket is not removed either.
                 let precious = cluster.directory.appending(path: "precious").path
                 try "precious".write(toFile: precious, atomically: true, encoding: .utf8)
                 try other.edit { try Cluster.changeAPI(&$0) { $0["unix_socket"] = .string(precious) } }

@@ -11,5 +11,5 @@ import Testing
 //     PRODHA_BINARY   the program; without it, `prodha` beside the test bundle
 //     PRODHA_ROUNDS   how often the tests that kill peers do so, 2 by default
 
-/// One group at a time: two at once on two cores would make each other's elections fail.
+/// Only one group runs at a time, because two groups on two cores would disturb each other's elections.
 @Suite(.serialized, .timeLimit(.minutes(5))) enum Acceptance {}

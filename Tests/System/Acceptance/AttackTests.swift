@@ -46,7 +46,7 @@ extension Acceptance {
                 try await cluster.start()
                 let dialler = try #require(cluster.peers.last)
                 let recorder = try Recorder()
-                // It dials the recorder in place of peer 1, once, and then peer 1 again.
+                // The peer dials the recorder once in place of peer 1, and then dials peer 1 again.
                 let original = try Data(contentsOf: dialler.configurationFile)
                 try dialler.edit { document in
                     var entries = try #require(document["peers"]?.array)
@@ -70,7 +70,7 @@ extension Acceptance {
             }
         }
 
-        /// A whole other group has been given this group's addresses, and certificates that are good here.
+        /// Another group has been given this group's addresses, and certificates that this group trusts.
         @Test(arguments: [false, true])
         func aPeerOfAnotherGroupIsKeptOut(isSecure: Bool) async throws {
             try await withCluster(.calm) { cluster in
@@ -191,8 +191,8 @@ extension Acceptance {
 
         private typealias Attack = (_ what: String, _ body: @Sendable () async throws -> Void) async throws -> Void
 
-        /// Commits before, during and after each attack, which goes on until so many blocks have been committed. Leader and
-        /// term stay, no block is in doubt, and open files and memory come back.
+        /// Commits blocks before, during and after each attack. Checks that the leader and the term do not change, that
+        /// no block has an unknown outcome, and that open files and memory return to their earlier levels.
         private func underAttack(
             _ cluster: Cluster, by targets: [Peer]? = nil, _ body: (Attack) async throws -> Void
         ) async throws {
@@ -301,7 +301,7 @@ private final class Recorder: Sendable {
     }
 }
 
-/// The test itself keeps many connections.
+/// Raises the limit on open files, because the test itself holds many connections.
 private enum OpenFiles {
     static func raise() {
         var limit = rlimit()

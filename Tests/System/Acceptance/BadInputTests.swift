@@ -132,7 +132,8 @@ extension Acceptance {
             }
         }
 
-        /// Throws all sorts of bytes at a port; some connections stay open, silent or in the middle of something.
+        /// Sends many kinds of garbage to a port. Some connections stay open, either silent or in the middle of a
+        /// message.
         private static func abuse(_ port: Int) throws -> [Socket] {
             let deadline = ContinuousClock.now + .seconds(60)
             let request = "POST \(target) HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1000000\r\n\r\n"

@@ -145,7 +145,7 @@ extension Acceptance {
                         #expect(bytes.range(of: Data(secret.utf8)) == nil, "\(secret) is in \(name)")
                     }
                 }
-                // The list that is printed is the one that is inside.
+                // The printed list matches the contents of the archive.
                 let list = try JSON(parsing: Array(done.output.utf8))
                 try #require(list["complete"]?.bool == true && list["file"]?.string == archive.lastPathComponent)
                 let items = try #require(list["items"]?.array)
@@ -187,7 +187,7 @@ extension Acceptance {
                 let leader = try await cluster.leader()
                 let rest = cluster.others(than: leader)
                 let (silent, dead) = (rest[0], rest[1])
-                // Its API takes connections and says nothing; its process is stopped, so the links go down too.
+                // The stopped peer's API accepts connections but never answers, and its links go down.
                 silent.send(SIGSTOP)
                 try await eventually("it is stopped") { silent.isStopped }
                 try await dead.kill()

@@ -6,7 +6,7 @@ import Testing
 @testable import Harness
 
 extension Acceptance {
-    /// Peers that were away, or lost what they had.
+    /// Peers that were down, or lost their data.
     @Suite struct CatchUpTests {
         @Test func aPeerThatMissedMoreThanTheLogKeepsGetsASnapshot() async throws {
             try await withCluster(GroupSettings(keys: ["snapshot_distance": 20])) { cluster in
@@ -62,7 +62,7 @@ extension Acceptance {
             }
         }
 
-        /// A block that only a dead peer and a wiped one had is not forgotten by the two that are left.
+        /// Only a dead peer and a wiped peer had a block. The two running peers must not continue without it.
         @Test func anEmptyPeerDoesNotHelpAStalePeerToLead() async throws {
             try await withCluster { cluster in
                 try await cluster.start()
@@ -100,7 +100,7 @@ extension Acceptance {
                 let log = cut.dataDirectory.appending(path: "prodha.db-wal")
                 let length = try Data(contentsOf: log).count
                 try await stale.kill()
-                // Only the leader and the one that is cut have these.
+                // Only the leader and the peer whose log will be truncated get these blocks.
                 try await cluster.commit(try chain.next(20))
                 try await cut.kill()
                 try #require(try Data(contentsOf: log).count > length)
@@ -142,7 +142,7 @@ extension Acceptance {
     }
 }
 
-/// No quorum is left that knows the last blocks: none of `peers` leads, and none commits.
+/// Checks that none of `peers` leads or commits, because no quorum has the last blocks.
 private func expectNoQuorum(_ peers: [Peer], with next: Block) async throws {
     try await always("no quorum is left that knows the last blocks") {
         for peer in peers {

@@ -24,7 +24,7 @@ extension Acceptance {
                     let form: Peer.BlockForm = index.isMultiple(of: 2) ? .octets : .hex
                     try await cluster.commit([block], as: form)
                     if index.isMultiple(of: 60) {
-                        // The same again, in the other form too.
+                        // Resubmitting the block succeeds, also in the other encoding.
                         try await cluster.commit([block, block], as: form == .hex ? .octets : .hex)
                     }
                 }
@@ -89,13 +89,13 @@ extension Acceptance {
                         let answer = try await check(block.number, block.id, block.previous, by: peer)
                         try #require(answer["accept"]?.bool == true, "\(answer)")
                         try #require(answer["reason"] == .null, "\(answer)")
-                        // The same height, another id.
+                        // A block with the same height and another ID is refused.
                         let rival = String(block.id.prefix(8)) + String(repeating: "5", count: 56)
                         let refusal = try await check(block.number, rival, block.previous, by: peer)
                         try #require(refusal["accept"]?.bool == false, "\(refusal)")
                         try #require(refusal["reason"]?.string?.isEmpty == false, "\(refusal)")
                     }
-                    // Above the head of an active region: not before the group has committed it.
+                    // In an active region, a block above the head is refused until the group has committed it.
                     let candidate = try chain.candidate()
                     let early = try await check(candidate.number, candidate.id, candidate.previous, by: peer)
                     try #require(early["accept"]?.bool == false, "\(early)")
@@ -129,12 +129,12 @@ extension Acceptance {
                 try #require(rival.number == head.number && rival.id != head.id)
                 try await cluster.submit(rival).error(409, "conflicts_with_head")
                 try await cluster.submit(rival, as: .hex).error(409, "conflicts_with_head")
-                // On top of the rival, and with a gap.
+                // Neither a child of the rival nor a block after a gap links to the head.
                 try await cluster.submit(try fork.next()).error(409, "unlinkable")
                 var ahead = chain
                 _ = try ahead.next()
                 try await cluster.submit(try ahead.next()).error(409, "unlinkable")
-                // A lower height that the log still has.
+                // A different block at a lower height that the log still has conflicts too.
                 var old = try Chain()
                 try await cluster.submit(try old.next()).error(409, "conflicts_with_head")
 
@@ -168,7 +168,7 @@ extension Acceptance {
                         try await peer.block(blocks[0].number) == nil
                     }
                     try #require(try #require(try await peer.status()["raft.snapshot_index"]?.int) > 0)
-                    // The head, and what is kept behind the snapshot, stay.
+                    // The head and the entries that the log keeps behind the snapshot are still served.
                     try #require(try await peer.block(blocks[119].number)?.packed == blocks[119].packed)
                     try #require(try await peer.block(blocks[105].number)?.packed == blocks[105].packed)
                 }

@@ -78,7 +78,7 @@ extension Acceptance {
             }
         }
 
-        /// With files that can be used and others.
+        /// Runs `body` in a folder with usable and unusable configuration files.
         private func inFolder(_ body: (URL) async throws -> Void) async throws {
             let folder = FileManager.default.temporaryDirectory.appending(path: "prodha-\(UUID().uuidString)")
             try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)

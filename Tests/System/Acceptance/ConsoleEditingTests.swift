@@ -25,7 +25,7 @@ extension Acceptance {
             }
         }
 
-        /// Types `line`, then `keys`, and waits until all `words` begin lines below with something said about each.
+        /// Types `line`, then `keys`, and waits until each of `words` is listed below with a description.
         private func explains(
             _ session: ConsoleSession, _ line: String, _ keys: [PseudoTerminal.Key] = [], at place: Int? = nil,
             words: [String], without absent: [String] = []
@@ -49,7 +49,7 @@ extension Acceptance {
             try await session.drop()
         }
 
-        /// The line begins with `word`, perhaps among others, and says something about it.
+        /// Whether the line lists `word`, possibly with other words, followed by a description.
         private static func explains(_ word: String, _ line: String) -> Bool {
             let name = NSRegularExpression.escapedPattern(for: word)
             return line.range(of: "^ *([^ ]+, +)?\(name)([ ,=<|].*)? [^ ]+", options: .regularExpression) != nil
@@ -68,7 +68,7 @@ extension Acceptance {
                 try await explains(session, "maintenance ", words: ["on", "off"])
                 try await explains(session, "timing ", words: ["on", "off"])
                 try await explains(session, "output ", words: ["table", "json", "yaml", "tsv"])
-                // Within a line, of which the rest stays.
+                // Help in the middle of a line keeps the rest of the line.
                 try await explains(
                     session, "st --region east", Array(repeating: .left, count: 14), at: 2, words: ["status"])
             }
@@ -145,7 +145,7 @@ extension Acceptance {
             }
         }
 
-        /// ^C drops the line, ^D ends the session, blank lines and remarks do nothing.
+        /// ^C discards the line, ^D ends the session, and blank lines and comments do nothing.
         @Test func linesAreDroppedAndSkipped() async throws {
             try await withSession { session in
                 let terminal = session.terminal
@@ -189,7 +189,7 @@ extension Acceptance {
                     #expect(!refused.isEmpty, "\(word)")
                     try await session.prompt("the session goes on after \(word)")
                 }
-                // Short forms.
+                // Commands may be abbreviated.
                 let timing = try await session.run("tim on")
                 #expect(!timing.contains { $0.hasPrefix("prodha:") }, "\(timing)")
                 let timed = try await session.run("he status")

@@ -182,7 +182,7 @@ extension Acceptance {
             }
         }
 
-        /// `enable 1` lasts for a minute without a command; each command begins it anew.
+        /// `enable 1` expires after a minute without a command. Each command restarts that minute.
         private func enableEndsByItself() async throws {
             try await withDeadEast { cluster in
                 let session = try await ConsoleSession.start(cluster, "--no-color")
@@ -196,7 +196,7 @@ extension Acceptance {
                     return prompt.typed == "help" && place == 4
                 }
                 #expect(ContinuousClock.now - began > .seconds(55))
-                // A line above says so.
+                // A message above the prompt announces the expiry.
                 let lines = session.terminal.screen.lines().map(\.text)
                 let place = try #require(lines.lastIndex { ConsolePrompt($0)?.typed == "help" })
                 #expect(place > 0 && lines[..<place].last.map { ConsolePrompt($0) == nil } == true, "\(lines)")

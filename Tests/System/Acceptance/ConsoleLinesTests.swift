@@ -6,7 +6,7 @@ import Testing
 @testable import Harness
 
 extension Acceptance {
-    /// The lines that are kept for later sessions, and the transcript of one.
+    /// The command history and the session transcript.
     @Suite struct ConsoleLinesTests {
         private static let token = "operator-0123456789-secret"
 
@@ -41,7 +41,7 @@ extension Acceptance {
                 #expect(try mode(file(cluster)) == 0o600)
                 #expect(try mode(file(cluster).deletingLastPathComponent()) == 0o700)
 
-                // They are there in the next one.
+                // The next session finds the saved lines.
                 let next = try await ConsoleSession.start(cluster)
                 try await next.prompt()
                 try await next.terminal.press(.search)
@@ -135,7 +135,7 @@ extension Acceptance {
                 }
                 #expect(has("[y/N]") && text.contains("block 1002 is the last"), "\(text)")
                 #expect(has("-- ", "pause"), "\(text)")
-                // The answer, after its question.
+                // The transcript has the answer after its question.
                 let question = try #require(text.range(of: "[y/N]"))
                 #expect(text[question.upperBound...].range(of: #"\by\b"#, options: .regularExpression) != nil)
 

@@ -70,7 +70,7 @@ extension Acceptance {
                 try await give(9000)
                 let late = try held(process)
                 print("10,000 commands in \(ContinuousClock.now - began): \(early) KiB, then \(late) KiB")
-                // 9,000 commands that each left 300 bytes behind would show.
+                // The limit detects a leak of 300 bytes for each of 9,000 commands.
                 #expect(late - early < 2000, "it holds \(early) KiB after 1,000 commands and \(late) KiB after 10,000")
                 let (answers, failures) = (try count(output), try count(errors))
                 #expect(answers + failures == 10_000)

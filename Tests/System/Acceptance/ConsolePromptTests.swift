@@ -43,7 +43,7 @@ extension Acceptance {
             }
         }
 
-        /// By an id, a region and an id, and an API with or without a file.
+        /// A peer can be named by its ID, by region and ID, or by its API address with or without a file.
         @Test func aPeerIsNamedInEachWay() async throws {
             try await withEast { cluster, leader, chain in
                 let follower = try #require(cluster.others(than: leader).first)
@@ -59,7 +59,7 @@ extension Acceptance {
                     try await session.prompt("the peer, by \(arguments)") {
                         $0.peer == "east/\(follower.id)" && $0.role == "follower"
                     }
-                    // The others are learnt from it.
+                    // The session learns of the other peers from this one.
                     try await session.run("connect \(leader.id)")
                     try await session.prompt { $0.peer == "east/\(leader.id)" && $0.role == "LEADER" }
                 }
@@ -93,7 +93,7 @@ extension Acceptance {
                 try await session.edits("status --pXeer", at: 11)
                 try await terminal.press(.interrupt)
 
-                // The number of its columns changes too, with the cursor in the second row of a long line.
+                // The prompt's width changes too, while the cursor is in the second row of a long line.
                 let long = "help " + String(repeating: "abcdefghi ", count: 20)
                 try await session.prompt()
                 try await terminal.type(long)
@@ -167,7 +167,7 @@ extension Acceptance {
                 let session = try await ConsoleSession.start(cluster, "127.0.0.1:\(cluster.peers[1].apiPort)")
                 let never = try await session.prompt { $0.age != nil }
                 #expect(never.age == "?" && never.head == nil && never.role == nil, "\(never)")
-                // Once it runs it is found.
+                // The session finds the peer once it runs.
                 try await cluster.start()
                 try await session.prompt("it answers") { $0.peer == "east/2" && $0.age == nil && $0.role != nil }
             }

@@ -28,7 +28,7 @@ extension Acceptance {
             }
         }
 
-        /// The kernel discards what was typed before ^C, also when the program has just been told that a key is there.
+        /// The kernel discards input typed before ^C, even if it has just told the program that input is ready.
         @Test func controlCWorksWhereverItCutsTheInput() async throws {
             try await withSession { session in
                 try await session.prompt()
@@ -67,7 +67,7 @@ extension Acceptance {
             }
         }
 
-        /// Two groups of one name: what is typed next must not be done in the other one.
+        /// Two groups have the same region name. The next command must not go to the wrong one.
         @Test func aPeerOfAnotherGroupIsRefused() async throws {
             try await withEast { cluster, leader, _ in
                 try await withEast { other, stranger, _ in

@@ -73,7 +73,7 @@ extension Acceptance {
                 let ambiguous = try await run(cluster, commands("p"))
                 #expect(ambiguous.errors.contains("pause") && ambiguous.errors.contains("peers"), "\(ambiguous)")
 
-                // All are carried out, and the code is that of the first that failed.
+                // All commands run, and the exit code is that of the first failure.
                 let going = try await run(cluster, ["--keep-going"] + commands("pause", "nonsense", "help transfer"))
                 #expect(going.ending == .exit(3) && going.output.contains("Move leadership"), "\(going)")
                 let lines = try await run(cluster, ["--keep-going"], input: "nonsense\npause\nhelp transfer\n")
@@ -102,7 +102,7 @@ extension Acceptance {
                 let entries = try documents(history.output).first?["regions"]?.array?.first?["entries"]?.array ?? []
                 let reasons = entries.filter { $0["event"]?.string == "pause" }.compactMap { $0["act.reason"]?.string }
                 #expect(reasons == [reason, #"two  words\"#], "\(history)")
-                // disable ends it.
+                // After `disable`, changes are refused again.
                 let ended = try await run(cluster, commands("enable", "disable", "pause"))
                 #expect(ended.ending == .exit(3), "\(ended)")
                 // A switch needs `--confirm`, as on the command line. A dry run does not even need `enable`.
@@ -196,7 +196,7 @@ extension Acceptance {
             }
         }
 
-        /// A line of more than 64 KiB is not carried out, in whole or in part, and the next one is a line again.
+        /// No part of a line over 64 KiB is executed, and the next line is read normally.
         @Test func aLineOver64KiBIsRefused() async throws {
             try await withDeadEast { cluster in
                 let most = "help transfer" + String(repeating: " ", count: (64 << 10) - 13)
@@ -221,7 +221,7 @@ extension Acceptance {
             }
         }
 
-        /// Ends of lines of other systems, no end of line at the end, and nothing at all.
+        /// Covers the line endings of other systems, a missing final newline, and empty input.
         @Test func blankLinesCommentsAndAMissingFinalNewlineAreAccepted() async throws {
             try await withDeadEast { cluster in
                 #expect(try await run(cluster, input: "").ending == .exit(0))

@@ -6,7 +6,7 @@ import Testing
 @testable import Harness
 
 extension Acceptance {
-    /// A switch of regions begun in a session goes on without it, and is found again.
+    /// A switch of regions continues without the session that began it, and a later session can follow it.
     @Suite struct ConsoleSwitchTests {
         private func session(_ regions: Regions, _ arguments: String..., columns: Int = 200) async throws
             -> ConsoleSession
@@ -114,7 +114,8 @@ extension Acceptance {
             }
         }
 
-        /// The session is killed at one moment after the other; the switch goes on, and the next session shows its end.
+        /// The session is killed at a different moment each time. The switch continues, and the next session shows its
+        /// result.
         @Test func aSwitchContinuesAfterItsSessionIsKilled() async throws {
             try await withRegions { regions in
                 try await regions.start()
@@ -142,7 +143,7 @@ extension Acceptance {
             }
         }
 
-        /// ^C stops looking; the switch goes on, and `attach` finds it in the same session.
+        /// ^C stops following the switch. The switch continues, and `attach` follows it again in the same session.
         @Test func attachFollowsASwitchAgainAfterControlC() async throws {
             try await withRegions { regions in
                 try await regions.start()

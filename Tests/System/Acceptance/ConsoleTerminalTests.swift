@@ -80,7 +80,7 @@ extension Acceptance {
                 try await session.edits("holp timing", at: 0)
                 try await terminal.type("lre")
                 try await session.edits("help timing", at: 1)
-                // Explanations come there too, and the prompt still renews itself.
+                // Enter runs the edited line, also from command mode.
                 try await terminal.press(.enter)
                 try await terminal.shows("it is carried out") { screen in
                     ConsoleSession.output(of: "help timing", from: 0, screen)
@@ -139,7 +139,7 @@ extension Acceptance {
                 try await terminal.shows("it is carried out") { screen in
                     screen.lines(from: row + 1).contains { $0.text.contains("how long each command took") }
                 }
-                // Each line is there once, in its latest place.
+                // Each line appears once in the history, at the position of its latest use.
                 try await session.prompt()
                 try await terminal.press(.up)
                 try await session.edits("help timing")
@@ -150,7 +150,7 @@ extension Acceptance {
             }
         }
 
-        /// A line is longer than the window is wide, which then becomes wide, and narrow again.
+        /// A line is longer than the window is wide. The window is then widened and narrowed again.
         @Test func theLineSurvivesAResizeOfTheWindow() async throws {
             try await withDeadEast { cluster in
                 let session = try await ConsoleSession.start(cluster, rows: 40, columns: 40)
@@ -187,7 +187,7 @@ extension Acceptance {
                 try await session.terminal.type("?")
                 try await session.terminal.shows(text: "--timeout  ")
                 try await session.edits("status ")
-                // The prompt renews itself behind a line of several rows.
+                // The prompt is refreshed while the line spans several rows.
                 let more = String(repeating: "abc ", count: 30)
                 try await session.terminal.type(more)
                 try await session.edits("status " + more)

@@ -8,7 +8,7 @@ import Testing
 extension Acceptance {
     /// How commands wait: ^C stops the wait, and a hanging or dead peer is waited for only until the timeout.
     @Suite struct ConsoleWaitingTests {
-        /// No prompt stands in the line of the cursor: a command runs.
+        /// Waits until `command` is running: it has been echoed, and the cursor's line has no prompt.
         private func waits(_ session: ConsoleSession, _ command: String, from row: Int) async throws {
             try await session.terminal.shows("'\(command)' runs") { screen in
                 let isEchoed = screen.lines(from: row).contains { ConsolePrompt($0.text)?.typed == command }
@@ -30,7 +30,7 @@ extension Acceptance {
                     let said = try await session.ended(command, from: row)
                     #expect(said.contains { $0.contains("stopped waiting") }, "\(said)")
                 }
-                // A second one at once, before there is anything to stop, drops the empty line.
+                // A second ^C finds nothing to interrupt, and discards the empty line.
                 try await session.terminal.press(.interrupt, .interrupt)
                 try await session.run("help timing")
                 try await session.quit()
@@ -236,7 +236,7 @@ extension Acceptance {
             }
         }
 
-        /// Indices near the end of the log are completed, and from the last known when the peers are gone.
+        /// Completion offers indices near the end of the log. When the peers are down, it uses their last known status.
         @Test func logIndicesAreCompletedFromTheLastKnownStatus() async throws {
             try await withEast { cluster, leader, chain in
                 let session = try await ConsoleSession.start(cluster)

@@ -129,7 +129,7 @@ extension Acceptance {
             try await lookThroughASmallTerminal(runner)
         }
 
-        /// The log, the history, the incident and the check of what runs.
+        /// Checks the commands that show the log, the history and the incident, and the check of the running group.
         private func lookAtTheRest(_ runner: CommandRunner) async throws {
             let speaker = try #require(runner.speaking.first)
             let log = try await runner.run(["log", "-n", "5", "-o", "json", "--of", "\(speaker.id)"])
@@ -239,7 +239,7 @@ extension Acceptance {
                 _ = try await commitSome(cluster)
                 let leader = try await cluster.leader()
                 let (hanging, other) = (cluster.others(than: leader)[0], cluster.others(than: leader)[1])
-                // Its last status must have reached the others.
+                // Wait until the other peers have this peer's last status.
                 try await eventually("the others know of it") {
                     let group = try await other.get("/v1/prodha/group").document()
                     return group["peers"]?.array?.first { $0["id"]?.int == hanging.id }?["status.production.head"]
@@ -282,7 +282,7 @@ extension Acceptance {
                 var runner = CommandRunner(cluster)
                 runner.silent = [2, 3]
                 try await look(runner, .exit(2), "stopped", "cannot produce", "no quorum", "peers 2 and 3 unreachable")
-                // Each waits for a leader as long as it may.
+                // Each command waits for a leader until its timeout.
                 for arguments in [["resume"], ["maintenance", "on", "2"]] {
                     try await act(runner, arguments, [3], says: "nothing was done", "no quorum")
                 }

@@ -138,7 +138,7 @@ extension Acceptance {
                     try await load.advances()
                     try await follower.startAndServe()
                 }
-                // The last ones too, with nobody left to hand over to.
+                // The last peers also exit cleanly, although no peer is left to hand over to.
                 for peer in cluster.peers {
                     try #require(try await peer.terminate() == .exit(0))
                 }
@@ -154,7 +154,7 @@ extension Acceptance {
                     for _ in 0..<rounds {
                         let old = try await cluster.leader()
                         let oldTerm = try #require(try await old.status()["raft.term"]?.int)
-                        // Its own nodeos talks to it alone, whatever happens.
+                        // This producer submits only to the old leader, as its own nodeos would.
                         let loyal = Load(cluster, targets: [old], producer: "prodha.old")
                         let load = Load(cluster)
                         try await alongside(loyal.run, stop: loyal.stop) {

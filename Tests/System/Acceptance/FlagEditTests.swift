@@ -17,8 +17,8 @@ extension Acceptance {
             return try #require(value?.bool as Bool?)
         }
 
-        /// Offers blocks on top of the group's last one to every peer, from the moment on that each can be reached. Two regions
-        /// without `regions` in their files do not know of each other, so one block that is taken is a fork.
+        /// Offers blocks on the group's old head to every peer as soon as it is reachable. Regions without `regions` in
+        /// their files do not know of each other, so a single accepted block would be a fork.
         private func producerOnAnOldHead(_ cluster: Cluster, after head: Block, isOver: Guarded<Bool>) async throws {
             var chain = try Chain()
             try chain.append(head)
@@ -76,8 +76,8 @@ extension Acceptance {
             }
         }
 
-        /// An edit that was taken back while a peer was down is no edit: all three files say true in the end, and the region
-        /// produces.
+        /// An edit that was reverted while a peer was down has no effect. All three files say true in the end, and the
+        /// region produces.
         @Test func anEditRevertedWhileThePeerWasDownIsIgnored() async throws {
             try await withCluster { cluster in
                 try await cluster.start()
@@ -93,7 +93,7 @@ extension Acceptance {
                 second.send(SIGHUP)
                 try await second.says("is_active_raft_cluster was edited to false")
                 try await first.startAndServe()
-                // One file of three says false, so the region goes on; and does so when none does.
+                // The region stays active while one file of three says false, and also when none does.
                 try await first.says("is_active_raft_cluster was edited to true")
                 try await always("the region stays active") { try await isActive(first) }
                 try edit([second], active: true)

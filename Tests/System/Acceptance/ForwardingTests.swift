@@ -8,7 +8,7 @@ import enum API.Endpoints
 @testable import Harness
 
 extension Acceptance {
-    /// A call by way of another peer needs what the direct call needs, for every route, credential and way.
+    /// A forwarded call needs the same credentials as the direct call, for every route, credential and forwarding path.
     @Suite struct ForwardingTests {
         private enum Need { case nothing, reading, inspecting, operating }
 

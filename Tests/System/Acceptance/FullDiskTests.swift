@@ -30,7 +30,7 @@ struct SmallDisk {
         guard mount.ending == .exit(0) else { throw CannotStart(description: mount.errors) }
     }
 
-    /// Takes all the room that is left.
+    /// Fills the remaining space.
     func fill() throws {
         let file = path.appending(path: "filler")
         try Data().write(to: file)
@@ -55,7 +55,7 @@ struct SmallDisk {
 }
 
 extension Acceptance {
-    /// A disk without room costs a peer, not the group, and nothing that was acknowledged.
+    /// A full disk takes one peer out. The group continues, and no acknowledged block is lost.
     @Suite(.enabled("file systems cannot be mounted here") { await SmallDisk.isPermitted() })
     struct FullDiskTests {
         enum Victim: CaseIterable {
@@ -68,7 +68,7 @@ extension Acceptance {
                 try await cluster.start()
                 let leader = try await cluster.leader()
                 let peer = victim == .leader ? leader : try #require(cluster.others(than: leader).first)
-                // Its data moves to a disk of its own before there is much of it.
+                // Move the peer's data to its own disk while the data is still small.
                 _ = try await peer.terminate()
                 let disk = try await SmallDisk(at: peer.directory.appending(path: "disk"), megabytes: 8)
                 do {

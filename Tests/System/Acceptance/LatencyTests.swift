@@ -6,7 +6,7 @@ import Testing
 @testable import Harness
 
 extension Acceptance {
-    /// Links that are slow cost time, and leadership at worst.
+    /// Slow links delay commits, and at worst cause a change of leader.
     @Suite struct LatencyTests {
         @Test func latencyThatGrowsUntilElectionsHappenAndShrinksCostsNoBlock() async throws {
             try await withNetwork { cluster, network in

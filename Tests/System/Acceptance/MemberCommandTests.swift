@@ -6,13 +6,13 @@ import Testing
 @testable import Harness
 
 extension Acceptance {
-    /// A group gets other members while it commits, by the commands that operators use.
+    /// Operators' commands change the members of a group while it commits blocks.
     @Suite struct MemberCommandTests {
         private func member(_ cluster: Cluster, _ arguments: String...) async throws -> Finished {
             try await run(cluster, ["member"] + arguments)
         }
 
-        /// With the file of peer 3, which nobody changes.
+        /// Runs a command with the file of peer 3, which the tests never change.
         private func run(_ cluster: Cluster, _ arguments: [String]) async throws -> Finished {
             try await Program.run(
                 arguments + ["--config", try cluster.peer(3).configurationFile.path, "--timeout", "1s"],
@@ -125,7 +125,7 @@ extension Acceptance {
                     try #require(try await cluster.peer(2).end() == .exit(78))
                     try await load.advances()
                 }
-                // It does not come back on its data.
+                // The removed peer refuses to start with its old data.
                 let one = try cluster.peer(1)
                 try await one.start()
                 try #require(try await one.end() == .exit(78))

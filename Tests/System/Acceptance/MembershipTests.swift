@@ -16,7 +16,7 @@ extension Acceptance {
                 for peer in cluster.peers {
                     _ = try await peer.terminate()
                 }
-                // The first two begin anew; the third still has what it had.
+                // The first two peers are wiped and form a new group. The third keeps the data of the old group.
                 let (news, old) = (Array(cluster.peers[..<2]), cluster.peers[2])
                 for peer in news {
                     try peer.wipe()
@@ -42,7 +42,7 @@ extension Acceptance {
                 try await always("it stays out") {
                     let id = try await old.leaderID()
                     let height = try await old.committedHeight()
-                    // Alone it does not know yet that the last block it wrote was committed.
+                    // Without other peers, it does not know yet that its last block was committed.
                     return id == -1 && [1001, 1002].contains(height)
                 }
                 // With an empty disk it can join.
@@ -87,7 +87,7 @@ extension Acceptance {
 }
 
 extension Cluster {
-    /// Has `blocks` committed by a group of which some running peers are no part.
+    /// Commits `blocks` through the peers `some`, ignoring running peers that are not in their group.
     func commitThrough(_ some: [Peer], _ blocks: [Block]) async throws {
         for block in blocks {
             try await eventually("block \(block.number) is committed") {

@@ -123,16 +123,17 @@ extension Acceptance {
                     let status = try await run(cluster, "status")
                     try #require(status.output.contains("peer \(first.id) is in maintenance"), "\(status)")
                     try await load.advances()
-                    // With the leader dead as well there is one that may lead, and one that may not.
+                    // Once the leader is dead too, two peers are left, and one of them is in maintenance.
                     let third = try #require(cluster.peers.first { $0 !== first && $0 !== second })
                     try await second.kill()
                     try await load.advances()
-                    // If only the one in maintenance has the last block, it leads until the other one has it too.
+                    // If only the peer in maintenance has the last block, it leads until the other peer has that block
+                    // too.
                     try await eventually("peer \(third.id) leads") { try await cluster.leader() === third }
                     try await second.startAndServe()
                     let refused = try await run(cluster, "transfer", "--to", "\(first.id)")
                     try #require(refused.ending == .exit(3) && refused.errors.contains("in maintenance"), "\(refused)")
-                    // Now only the one in maintenance and one without any data are left.
+                    // Now only the peer in maintenance and a peer without data are left.
                     _ = try await run(cluster, "maintenance", "on", "\(second.id)")
                     let last = try await run(cluster, "maintenance", "on", "\(third.id)")
                     try #require(last.ending == .exit(3), "nobody could lead: \(last)")

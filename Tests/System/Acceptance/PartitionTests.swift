@@ -8,7 +8,7 @@ import struct Raft.SplitMix64
 @testable import Harness
 
 extension Acceptance {
-    /// The network between the peers falls apart and comes together again, under load and with the leases watched.
+    /// The network is partitioned and healed under load, while the test checks that no leases overlap.
     @Suite struct PartitionTests {
         @Test func peersThatAreAllCutOffCommitNothingUntilTheyAreJoined() async throws {
             try await withNetwork { cluster, network in
@@ -48,7 +48,7 @@ extension Acceptance {
                         let old = try await cluster.leader()
                         let minority = [old, cluster.others(than: old)[round % 4]]
                         let majority = cluster.peers.filter { peer in !minority.contains { $0 === peer } }
-                        // The producers of both sides go on, as if nothing were amiss.
+                        // The producers on both sides of the partition keep submitting blocks.
                         let loyal = Load(cluster, targets: minority, producer: "prodha.old")
                         let rest = Load(cluster, targets: majority, producer: "prodha.new")
                         try await alongside(loyal.run, stop: loyal.stop) {
@@ -108,7 +108,7 @@ extension Acceptance {
             }
         }
 
-        /// `PRODHA_SEED` repeats the disturbances of a run, though not what the peers make of them.
+        /// `PRODHA_SEED` repeats the faults of a run, but not the peers' reactions to them.
         @Test func linksThatFailAtRandomCostNoAcknowledgedBlock() async throws {
             let given = ProcessInfo.processInfo.environment["PRODHA_SEED"].flatMap(UInt64.init)
             let seed: UInt64 = given ?? .random(in: 1...999_999)
@@ -121,7 +121,7 @@ extension Acceptance {
                         for _ in 0..<rounds {
                             for _ in 0..<15 {
                                 try disturb(cluster, network, &random)
-                                // How long it lasts is part of the disturbance.
+                                // The duration of the fault is part of the test, so this sleep is deliberate.
                                 try await Task.sleep(for: .milliseconds(Int.random(in: 20...300, using: &random)))
                             }
                             try network.join()

@@ -14,7 +14,7 @@ extension Acceptance {
             return tried?.errors.isEmpty == true
         })
     struct PriorityTests {
-        /// Of the thread with this name. It is the 19th field in proc_pid_stat(5), of which the name is the second.
+        /// The nice value of the thread with this name: field 19 in proc_pid_stat(5), where the name is field 2.
         private func niceness(ofThread name: String, in pid: pid_t) throws -> Int? {
             try FileManager.default.contentsOfDirectory(atPath: "/proc/\(pid)/task").lazy
                 .compactMap { try? String(contentsOfFile: "/proc/\(pid)/task/\($0)/stat", encoding: .utf8) }

@@ -57,7 +57,7 @@ extension Acceptance {
                     try #require(denied.everything.contains("token"), "\(denied)")
                     try #require(!denied.everything.contains("--force"), "\(denied)")
                     try #require(!denied.everything.contains("unknown whether"), "\(denied)")
-                    // One step alone would be tried for five seconds.
+                    // Retrying even a single step would take five seconds.
                     try #require(took < .seconds(4), "\(took): \(denied)")
                 }
                 try #require(try await epochs() == before)

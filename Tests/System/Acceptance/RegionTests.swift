@@ -34,7 +34,7 @@ extension Acceptance {
             try #require(try await isStandby(cluster.peers))
             try #require(try await leader.get("/health/leader").status == 503)
             for peer in cluster.peers {
-                // Whatever comes from the active region may pass.
+                // A standby region accepts any block, because it may come from the active region.
                 let answer = try await peer.post(
                     "/v1/prodha/check_block",
                     [
@@ -80,7 +80,7 @@ extension Acceptance {
                 let next = try chain.next()
                 try await checkStandby(cluster, next)
 
-                // The state outlives all processes, and files that nobody edited since do not change it.
+                // The state survives a restart of all peers. Files that were not edited since then do not change it.
                 for peer in cluster.peers {
                     peer.send(SIGKILL)
                 }

@@ -79,7 +79,7 @@ extension Acceptance {
                 try await receive([1], at: far)
                 try await end(at: far)
 
-                // More than the relay keeps: the sender must wait, and nothing is lost.
+                // Send more than the relay buffers. The sender must wait, and nothing may be lost.
                 let (next, other) = (try RelaySocket.connecting(to: port), try await server.accepted())
                 relay.set(.hold, way)
                 let part = [UInt8](repeating: 7, count: 1 << 16)

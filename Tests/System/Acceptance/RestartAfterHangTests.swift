@@ -9,7 +9,8 @@ extension Acceptance {
     /// A leader that is suspended for a long time and does not know it when it resumes.
     @Suite struct RestartAfterHangTests {
         @Test func aLeaderThatWasStoppedForTenSecondsNeverSaysThatItMayProduce() async throws {
-            // No second election takes place, so every yes of the old leader after the first of the new one is wrong.
+            // No second election takes place, so the old leader must never claim the lease after the new leader first
+            // has.
             try await withNetwork(.calm) { cluster, network in
                 try await cluster.start()
                 try await cluster.underWatch { _ in
@@ -67,7 +68,7 @@ extension Acceptance {
     }
 }
 
-/// Asks a peer whether it may produce as fast as it answers, over connections that stay.
+/// Continuously asks a peer whether it may produce, over persistent connections.
 private final class Questions: Sendable {
     private struct State {
         var answers = 0

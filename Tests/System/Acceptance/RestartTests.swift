@@ -6,7 +6,7 @@ import Testing
 @testable import Harness
 
 extension Acceptance {
-    /// Peers are restarted, politely and not, under load and with the leases watched.
+    /// Peers are terminated or killed and then restarted under load, while the test checks that no leases overlap.
     @Suite struct RestartTests {
         private static let signals = [SIGTERM, SIGKILL]
 

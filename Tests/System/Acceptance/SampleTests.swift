@@ -7,11 +7,11 @@ import Testing
 @testable import Harness
 
 extension Acceptance {
-    /// `Config` has files that work once their addresses are edited: `prodha validate` has nothing to say against them.
+    /// The sample files in `Config` pass `prodha validate`, and work once their addresses are edited.
     @Suite struct SampleTests {
         private let root = Repository.root
         private static let installed = "/etc/prodha/"
-        /// The samples for a first look have neither TLS nor tokens; each says so.
+        /// The introductory samples have neither TLS nor tokens, and each says so.
         private static let plain: Set<String> = ["group.json", "group.yaml", "three-sites.yaml"]
         /// The only sample that guards a producer; the others say that they do not.
         private static let guarding = "nodeos.yaml"
@@ -62,7 +62,7 @@ extension Acceptance {
             }
             let key = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2"]
             let authority = ["-subj", "/CN=authority", "-keyout", "authority.key", "-out", "authority.pem"]
-            // One certificate stands for those of all machines, so it has all their names.
+            // All machines share one certificate, so it has all their names.
             let machines = ["bp", "east", "west"].flatMap { site in (1...3).map { "DNS:\(site)\($0)" } }
             let alternatives = "subjectAltName=DNS:*.example.net," + machines.joined(separator: ",")
             let peer = ["-CA", "authority.pem", "-CAkey", "authority.key", "-subj", "/CN=bp1", "-addext", alternatives]

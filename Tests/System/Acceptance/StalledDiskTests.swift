@@ -6,7 +6,7 @@ import Testing
 
 @testable import Harness
 
-/// A disk that answers nothing for a while: the peer's thread that writes stands still, and the rest of it goes on.
+/// Simulates a hanging disk by suspending the peer's store thread. The peer's other threads keep running.
 private final class StalledDisk {
     private var held: OpaquePointer?
 
@@ -31,7 +31,7 @@ private final class StalledDisk {
 }
 
 extension Acceptance {
-    /// A disk that hangs takes its peer out at most, and only for as long as it does.
+    /// A hanging disk affects only its own peer, and only until it recovers.
     @Suite struct StalledDiskTests {
         enum Victim: CaseIterable {
             case leader, follower
@@ -53,7 +53,8 @@ extension Acceptance {
 
         private func isReady(_ peer: Peer) async throws -> Bool { try await peer.get("/health/ready").status == 200 }
 
-        /// The follower whose vote counts in this term; in a new group of three that is one: the other came after the election.
+        /// The follower whose vote counts in this term. A new group of three has one, because the other follower joined
+        /// after the election.
         private func voter(in cluster: Cluster, besides leader: Peer) async throws -> Peer {
             try await value("a follower has a vote") {
                 for peer in cluster.others(than: leader) where try await isReady(peer) { return peer }
@@ -92,10 +93,10 @@ extension Acceptance {
                 try await cluster.underWatch { _ in
                     try await cluster.underLoad { load in
                         try await load.advances()
-                        // One has no vote in this term, and one in later terms.
+                        // The latecomer has no vote in this term, but has one in later terms.
                         try await latecomer.says("has a vote from term 2 on")
                         try await stall(victim, in: cluster, load)
-                        // The next term counts all.
+                        // In the next term, every peer's vote counts.
                         try await eventually("every peer's vote counts") {
                             for peer in cluster.peers where try await !isReady(peer) { return false }
                             return true

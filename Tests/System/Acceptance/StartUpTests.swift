@@ -76,7 +76,7 @@ extension Acceptance {
                 }
                 try #require(finished.everything.contains("heart_beat_interval_ms"), "\(finished)")
 
-                // No JSON at all: the first error, and where.
+                // For a file that is not JSON, the first error and its position are reported.
                 let broken = directory.appending(path: "broken.json")
                 try "{\n  \"self\": 1,\n  \"peers\": [}\n}".write(to: broken, atomically: true, encoding: .utf8)
                 for command in [["validate", broken.path], ["run", "--config", broken.path]] {
@@ -180,8 +180,8 @@ extension Acceptance {
                 try await peer.startAndServe()
                 try await peer.reaches(try #require(chain.head).number)
 
-                // One peer moves; the others learn of it one after the other. The group goes on all the time, though
-                // not all of it reaches all of it.
+                // One peer changes its address, and the others learn of it one by one. The group keeps committing,
+                // although some links are down meanwhile.
                 let port = try Ports.free()
                 for member in members {
                     try await member.kill()
@@ -240,7 +240,7 @@ extension Acceptance {
                 try #require(finished.errors.contains(first.dataDirectory.path), "\(finished)")
                 try await cluster.commit(try chain.next(3))
 
-                // After kill -9 the data is free at once.
+                // After kill -9, the data directory is unlocked at once.
                 try await first.kill()
                 try await first.startAndServe()
             }

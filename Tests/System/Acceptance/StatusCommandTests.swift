@@ -6,7 +6,7 @@ import Testing
 @testable import Harness
 
 extension Acceptance {
-    /// One screen for all peers, dead ones too.
+    /// `prodha status` shows all peers on one screen, including dead ones.
     @Suite struct StatusCommandTests {
         private func status(_ cluster: Cluster, _ arguments: [String] = []) async throws -> Finished {
             let file = cluster.peers[0].configurationFile.path
@@ -36,7 +36,7 @@ extension Acceptance {
             }
         }
 
-        /// An object with that id and one of that peer's ports, somewhere.
+        /// Whether `json` contains, at any depth, an object with the peer's ID and one of its ports.
         private func lists(_ peer: Peer, _ json: JSON) -> Bool {
             switch json {
             case .array(let values): values.contains { lists(peer, $0) }

@@ -54,7 +54,7 @@ extension Acceptance {
             }
         }
 
-        /// The command is killed some time after its start; whoever comes next finishes or undoes what it began.
+        /// The command is killed some time after its start. The next command resumes the switch or rolls it back.
         @Test(arguments: ["--resume", "--rollback"]) func aKilledSwitchIsResumedOrRolledBack(by way: String)
             async throws
         {

@@ -36,7 +36,7 @@ private final class NotifySocket: Sendable {
             ? String(decoding: buffer[..<count], as: UTF8.self).split(separator: "\n").map(String.init) : nil
     }
 
-    /// Waits for a message that has this line, and gives what came before it.
+    /// Waits for a message with this line, and returns what was received before it.
     @discardableResult
     func hears(_ line: String) async throws -> [[String]] {
         var before: [[String]] = []

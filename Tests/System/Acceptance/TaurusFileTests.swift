@@ -8,7 +8,7 @@ import Testing
 extension Acceptance {
     /// Files written for EOSIO-Taurus run as they are.
     @Suite struct TaurusFileTests {
-        /// The file of its documentation, on other ports where asked for, and with its line breaks.
+        /// The file from Taurus's documentation, with its original line breaks and optionally with other ports.
         private static func documented(_ first: Int = 8988, _ second: Int = 8989, _ third: Int = 8990) -> String {
             """
             {"is_active_raft_cluster": true, "leader_election_quorum_size": 2, "self": 1, "logging_level": 3, \
@@ -76,7 +76,7 @@ extension Acceptance {
                 }
                 var chain = try Chain()
 
-                // One of three: it answers, and nobody leads.
+                // With one peer of three running, the API answers and there is no leader.
                 try await peers[0].startAndServe()
                 try await always("nobody leads") { try await peers[0].leaderID() == -1 }
                 try checkInfo(try await peers[0].info(), ports: ports, group: false)
@@ -91,7 +91,7 @@ extension Acceptance {
                     try #require(details["leader_id"]?.int == -1, "\(details)")
                 }
 
-                // Two: one of them leads.
+                // With two peers running, one of them leads.
                 try await peers[1].startAndServe()
                 let leader = try await value("one of two leads") {
                     let id = try await peers[0].leaderID()
@@ -103,7 +103,7 @@ extension Acceptance {
                 try #require(try await leader.commit(block).status == 200)
                 try #require(try await leader.committedHeight() == block.number)
 
-                // Three.
+                // The third peer starts and catches up.
                 try await peers[2].startAndServe()
                 try await peers[2].reaches(block.number)
                 for peer in peers {
@@ -153,7 +153,7 @@ extension Acceptance {
                 try await cluster.commit(try chain.next(3))
                 #expect(try await cluster.leader().info()["quorum_size"]?.int == 4)
 
-                // The fifth may be away, or any other one once the fifth has what the group has; two may not.
+                // Once the fifth peer has caught up, the group tolerates the loss of any one peer, but not of two.
                 try await cluster.start([cluster.peers[4]])
                 try await cluster.allReach(try #require(chain.head).number)
                 let victims = Array(try await cluster.followers().prefix(2))

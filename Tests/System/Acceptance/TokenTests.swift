@@ -6,11 +6,11 @@ import Testing
 @testable import Harness
 
 extension Acceptance {
-    /// With tokens configured nobody changes anything without the operator's, on loopback too.
+    /// With tokens configured, every change needs the operator's token, even on loopback.
     @Suite struct TokenTests {
         private static let operating = "operator-0123456789"
         private static let reading = "reader-0123456789-abc"
-        /// A wrong one is as long as the right one.
+        /// A wrong token with the same length as the right one.
         private static let wrong = "operator-012345678X"
 
         private func write(_ token: String, _ name: String, _ cluster: Cluster) throws -> JSON {
@@ -146,7 +146,7 @@ extension Acceptance {
             }
         }
 
-        /// SIGHUP brings a new token; a file that others may read changes nothing.
+        /// SIGHUP loads a new token. A token file that others can read is ignored.
         @Test func tokensChangeWhileThePeerRuns() async throws {
             try await withCluster(.calm) { cluster in
                 try guardAll(cluster)

@@ -17,7 +17,7 @@ extension Acceptance {
             let body: JSON?
         }
 
-        /// In the order of the blocks; of one that comes twice, the later.
+        /// The transactions of `blocks`, in block order. A transaction with two receipts is listed with the later one.
         private func transactions(of blocks: [Block]) throws -> [Recorded] {
             let lines = try String(
                 contentsOf: Repository.recordings.appending(path: "nodeos-blocks.tsv"), encoding: .utf8
@@ -151,7 +151,8 @@ extension Acceptance {
                     let waiting = try await state(transaction.id, peer)
                     #expect(waiting["state"]?.string == "waiting" && waiting["handed_in"]?.bool == false, "\(waiting)")
                 }
-                // And once a block holds it, however it came there, they know.
+                // Once a committed block contains the transaction, every peer reports it, regardless of who submitted
+                // it.
                 try await cluster.commit(blocks.dropFirst(3).filter { $0.number <= transaction.block.number })
                 for peer in cluster.peers {
                     try await peer.reaches(transaction.block.number)

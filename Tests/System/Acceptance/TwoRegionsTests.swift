@@ -7,7 +7,7 @@ import Testing
 @testable import Harness
 
 extension Acceptance {
-    /// Two regions: one produces, and nothing but an operator changes which.
+    /// Of two regions one produces, and only an operator can change which.
     @Suite struct TwoRegionsTests {
         private func standing(_ peer: Peer) async throws -> String? {
             try await peer.status()["production.state"]?.string
@@ -205,7 +205,7 @@ extension Acceptance {
             }
         }
 
-        /// A group that was silent for long may have been given up: it asks before it produces.
+        /// A group that was down for long may have been given up, so it asks the other region before it produces.
         @Test func aRegionThatComesBackAsksTheOtherFirst() async throws {
             try await withRegions { regions in
                 try await regions.start()

@@ -6,19 +6,19 @@ import Testing
 @testable import Harness
 
 extension Acceptance {
-    /// Two versions that follow each other work in one group, so that it serves while it is upgraded; what an older one
-    /// cannot understand it refuses, and says so.
+    /// Consecutive versions work in one group, so the group serves during an upgrade. An older version refuses what it
+    /// cannot read, and says why.
     @Suite struct UpgradeTests {
         private func version(of peer: Peer) async throws -> String? { try await peer.status()["peer.version"]?.string }
 
         @Test func aGroupServesWhileItIsUpgraded() async throws {
             try await withCluster(.calm) { cluster in
                 try await cluster.start()
-                // Without the commit, which the next version does not have.
+                // Drop the commit hash, because the next version's string has none.
                 let old = try #require(try await version(of: cluster.peers[0])).prefix { $0 != "+" }
                 try await cluster.underLoad { load in
                     var upgraded: Set<Int> = []
-                    // The leader last, as an operator would; its lease is handed over.
+                    // Upgrade the leader last, as an operator would. It hands over its lease.
                     let leader = try await cluster.leader()
                     for peer in cluster.others(than: leader) + [leader] {
                         try #require(try await peer.terminate() == .exit(0))

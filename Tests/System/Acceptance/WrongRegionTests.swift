@@ -6,7 +6,7 @@ import Testing
 @testable import Harness
 
 extension Acceptance {
-    /// An operator has the file of the standby region at hand and means the one that produces.
+    /// An operator uses the standby region's file, but means the active region.
     @Suite struct WrongRegionTests {
         private func isPaused(_ cluster: Cluster) async throws -> Bool? {
             try await cluster.leader().status()["production.paused"]?.bool

@@ -6,8 +6,8 @@ import Testing
 @testable import Harness
 
 extension Guarded {
-    /// A nodeos keeps a block that it signed and the group never committed. Whatever its prodha forgets meanwhile, an
-    /// outside node that is linked to that gate alone never gets it.
+    /// A nodeos keeps a block that it signed and the group never committed. An outside node that is linked only to its
+    /// gate must never get that block, even after prodha has lost track of it.
     @Suite struct AbandonedBlockTests {
         /// Kills the halted prodha, and returns the signed block that its nodeos still holds.
         private func abandoned(_ machine: Machine) async throws -> (number: Int, id: String) {
@@ -70,7 +70,7 @@ extension Guarded {
                 defer { for node in machines.map(\.nodeos) + [outside] { node.killNow() } }
                 for machine in machines { try machine.configure(dialling: []) }
                 for machine in machines { try await machine.start() }
-                // Without a link there is nobody to keep the block from.
+                // Link the outside node to the gates. Without a link, the test could not see the block leak.
                 try await outside.startAndServe(
                     .usual, machines.flatMap { ["--p2p-peer-address", "127.0.0.1:\($0.gatePort)"] })
                 let machine = try await value("one produces") {
@@ -80,7 +80,7 @@ extension Guarded {
                 }
                 let others = machines.filter { $0 !== machine }
                 try await eventually("it makes blocks") { try await outside.head().number > 4 }
-                // Nobody else could make one in its place.
+                // Kill the other nodeos, so that none can produce a replacement block.
                 for other in others { try await other.kill(.nodeos) }
                 try Data().write(to: machine.peer.haltTrigger)
                 let block = try await abandoned(machine)
@@ -117,7 +117,8 @@ extension Guarded {
             }
         }
 
-        /// Somebody outside the group still makes blocks: a group that began would fork the chain for good.
+        /// A producer outside the group still makes blocks. If the group began now, it would fork the chain
+        /// permanently.
         @Test func aGroupDoesNotBeginWhileTheChainGoesOnWithoutIt() async throws {
             try await withCluster { cluster in
                 let machines = try cluster.peers.map { try Machine($0, environment: [:]) }

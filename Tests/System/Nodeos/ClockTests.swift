@@ -10,7 +10,7 @@ extension Guarded {
     @Suite(.enabled(if: FakeClock.library != nil, "there is no libfaketime: install the Debian package faketime"))
     struct ClockTests {
         enum Whose: CaseIterable {
-            /// nodeos alone sees another time.
+            /// Only nodeos gets the false time; prodha keeps the real one.
             case nodeos
             case machine
         }

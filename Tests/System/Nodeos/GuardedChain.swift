@@ -16,7 +16,7 @@ final class Machine: Sendable {
     let peer: Peer
     let nodeos: Nodeos
     let signerPort: Int
-    /// Where outside nodes and the other gates dial.
+    /// The gate's port, which outside nodes and the other gates dial.
     let gatePort: Int
     let keyFile: URL
     /// The environment of its prodha.
@@ -70,7 +70,7 @@ final class Machine: Sendable {
         if part != .nodeos { peer.send(signal) }
     }
 
-    /// kill -9.
+    /// Kills the given processes with SIGKILL.
     func kill(_ part: Part) async throws {
         if part != .prodha { nodeos.killNow() }
         if part != .nodeos { peer.send(SIGKILL) }
@@ -78,7 +78,7 @@ final class Machine: Sendable {
         if part != .nodeos { try await peer.end() }
     }
 
-    /// After `kill`.
+    /// Restarts the processes that `kill` ended.
     func restart(_ part: Part) async throws {
         if part != .nodeos { try await peer.start(environment: environment) }
         if part != .prodha { try await nodeos.start(.replaying) }
@@ -128,7 +128,7 @@ final class GuardedChain: Sendable {
         machines.flatMap { ["--p2p-peer-address", "127.0.0.1:\($0.gatePort)"] }
     }
 
-    /// nil beside a Leap, which does not have it.
+    /// Nil if nodeos is Leap, which has no Savanna consensus.
     var savanna: Savanna? {
         get async throws { try await Nodeos.isSpring() ? Savanna(machines: machines, outside: outside) : nil }
     }
@@ -181,8 +181,8 @@ final class GuardedChain: Sendable {
         }
     }
 
-    /// The guarded chain goes on, all nodes are on it, and at every height there is one id, on all of them and in all
-    /// logs. `more`: further outside nodes.
+    /// Checks that the chain advances, that all nodes are on it, and that all nodes and logs have the same ID at every
+    /// height. `more` lists further outside nodes.
     func settles(_ more: [Nodeos] = []) async throws {
         try await advances()
         let nodes = machines.map(\.nodeos) + [outside] + more
@@ -195,7 +195,7 @@ final class GuardedChain: Sendable {
             }
         }
         let first = (known.withLock { $0.keys.max() } ?? 0) + 1
-        // A block below the last irreversible one stays as it is: what was compared before need not be again.
+        // Irreversible blocks do not change, so those that were already compared are skipped.
         let ids = try await Heights.compare(nodes, min(first, goal)...goal)
         let all = known.withLock { known in
             known.merge(ids) { $1 }
@@ -221,7 +221,7 @@ final class GuardedChain: Sendable {
         try watch.check()
     }
 
-    /// Everything once more, from the first block on.
+    /// Repeats all checks from the first block on.
     fileprivate func settlesAtLast() async throws {
         known.withLock { $0 = [:] }
         seen.withLock { $0 = [:] }

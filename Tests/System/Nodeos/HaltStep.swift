@@ -4,7 +4,7 @@ import Foundation
 
 @testable import Harness
 
-/// A step of a block's way from nodeos to the world, at which a test can stop a prodha.
+/// A step between the signing and the publication of a block, at which a test can suspend prodha.
 enum HaltStep: String, CaseIterable {
     case signed, held, proposed, committed, released
 

@@ -6,8 +6,8 @@ import Testing
 @testable import Harness
 
 extension Guarded {
-    /// The leader's prodha stands still at a step of a block's way from nodeos to the world, and is then killed or goes
-    /// on.
+    /// The leader's prodha is suspended at each step between signing and publishing a block, and is then killed or
+    /// resumed.
     @Suite struct HaltTests {
         enum Then: CaseIterable {
             case killed, goesOn

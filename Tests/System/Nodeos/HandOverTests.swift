@@ -6,7 +6,7 @@ import Testing
 @testable import Harness
 
 extension Guarded {
-    /// Leadership that is given away costs no block.
+    /// A planned hand-over of leadership misses no block.
     @Suite struct HandOverTests {
         @Test func aTransferMissesNoSlot() async throws {
             try await withGuardedChain(.calm) { chain in

@@ -29,8 +29,8 @@ extension Guarded {
         }
     }
 
-    /// The same without prodha: two nodeos with one key, switched by pause and resume as scripts do. It splits the chain,
-    /// and that is seen.
+    /// The control experiment without prodha: two nodeos share one key, and a script switches them by pause and resume.
+    /// The chain forks, which shows that the tests can detect a fork.
     @Suite struct ForkControlTests {
         @Test func withoutAGuardTheChainSplits() async throws {
             let nodes = try [Nodeos(.itself), Nodeos(.itself)]

@@ -46,7 +46,7 @@ enum Heights {
         return zip(slots, slots.dropFirst()).reduce(0) { $0 + $1.1 - $1.0 - 1 }
     }
 
-    /// Half seconds since 2000, as `2026-01-01T00:00:00.500` says.
+    /// Converts a timestamp such as `2026-01-01T00:00:00.500` to a slot, counted in half seconds since 2000.
     static func slot(_ timestamp: String) throws -> Int {
         let form = Date.ISO8601FormatStyle(includingFractionalSeconds: true)
         let date = try form.parse(timestamp + "Z")

@@ -3,7 +3,7 @@
 import Lab
 
 extension HostCallContract {
-    /// `eosio` gets the contract.
+    /// The action that installs the contract on the account `eosio`.
     func install() throws -> EosioAction { EosioAction(name: "setcode", data: try installation()) }
 
     func call(_ data: [UInt8]) -> EosioAction { EosioAction(name: action, data: data) }

@@ -10,7 +10,7 @@ import struct Lab.HostCallContract
 @testable import Harness
 
 extension Guarded {
-    /// The keys that the chain knows of the producer change.
+    /// The producer's keys change on the chain.
     @Suite struct KeyTests {
         private static let newKey = "PUB_R1_6dTawVrr1LFKuC3oRLXqtPf7iDB8zE8zUNTB381gRiYAPfd3ys"
         private static let newPrivateKey = "PVT_R1_2RYQaPV2rezxvWVyZAU8GM42n3BCKnJfTjk2JATzVCqUAvhSj5"
@@ -20,7 +20,7 @@ extension Guarded {
             try await node.ask("/v1/chain/get_producer_schedule")["active"]?.text.contains(key) == true
         }
 
-        /// From a K1 key to an R1 one, with both in each file until the chain has changed.
+        /// The producer moves from a K1 key to an R1 key. Each file has both keys until the chain has switched.
         @Test func theBlockSigningKeyChanges() async throws {
             func addKey(_ chain: GuardedChain) throws {
                 for machine in chain.machines {
@@ -103,7 +103,7 @@ extension Guarded {
                     let data = stride(from: 0, to: hex.count, by: 2).compactMap {
                         UInt8(hex.dropFirst($0).prefix(2), radix: 16)
                     }
-                    // The account, the text's length of two bytes, the text.
+                    // The data is the account name, the text's length in two bytes, and the text.
                     #expect(Array(data.prefix(8)) == EosioAction.bytes(try Name("eosio").rawValue))
                     return String(decoding: data.dropFirst(10), as: UTF8.self)
                 }

@@ -34,7 +34,7 @@ private struct Figures {
             + ", mean \(Figures.text(mean)) ms (\(sorted.count))"
     }
 
-    /// Two places behind the point.
+    /// Formats `value` with at most two decimal places.
     static func text(_ value: Double) -> String { "\((value * 100).rounded() / 100)" }
 }
 
@@ -84,7 +84,8 @@ private struct HistogramPage {
 extension Guarded {
     @Suite(.enabled(if: environment["PRODHA_MEASURE"] != nil, "PRODHA_MEASURE is not set"))
     struct Measurements {
-        /// kill -9 of both on the leader's machine, to the first block of another one, as the outside node sees it.
+        /// Measures the time from killing the leader's nodeos and prodha until the outside node gets a block from
+        /// another machine.
         @Test func killOfBoth() async throws {
             try await withGuardedChain { chain in
                 var times: [Double] = []
@@ -92,7 +93,7 @@ extension Guarded {
                 for round in 0..<rounds {
                     let machine = try await chain.producer()
                     try await chain.advances(by: 6)
-                    // At any moment of a slot.
+                    // Spread the kills over the duration of a slot.
                     try await Task.sleep(for: .milliseconds(500 * round / max(rounds, 1)))
                     let height = chain.watch.head
                     let start = ContinuousClock.now
@@ -113,7 +114,8 @@ extension Guarded {
             }
         }
 
-        /// Between a block's way straight out of nodeos and its way through the gate lie the commit and what the gate adds.
+        /// Compares a block's arrival directly from nodeos with its arrival through the gate. The difference is the
+        /// commit plus the gate's overhead.
         @Test func aBlocksWayOut() async throws {
             try await withGuardedChain(.calm) { chain in
                 let machine = try await chain.producer()
@@ -143,7 +145,7 @@ extension Guarded {
             }
         }
 
-        /// A full queue, from the start of the consumption to the last answer.
+        /// Measures the time to drain a full queue, from the start of consumption to the last reply.
         @Test func transactionsOutOfAQueue() async throws {
             let count = 4000
             try await withQueue(["queue": "full"]) { chain, broker in
@@ -215,7 +217,7 @@ extension Guarded {
     }
 }
 
-/// When each block came, by its id. Blocks until `time` is over.
+/// The arrival time of each block, by ID. The call blocks for `time`.
 private func arrivals(
     port: Int, _ info: JSON, for time: Duration
 ) throws -> [BlockID: ContinuousClock.Instant] {
@@ -231,7 +233,7 @@ private func arrivals(
             if frame.kind == 7 { arrivals[try SignedBlock(parsing: frame.content).id] = now }
         } catch SocketError.timedOut {}
         if ContinuousClock.now - spoke > .seconds(5) {
-            // Silence would be the end of the link.
+            // Send a time message, because a silent link would be closed.
             try link.send(RawLink.frame(3, [UInt8](repeating: 0, count: 32)))
             spoke = .now
         }

@@ -15,7 +15,7 @@ struct Outages {
         self.name = name
     }
 
-    /// The time from `start` on, when the head was `height`, to now.
+    /// Records the longest gap and the missed slots since `start`, when the head was at `height`.
     mutating func note(_ chain: GuardedChain, from height: Int, since start: ContinuousClock.Instant) async throws {
         gaps.append(chain.watch.longestGap(since: start))
         let end = try await chain.outside.head().number

@@ -6,7 +6,7 @@ import Testing
 
 @testable import Harness
 
-/// Looks at an outside nodeos all the time: its head, and what its log says of forks.
+/// Continuously watches an outside nodeos: its head, and the forks that its log reports.
 final class OutsideWatch: Sendable {
     /// The first time that a head was seen.
     struct Sight: Sendable {

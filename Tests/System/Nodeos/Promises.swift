@@ -8,17 +8,17 @@ import Testing
 
 /// Clients that continuously submit transactions to all peers, and check the answers against the chain.
 final class Promises: Sendable {
-    /// Short, so that the fate of each is known soon.
+    /// The lifetime is short, so that each transaction's outcome is known soon.
     static let lifetime = 12
-    /// Clients of one peer.
+    /// The number of clients for each peer.
     static let clients = 6
 
     private struct State {
-        /// Block by id, of those that were reported committed.
+        /// The block of each transaction that was reported as committed, by transaction ID.
         var committed: [String: (number: Int, blockID: String)] = [:]
         /// Transactions whose outcome was reported as unknown, or that got no answer.
         var open: Set<String> = []
-        /// Refused by nodeos or expired, and why.
+        /// The transactions that nodeos refused or that expired, each with the reason.
         var refused: [String: String] = [:]
         /// An answer that broke a guarantee.
         var violation: Violation?
@@ -88,7 +88,7 @@ final class Promises: Sendable {
                 state.committed[id] = (number, block)
                 state.latencies.append(took)
             }
-            // It answered, so it has it: unless it was killed in between.
+            // The peer reported the block, so its log must have it. The call throws if the peer was killed meanwhile.
             let log = try await peer.get("/v1/prodha/block?id=\(block)")
             if log.status != 200 { violate("\(id): block \(number) is not in peer \(peer.id)'s log: \(log)") }
         case 408:
@@ -105,9 +105,9 @@ final class Promises: Sendable {
 
     private func violate(_ text: String) { state.withLock { $0.violation = Violation(description: text) } }
 
-    /// Compares all with the chain. The flow must have stopped.
+    /// Compares all answers with the chain. The clients must have stopped.
     func check(_ chain: GuardedChain) async throws {
-        // The last of them has expired by then.
+        // Wait until the last transaction has expired.
         try await Task.sleep(for: .seconds(Self.lifetime + 1))
         try await chain.advances()
         let (committed, open, refused, violation) = state.withLock {
@@ -156,7 +156,7 @@ final class Promises: Sendable {
                 throw Violation(description: "peer \(machine.peer.id), in the chain \(isInChain): \(document)")
             }
             if !isInChain {
-                // It must say that it looked everywhere.
+                // The peer must report that it searched from the start of the chain.
                 guard document["not_in_blocks.from"]?.int ?? 99 <= 2, document["not_in_blocks.to"]?.int ?? 0 > 2 else {
                     throw Violation(description: "peer \(machine.peer.id) does not say where it looked: \(document)")
                 }

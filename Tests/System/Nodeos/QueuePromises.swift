@@ -15,7 +15,7 @@ final class QueuePromises: Sendable {
     static let queue = "trx"
     static let replies = "replies"
     static let blocks = "blocks"
-    /// Longer than any fault lasts: none expires on its own.
+    /// The lifetime is longer than any fault, so that no transaction expires while it waits.
     private static let lifetime = 900
     /// Messages that are published together.
     private static let batch = 4
@@ -228,7 +228,7 @@ final class QueuePromises: Sendable {
 }
 
 extension Machine {
-    /// Makes its prodha take transactions from the broker. `settings`: beside the address.
+    /// Configures the machine's prodha to consume from the broker. `settings` holds the keys other than the address.
     func consume(_ address: String, _ settings: JSON = [:]) throws {
         try peer.edit { document in
             var amqp = settings

@@ -76,7 +76,8 @@ extension Guarded {
                         try await broker.restart()
                     } else {
                         try await broker.kill()
-                        // Away for a minute: the peers go on trying, and the chain without it.
+                        // In long runs the broker stays down for a minute once. The peers keep retrying, and the chain
+                        // continues.
                         for _ in 0..<(rounds > 2 && round == 1 ? 12 : 1) { try await chain.advances(by: 10) }
                         try await broker.start()
                     }
@@ -135,7 +136,7 @@ extension Guarded {
                 let document = try await machine.queue()
                 #expect(document["name"]?.string == "trx" && document["ack_mode"]?.string == "in_block")
                 #expect(document["broker"]?.string == "amqp://guest@127.0.0.1:\(broker.port)")
-                // Without a quorum nobody consumes, and what comes in waits.
+                // Without a quorum no peer consumes, and new messages stay in the queue.
                 for other in chain.others(than: machine) { try await other.kill(.prodha) }
                 try await eventually("it leaves the queue") { try await machine.queue()["state"]?.string == "idle" }
                 let transaction = try NewAccount.transaction(try await machine.nodeos.info(), lifetime: 600)
@@ -191,7 +192,7 @@ extension Guarded {
             }
         }
 
-        /// The session ends, and the message is given again: it is in the chain once.
+        /// The session ends and the broker redelivers the message. The transaction must be in the chain only once.
         @Test func aTransactionAlreadyInTheChainIsAnsweredWithItsBlock() async throws {
             try await withQueue { chain, broker in
                 let machine = try await producer(of: chain)
@@ -295,7 +296,7 @@ extension Guarded {
                 try await broker.control("add_user", "bp", "wh1sper-it")
                 try await broker.control("set_permissions", "bp", ".*", ".*", ".*")
                 let machine = try #require(chain.machines.first)
-                // A wrong one as well: refusals are logged.
+                // Try a wrong password too, because refusals are logged.
                 for (password, isRight) in [("wh1sper-not", false), ("wh1sper-it", true)] {
                     for machine in chain.machines {
                         try machine.consume(broker.address(user: "bp", password: password))

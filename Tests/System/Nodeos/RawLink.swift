@@ -21,8 +21,8 @@ final class RawLink {
         socket = try Socket(port: port, deadline: .now + bound)
     }
 
-    /// A handshake of Leap's own form (`net_plugin/protocol.hpp`). `info` is an answer of `get_info`: this node has what
-    /// that one has, or nothing without `isCaughtUp`.
+    /// A handshake in Leap's format (`net_plugin/protocol.hpp`). With `isCaughtUp` it claims the blocks that `info`, an
+    /// answer of `get_info`, reports. Otherwise it claims none.
     /// - Parameter version: 1212 is Leap's; from 1216 on nodeos sends votes.
     static func handshake(_ info: JSON, isCaughtUp: Bool = true, version: UInt16 = 1212) throws -> [UInt8] {
         let chain = try #require(info["chain_id"]?.string.flatMap { Checksum256(hex: $0) })

@@ -5,7 +5,7 @@ import Testing
 
 @testable import Harness
 
-/// The settings of the proof that green means ready.
+/// The settings of the test that a group is ready for a failover whenever `status` is green.
 private enum Proof {
     private static let environment = ProcessInfo.processInfo.environment
 
@@ -31,8 +31,8 @@ private struct Dice {
 /// Not below `Guarded`, whose time limit a long run would exceed.
 @Suite(.serialized, .enabled("there is no nodeos: see Tests/System/Nodeos/README.md") { await Nodeos.isWanted() })
 struct ReadinessProofTests {
-    /// Each round spoils the group in one or two ways. Either `status` names each cause, or it is green and the group
-    /// survives the death of a machine.
+    /// Each round injects one or two faults. Either `status` names each cause, or it is green and the group survives
+    /// the loss of a machine.
     @Test(.enabled(if: FakeClock.library != nil, "there is no libfaketime: install the Debian package faketime"))
     func greenMeansReady() async throws {
         try #require(Spoil.harmful.count >= 25)
@@ -61,7 +61,7 @@ struct ReadinessProofTests {
         let victims =
             spoils.count == 1 && !spoils[0].needsFollower
             ? [([leader] + followers)[places[0]]] : [followers[places[1]], followers[1 - places[1]]]
-        // A spoil that takes a vote comes last, so that a restart by the other one does not cost the quorum.
+        // A fault that removes a vote comes last, so that a restart for the other fault does not break the quorum.
         let plan = zip(spoils, victims).sorted { $0.0.reach == .machine && $1.0.reach != .machine }
         for (spoil, victim) in plan {
             try await spoil.apply(scene, victim)
@@ -144,7 +144,7 @@ extension Spoil {
     /// Whether both causes can be seen at once, on different followers.
     fileprivate func goesWith(_ other: Spoil) -> Bool {
         let reaches = [reach, other.reach]
-        // While the region is paused there are no blocks to be behind with.
+        // A paused region makes no blocks, so no peer can fall behind.
         if reaches.contains(.group), checks.union(other.checks).contains("nodeos_head") { return false }
         return other.name != name && reaches.contains(.machine)
     }

@@ -26,7 +26,7 @@ extension Guarded {
             }
         }
 
-        /// All at once, as when the power fails.
+        /// All processes are killed at once, as in a power failure.
         @Test func theChainContinuesAfterAllMachinesAreKilled() async throws {
             try await withGuardedChain { chain in
                 for _ in 0..<rounds {
@@ -47,7 +47,7 @@ extension Guarded {
         @Test func aFreshMachineJoinsAndCanLead() async throws {
             try await withGuardedChain { chain in
                 for round in 0..<rounds {
-                    // One that leads, and one that does not.
+                    // The rounds alternate between replacing a follower and replacing the leader.
                     let leader = try await chain.producer()
                     let machine = round.isMultiple(of: 2) ? chain.others(than: leader)[0] : leader
                     try await machine.kill(.both)

@@ -34,7 +34,7 @@ extension Guarded {
                         }
                     }
                 }
-                // Without a quorum no nodeos gets it, but the rival's blocks show that it has expired.
+                // Without a quorum no nodeos gets the transaction, but the rival's blocks show that it has expired.
                 let (machine, others) = (chain.machines[0], chain.machines.dropFirst())
                 for other in others { try await other.kill(.prodha) }
                 try await eventually("it may not produce") {
@@ -96,7 +96,7 @@ extension Guarded {
 }
 
 extension EosioAction {
-    /// A permission of `eosio` below `active`, which that one satisfies.
+    /// Creates a permission of `eosio` whose parent is `active`, and which `active` satisfies.
     fileprivate static func createPermission(_ name: Name) throws -> EosioAction {
         let (eosio, active) = (bytes(try Name("eosio").rawValue), bytes(try Name("active").rawValue))
         // Threshold 1, no keys, one account of weight 1, no waits.

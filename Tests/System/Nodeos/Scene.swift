@@ -5,8 +5,8 @@ import Testing
 
 @testable import Harness
 
-/// A guarded chain that can be spoiled and mended again and again: with TLS, with relays between the peers, and with a
-/// relay from each gate to the outside node.
+/// A guarded chain into which faults can be injected and repaired repeatedly. It uses TLS, relays between the peers,
+/// and a relay from each gate to the outside node.
 final class Scene: Sendable {
     let chain: GuardedChain
     let network: Network
@@ -107,7 +107,7 @@ final class Scene: Sendable {
         return try #require(chain.machines.first { $0 !== machine && $0 !== leader })
     }
 
-    /// - Parameter again: `mend` must restart it once more.
+    /// - Parameter again: whether `mend` must restart the machine again.
     func restart(
         _ machine: Machine, again: Bool = true, environment: [String: String] = [:], _ change: (inout JSON) -> Void
     ) async throws {

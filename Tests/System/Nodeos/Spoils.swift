@@ -5,13 +5,13 @@ import Testing
 
 @testable import Harness
 
-/// A way to change a group without telling anybody.
+/// A fault or harmless change that is applied to a group without notice.
 struct Spoil: Sendable {
-    /// What a spoil takes away. Two that each take a vote or stop the group would hide each other.
+    /// The scope of a fault. Two faults that each remove a vote or stop the group would hide each other.
     enum Reach { case machine, vote, group }
 
     let name: String
-    /// One of these checks must fail. Empty if the group is as good as before.
+    /// At least one of these checks must fail. Empty if the change is harmless.
     let checks: Set<String>
     var reach = Reach.machine
     var needsFollower = false
@@ -169,7 +169,7 @@ struct Spoil: Sendable {
         },
     ]
 
-    /// These look like trouble, and must leave the group ready.
+    /// These changes look like faults, but must leave the group ready.
     static let harmless: [Spoil] = [
         Spoil("prodha is restarted") { scene, machine in try await scene.restart(machine, again: false) { _ in } },
         Spoil("a follower's disk is replaced", needsFollower: true) { _, machine in

@@ -6,7 +6,7 @@ import Testing
 
 @testable import Harness
 
-/// Well-formed p2p sessions of a node that has no key and lies.
+/// Well-formed p2p sessions from a node that has no key and sends false data.
 private struct Stranger {
     private var state: UInt64
 

@@ -53,7 +53,7 @@ extension Guarded {
                 try await alone.resume()
                 try await goesOn(outside, from: 5)
 
-                // Two go behind their gates while the chain runs.
+                // Two nodes move behind their gates while the chain runs.
                 for machine in machines[1...] {
                     try await machine.nodeos.start(.usual, toAlone)
                     try await machine.peer.start()
@@ -74,7 +74,7 @@ extension Guarded {
                 let before = try await outside.head().number
                 try await goesOn(outside, from: before)
 
-                // The one that produces goes behind its gate, with the chain that it has.
+                // The producing node moves behind its gate, and keeps its chain.
                 try await alone.terminate()
                 try FileManager.default.moveItem(at: alone.dataDirectory, to: machines[0].nodeos.dataDirectory)
                 try await machines[0].start()
@@ -87,7 +87,7 @@ extension Guarded {
                 try await goesOn(outside, from: height)
                 _ = try await Heights.compare(machines.map(\.nodeos) + [outside], 2...height + 3)
                 print("taking over missed \(try await Heights.missedSlots(outside, height...height + 1)) slots")
-                // It is guarded from now on: the death of the leader does not stop it.
+                // The chain is now guarded, so it survives the death of the leader.
                 let leader = try #require(
                     try await machines.async { try await $0.peer.canProduce()["can_produce"]?.bool == true })
                 try await leader.kill(.both)
@@ -95,7 +95,7 @@ extension Guarded {
                 try await goesOn(outside, from: last)
                 try await leader.restart(.both)
 
-                // And back again.
+                // Remove prodha again.
                 try await set(active: false, machines)
                 try await follow(machines.map(\.nodeos) + [outside], machines[0].nodeos)
                 let end = try await outside.head().number

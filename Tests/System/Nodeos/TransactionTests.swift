@@ -49,7 +49,7 @@ extension Guarded {
                         #expect(json["processed.id"]?.string == id)
                         #expect(json["processed.action_traces"]?.array?.count == 1)
                         let number = try #require(json["block_num"]?.int)
-                        // The group has it before a follower's nodeos is given it.
+                        // The group commits the block before a follower's nodeos receives it.
                         try await eventually("nodeos \(machine.peer.id) has block \(number)") {
                             try await machine.nodeos.id(at: number) == json["block_id"]?.string
                         }
@@ -169,7 +169,7 @@ extension Guarded {
                 for machine in others { try await machine.kill(.prodha) }
                 let transaction = try NewAccount.transaction(info, lifetime: 3)
                 let id = try NewAccount.id(transaction)
-                // One that gives up waiting, and one that waits on.
+                // The first client times out, and the second keeps waiting.
                 let short = try await producer.peer.post(
                     "/v1/chain/send_transaction?timeout_ms=200", transaction)
                 let details = try short.error(408, "transaction_unknown")

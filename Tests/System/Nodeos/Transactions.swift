@@ -51,7 +51,7 @@ struct EosioAction {
         return EosioAction(name: "newaccount", data: eosio + bytes(name.rawValue) + authority + authority)
     }
 
-    /// How many bytes follow, up to 16383.
+    /// The length of `data` as a varuint. It must not exceed 16383.
     static func length(_ data: [UInt8]) -> [UInt8] {
         data.count < 128 ? [UInt8(data.count)] : [UInt8(data.count & 127 | 128), UInt8(data.count >> 7)]
     }
@@ -62,8 +62,8 @@ struct EosioAction {
 }
 
 extension Nodeos {
-    /// A busy machine may take longer over a contract than the 30 ms that Leap gives any transaction: then nothing of it is
-    /// left, and it is handed in again.
+    /// On a busy machine a contract may exceed the 30 ms that Leap allows a transaction. The transaction then has no
+    /// effect, and is submitted again.
     func push(_ actions: [EosioAction]) async throws {
         try await eventually("nodeos takes the transaction") {
             let info = try await self.info()
@@ -73,7 +73,7 @@ extension Nodeos {
     }
 }
 
-/// A transaction that is never like another one.
+/// A unique transaction.
 enum NewAccount {
     private static let alphabet = Array("abcdefghijklmnopqrstuvwxyz12345")
 
@@ -90,7 +90,7 @@ enum NewAccount {
     }
 }
 
-/// A steady flow of transactions into some nodeos, to each its own: the blocks of any two of them differ.
+/// Sends a steady flow of different transactions to each nodeos, so that no two of them produce the same block.
 final class Traffic: Sendable {
     /// Between two transactions for one nodeos.
     static let pause = Duration.milliseconds(150)
@@ -138,7 +138,7 @@ final class Traffic: Sendable {
                 try await node.ask("/v1/chain/push_transaction", transaction, within: .seconds(1))
                 state.withLock { $0.accepted += 1 }
             } catch {
-                // It is dead, stopped, or was begun anew.
+                // The nodeos is dead, suspended or wiped.
                 info = nil
                 state.withLock { $0.refusal = "\(error)" }
             }

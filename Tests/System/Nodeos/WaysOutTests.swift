@@ -6,8 +6,8 @@ import Testing
 @testable import Harness
 
 extension Guarded {
-    /// A leader that is cut off is left with a signed block that the group never commits. Neither that block, nor its id,
-    /// nor the state that it made may leave through prodha.
+    /// A leader is cut off while it has a signed block that the group never commits. prodha must not reveal that block,
+    /// its ID, or the state that results from it.
     @Suite struct WaysOutTests {
         private struct Abandoned {
             let number: Int

@@ -80,8 +80,8 @@ private func files(under folder: URL) throws -> Set<String> {
         }
     }
 
-    /// systemd itself reads the unit: no unknown setting, no program that is not there, and little that a peer which was
-    /// taken over could do.
+    /// systemd itself checks the unit: all settings are known, all programs exist, and the sandbox leaves a compromised
+    /// peer few privileges.
     @Test func systemdAcceptsTheUnitAndRatesItWell() async throws {
         let analyze = "/usr/bin/systemd-analyze"
         try #require(
@@ -96,7 +96,7 @@ private func files(under folder: URL) throws -> Set<String> {
 
             let verified = try await Finished.running([analyze, "verify", "--man=no", unit], in: directory)
             #expect(verified.ending == .exit(0) && verified.everything.isEmpty, "\(verified)")
-            // Tenths: 15 of 100, which systemd calls OK.
+            // The threshold is in tenths, so 15 means an exposure of 1.5 out of 10, which systemd rates as OK.
             let rated = try await Finished.running(
                 [analyze, "security", "--offline=true", "--threshold=15", "--no-pager", unit], in: directory)
             #expect(rated.ending == .exit(0), "\(rated)")

@@ -181,7 +181,7 @@ private let id1034 = String(repeating: "0", count: 5) + "40a" + String(repeating
             """)
         status.transactions?.queue = queue
         #expect(try StatusDocument(json: status.json()) == status)
-        // An older peer has none.
+        // The status of an older peer has no `transactions` member.
         let old = String(decoding: self.status.json(), as: UTF8.self).replacing(",\"transactions\":null", with: "")
         #expect(try StatusDocument(json: old) == self.status)
 
@@ -356,7 +356,7 @@ private let id1034 = String(repeating: "0", count: 5) + "40a" + String(repeating
         let actJSON =
             #"{"operation":"pause-1","who":"alice@bp1","from":"10.0.0.1","reason":"disk","at":"1970-01-01T00:00:00.000Z"}"#
         try expectJSON(act, actJSON)
-        // A body that says nothing, and one as scripts write it.
+        // An empty body is valid, and so is a minimal one as scripts write it.
         #expect(try OperatorRequest(json: "{}") == OperatorRequest(RegionRequest()))
         #expect(
             try OperatorRequest(json: #"{"peer":2,"on":true}"#)
@@ -556,7 +556,7 @@ private let id1034 = String(repeating: "0", count: 5) + "40a" + String(repeating
         }
     }
 
-    /// Its answer is made without the encoder.
+    /// The answer to a commit is written without the JSON encoder, so it must be compared with the encoder's output.
     @Test(arguments: [0, 1, UInt64(UInt32.max), .max])
     func aCommitIsAnsweredAsTheEncoderWould(number: UInt64) throws {
         let document = CommitBlockDocument(

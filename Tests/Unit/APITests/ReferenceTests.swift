@@ -32,7 +32,7 @@ import Vocabulary
     func theTableSaysWhatTheCodeDeclares(_ index: Int) throws {
         let (name, head, rows) = Self.tables[index]
         let table = ([head] + rows.map { "| \($0.joined(separator: " | ")) |" }).joined(separator: "\n")
-            // The page says this once.
+            // The page states this once for all rows.
             .replacing(/; (nothing was done|the block was not appended)/, with: "")
         let text = try String(contentsOf: Self.page, encoding: .utf8)
         let start = try #require(text.range(of: "<!-- \(name) -->\n"))

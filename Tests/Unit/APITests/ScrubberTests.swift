@@ -98,7 +98,7 @@ private let pem = """
         #expect(scrubber.scrubbed(once) == once)
     }
 
-    /// Secrets put anywhere into any text are gone, and what comes out is text.
+    /// A secret is masked wherever it appears in a text, and the result is still valid text.
     @Test(arguments: 0..<200) func noNeighbourHidesASecret(_ seed: UInt64) {
         var random = SplitMix64(seed: seed)
         let secrets = [
@@ -113,7 +113,7 @@ private let pem = """
         for _ in 0..<Int.random(in: 1...12, using: &random) {
             for _ in 0..<Int.random(in: 0...6, using: &random) { text += noise.randomElement(using: &random) ?? "" }
             text += secrets.randomElement(using: &random) ?? ""
-            // A word that goes on is another word.
+            // End the secret with a delimiter, because more letters would make it a different word.
             text += [" ", "\n", "'", "\"", ")"].randomElement(using: &random) ?? ""
         }
         let scrubber = Scrubber(known: ["known-hunter2"])

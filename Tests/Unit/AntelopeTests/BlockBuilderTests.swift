@@ -37,7 +37,7 @@ import struct Raft.SplitMix64
         }
     }
 
-    /// All but the root over what the transactions did, which takes a node to compute.
+    /// The action root is excluded, because only a node that executes the transactions can compute it.
     @Test func builtBlocksMatchThoseOfNodeos() throws {
         var compared = 0
         for recorded in Recording.blocks {

@@ -5,7 +5,7 @@ import Testing
 
 import struct Raft.SplitMix64
 
-/// Bytes from strangers: nothing but the one spelling of a block is accepted, and nothing traps.
+/// Untrusted input: only the canonical encoding of a block is accepted, and no input causes a trap.
 @Suite struct HostileBlockTests {
     @Test func everyTruncationIsRefused() throws {
         for recorded in Recording.shapes {
@@ -64,7 +64,8 @@ import struct Raft.SplitMix64
         }
     }
 
-    /// Real blocks with bytes overwritten, taken out, put in and doubled get deeper into the parser than noise does.
+    /// Real blocks with overwritten, removed, inserted or repeated bytes reach deeper into the parser than random bytes
+    /// do.
     @Test(arguments: [1, 2, 3, 4] as [UInt64])
     func damagedBlocksNeverTrapNorPassForTheOriginal(seed: UInt64) throws {
         var generator = SplitMix64(seed: seed)

@@ -5,7 +5,7 @@ import Testing
 
 import struct Raft.SplitMix64
 
-/// Our reading of real blocks against what the node that made them says.
+/// Compares the parsed form of real blocks with what the node that produced them reports.
 @Suite struct RecordedBlockTests {
     @Test func theRecordingHoldsEveryShapeOfBlock() throws {
         let blocks = try Recording.blocks.map { try SignedBlock(parsing: $0.packed) }

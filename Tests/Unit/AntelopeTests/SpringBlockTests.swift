@@ -3,7 +3,7 @@
 import Antelope
 import Testing
 
-/// Blocks that Spring made, from before Savanna was active into it.
+/// Blocks that Spring produced before, during and after the activation of Savanna.
 @Suite struct SpringBlockTests {
     struct Recorded {
         var packed: [UInt8]
@@ -46,11 +46,11 @@ import Testing
         let frames = try SpringSession.frames()
         let votes = try frames.filter { $0.type == .vote }.map { try FinalizerVote(parsing: $0.content) }
         #expect(votes.count == 178)
-        // The producer's and those of both sides.
+        // The keys belong to the producer and to the two nodes of the session.
         #expect(Set(votes.map(\.key)).count == 3)
         let blocks = Set(
             try frames.filter { $0.type == .signedBlock }.map { try BlockHeader(parsingPrefixOf: $0.content).id })
-        // The others name blocks that this session did not carry.
+        // The remaining votes name blocks that this session did not carry.
         #expect(votes.count { blocks.contains($0.blockID) } == 78)
         #expect(votes.allSatisfy { $0.key.count == FinalizerVote.keySize })
     }

@@ -10,7 +10,7 @@ import Operations
 struct Group: Sendable {
     static let finalizerKey = "PUB_BLS_82P3oM1u0IEv64u9i4vSzvg1"
 
-    /// Peer 1 is the first.
+    /// The statuses of peers 1 to 3, in that order.
     var peers: [StatusDocument] = [PeerFixture.follower(1), .leader(), .follower(3)].map(Self.healthy)
     var silent: Set<Int> = []
 

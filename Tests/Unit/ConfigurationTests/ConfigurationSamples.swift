@@ -20,7 +20,7 @@ enum Samples {
         {"id": 3, "address": "localhost:8990"}]
         """
 
-    /// The same group, in a file of our own: rules of our own are errors here.
+    /// The same group in prodha's own format, where breaking a rule that Taurus lacks is an error.
     static func extended(_ extra: String = "", peers: String = Samples.peers) -> String {
         taurus(extra: " \"region\": \"east\",\(extra.isEmpty ? "" : " " + extra + ",")", peers: peers)
     }

@@ -44,7 +44,7 @@ import Testing
         #expect(CrossCheck.findings([file(1), other, file(3, #""data_dir": "x","#)]) == [])
         #expect(CrossCheck.findings([file(1)]) == [])
         #expect(CrossCheck.findings([]) == [])
-        // Regions of the same name are one; those of other names are not compared like that.
+        // Files with the same region name describe one group. Files of different regions are compared by other rules.
         #expect(CrossCheck.findings([file(1), file(1, region: "west", quorum: 2, active: false)]) == [])
     }
 

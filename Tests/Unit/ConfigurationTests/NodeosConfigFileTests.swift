@@ -39,7 +39,7 @@ import Testing
         #expect(nodeosFindings(bytes) == [])
     }
 
-    /// nodeos does not start with any of these; the rest is checked as it is meant.
+    /// nodeos refuses to start with any of these. The rest of the file is still checked.
     @Test(
         arguments: [
             ("\u{FEFF}max-clients = 7", "1:1 max-clients=7", "1 error -; save it as UTF-8 without one"),

@@ -410,7 +410,7 @@ import Vocabulary
         expect(
             adding: Self.finalizer, "finalizers-dir = votes",
             found: ["14 warning finalizers-dir; \(move("votes"))"])
-        // A producer votes nevertheless.
+        // A producer votes even with `vote-threads = 0`.
         expect(adding: Self.finalizer, folder, "vote-threads = 0", found: [])
         expect(
             adding: "signature-provider = PUB_BLS_a=\(Self.gate)", folder,

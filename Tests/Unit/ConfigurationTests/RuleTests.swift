@@ -107,7 +107,7 @@ struct Case: CustomTestStringConvertible, Sendable {
             #""nodeos": {"signer": {"public_key": "5KQwrPbwdL6PhXujxW37FSSQZ1JiwsST4cqQzDeyXtP79zkvFD3"}}"#,
             "nodeos.signer.public_key", "looks like a private key"),
         Case(#""nodeos": {"signer": {"public_key": "EOS0"}}"#, "nodeos.signer.public_key", "not a public key"),
-        // Its last letter is another one.
+        // The key's last character is changed.
         Case(
             #""nodeos": {"signer": {"public_key": "\#(Samples.publicKey.dropLast())2"}}"#, "nodeos.signer.public_key",
             "its checksum is wrong"),

@@ -4,7 +4,7 @@ import Testing
 
 @testable import Configuration
 
-/// A file of EOSIO-Taurus runs unchanged, and what Taurus accepts never stops it.
+/// An EOSIO-Taurus file runs unchanged: nothing that Taurus accepts keeps prodha from starting.
 @Suite struct TaurusFileTests {
     @Test(arguments: [1, 2, 3])
     func theDocumentedFileLoadsForEveryPeerWithTheDefaults(_ id: Int) throws {
@@ -60,7 +60,7 @@ import Testing
         #expect(load(asText).warnings.count == 3)
     }
 
-    /// Each breaks a rule that only we have: a warning here, an error in a file of ours.
+    /// Each case breaks a rule that Taurus lacks. That is a warning in a Taurus file, and an error in a prodha file.
     @Test(arguments: [
         (
             #""heart_beat_interval_ms": 750, "leadership_expiry_ms": 750"#, "heart_beat_interval_ms",
@@ -141,7 +141,7 @@ import Testing
         #expect(result.errors.contains { $0.key == key }, "\(result.diagnostics)")
     }
 
-    /// Taurus's reader passes over all of these.
+    /// Taurus ignores all of these keys.
     @Test(arguments: [
         (#""_comment": "fra1","#, "_comment"), (#""comment": {"by": [1]},"#, "comment"),
         (#""heartbeat": 4,"#, "heartbeat"),

@@ -197,7 +197,7 @@ struct RandomRun {
             let from = world.active.first ?? "east"
             let to = from == "east" ? "west" : "east"
             for attempt in 1...3 {
-                // After a forced switch the lost region may be ahead still; then nothing is begun.
+                // After a forced switch the lost region may still be ahead. No switch begins in that case.
                 let isAhead = world[to].head.blockNum > world[from].head.blockNum
                 start(world.newRecord("new\(turn).\(attempt)", from: from, to: to), .forward)
                 for _ in 0..<3_000 where !commands.isEmpty && world.broken == nil { step() }

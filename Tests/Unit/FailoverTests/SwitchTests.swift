@@ -4,7 +4,7 @@ import Failover
 import Testing
 import Vocabulary
 
-/// One engine, and a world whose readings and deliveries a test may spoil.
+/// One engine, and a simulated world whose readings and deliveries a test can disturb.
 private struct Stage {
     var world = World()
     var engine: RegionSwitch
@@ -74,7 +74,7 @@ struct SwitchTests {
         #expect(stage.steps == Step.plan(fromIsLost: kind == .forced))
     }
 
-    /// Whatever is lost is sent again; a lost answer is no refusal.
+    /// Lost requests are sent again, and a lost answer does not count as a refusal.
     @Test func lostRequestsAreRetriedUntilTheSwitchCompletes() {
         var stage = Stage()
         var seen: Set<String> = []

@@ -114,7 +114,7 @@ struct World {
         note(.did("somebody else pauses or resumes \(name)"))
     }
 
-    /// An active region that hears of a higher one stops.
+    /// An active region stops when it learns of an activation with a higher epoch.
     mutating func fence() {
         for (name, other) in [("east", "west"), ("west", "east")]
         where self[name].activity == .active && self[other].activatedEpoch > self[name].activatedEpoch {

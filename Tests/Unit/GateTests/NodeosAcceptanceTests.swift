@@ -33,7 +33,7 @@ final class Guarded: NodeosDriverOwner, @unchecked Sendable {
                 wallClock: { Int64(Date().timeIntervalSince1970 * 1000) })
             self.driver = driver
             nodeos.saw = { driver.handle(.signing($0)) }
-            // Else it might act before it knows the chain.
+            // Send the orders before the start. Otherwise the driver might act before it knows the chain.
             driver.handle(.orders(orders))
             driver.start()
         }.get()
@@ -157,7 +157,7 @@ struct NodeosAcceptanceTests {
             try await second.commit(common)
             try await second.until("b has the common blocks") { $0.condition == .well && $0.production == .paused }
             await second.stop()
-            // a makes one that is never committed, b makes the group's.
+            // Node a produces a block that is never committed, and node b produces the group's block.
             let height = try await a.info().head.blockNumber
             try await a.loop.submit {
                 var left = 1

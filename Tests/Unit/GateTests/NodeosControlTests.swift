@@ -10,7 +10,7 @@ import Testing
 @Suite struct NodeosControlTests {
     static let seeds = UInt64(300)
 
-    /// Faults for 40 s, then 20 s in which all must come right.
+    /// Each run injects faults for 40 s, and must then recover within 20 s.
     @Test func theControlRecoversFromRandomFaultsAndNeverPushesOrResumesWrongly() {
         var counts: [String: Int] = [:]
         for seed in 0..<Self.seeds {

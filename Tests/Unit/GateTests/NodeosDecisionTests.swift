@@ -13,7 +13,7 @@ private struct ManualDriver {
     var now = Instant(nanoseconds: 0)
     var orders = NodeosOrders()
     var info: NodeosInfo
-    /// Not answered yet.
+    /// The calls that have not been answered yet.
     var calls: [(id: NodeosControl.CallID, request: NodeosRequest)] = []
     var proposed: [FeedBlock] = []
     var statuses: [NodeosStatus] = []
@@ -55,7 +55,7 @@ private struct ManualDriver {
 
     func isAsked(_ request: NodeosRequest) -> Bool { calls.contains { $0.request == request } }
 
-    /// The first such call that waits.
+    /// Answers the first pending call with this request.
     mutating func answer(_ request: NodeosRequest, _ answer: NodeosAnswer) throws {
         let at = try #require(calls.firstIndex { $0.request == request }, "\(request) was not asked, but \(calls)")
         let id = calls.remove(at: at).id
@@ -64,7 +64,7 @@ private struct ManualDriver {
 
     mutating func answerInfo() throws { try answer(.info, .info(info)) }
 
-    /// Until nodeos has confirmed that it is paused. Its head is not read since.
+    /// Answers calls until nodeos has confirmed that it is paused. The head has not been read since the pause.
     mutating func pause() throws {
         try answerInfo()
         try answer(.pause, .done)

@@ -26,7 +26,7 @@ private struct NodeosOfMany {
 
     /// Blocks that another producer made.
     var ofOthers: Set<BlockID> = []
-    /// Without it, nodeos cannot show its last irreversible block or any below.
+    /// Without a block log, nodeos cannot return its last irreversible block or any below.
     var hasBlockLog = true
 
     private let name: Name

@@ -306,7 +306,7 @@ extension NodeosSimulation {
         chain = chain[...root] + branch.reversed()
     }
 
-    /// The permit, in short: nodeos's head is the group's, and nothing signed is under way.
+    /// A simplified permit: nodeos's head must be the group's head, and no signed block may be pending.
     private mutating func askForSignature() {
         note("asks for a signature")
         let head = chain[chain.count - 1]
@@ -339,8 +339,8 @@ extension NodeosSimulation {
 
     /// The lease comes and goes, and others produce without it.
     private mutating func moveGroup() {
-        // A leader whose nodeos is not well leaves leadership to another. Only a child brings up a block that was committed
-        // beside nodeos's own, and a leader in this state makes none.
+        // A leader with an unhealthy nodeos hands over. nodeos switches to a committed block beside its own only when
+        // that block gets a child, and a leader in this state produces none.
         if isFaulty && chance(0.06) || orders.mayProduce && !control.isHealthy(at: now) {
             counts["handed over", default: 0] += control.isHealthy(at: now) ? 0 : 1
             orders.mayProduce.toggle()

@@ -33,9 +33,9 @@ import Testing
         #expect(admits("10.0.0.2", after: full) && admits("2001:db8::3", after: full))
         #expect(admits("10.0.0.2", after: full + ["10.0.0.2"]))
         #expect(!admits("10.0.0.2", after: full + ["10.0.0.2", "10.0.0.2"]))
-        // The addresses of one name share its places.
+        // All addresses of one host name share that host's connection slots.
         #expect(admits("10.0.0.4", after: full) && !admits("10.0.0.4", after: full + ["10.0.0.4", "2001:db8::4"]))
-        // Nor does the group take those of strangers.
+        // Members do not use up the slots of strangers either.
         #expect(admits("b", after: ["a", "a", "10.0.0.2", "10.0.0.2"]))
         #expect(admits("10.0.0.2", after: [], strangers: false) && !admits("a", after: [], strangers: false))
     }

@@ -63,7 +63,7 @@ import Testing
             let status = try await gate.status
             #expect(status.held == 1 && status.duplicates == 1)
             #expect(status.links.map(\.held) == [1, 1, 0] && status.links.map(\.released) == [1, 1, 1])
-            // A link made later has got nothing by itself.
+            // A link that is opened later does not get the block unless it asks for it.
             let four = try await gate.link(node, 40)
             try await four.local.send(Frames.time(5))
             try await four.outside.receives(Frames.handshake(41) + Frames.time(5))
@@ -92,7 +92,7 @@ import Testing
             let two = try await gate.link(node, 20)
             try await one.outside.send(Frames.block(1))
             try await one.local.receives(Frames.handshake(10) + Frames.block(1))
-            // nodeos was first.
+            // On this link, nodeos sends the block before the gate releases it.
             try await two.local.send(Frames.block(3))
             try await two.outside.receives(Frames.handshake(21) + Frames.block(3))
             for index in 0..<5 { try await gate.release(index) }
@@ -358,7 +358,7 @@ import Testing
             try await eventually("the link stands") { try await gate.status.links.first?.up == true }
             var most = 0
             for number in 0..<200 where !local.isClosed {
-                // Blocks of our own: number, then 200 kB that nobody looks at.
+                // Each block is padded with 200 kB, which the gate does not parse.
                 let block = Array(Frames.blocks[number]) + [UInt8](repeating: 0, count: 200_000)
                 try await gate.on { try $0.release(block) }
                 most = max(most, try await gate.status.links.first?.queuedBytes ?? 0)

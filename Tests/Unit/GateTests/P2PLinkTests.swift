@@ -5,7 +5,7 @@ import Testing
 
 @testable import Gate
 
-/// Links come, go and come again.
+/// Links are opened, closed and reopened.
 @Suite struct P2PLinkTests {
     /// Goes through the steps of a link's life. Either side may close after any of them.
     @Test func closingAtEveryPointClosesTheOtherSideAndLeavesNothing() async throws {
@@ -13,7 +13,7 @@ import Testing
         try await TestGate.run(node: node.port, limits: quick(), hold: true) { gate in
             for point in 0..<8 {
                 for closesOutside in [true, false] {
-                    // No two alike: an earlier one's may still be on its way to nodeos.
+                    // Each handshake is unique, because that of an earlier link may still be on its way to nodeos.
                     let greeting = Frames.handshake(UInt8(100 + 2 * point + (closesOutside ? 1 : 0)))
                     let outside = try await Wire.dial(gate.port)
                     if point >= 1 { try await outside.send(Array(greeting.prefix(100))) }
@@ -92,7 +92,7 @@ import Testing
                 let (outside, local) = try await gate.link(node, mark)
                 let broken = Frames.frame(8, Array(kept.dropLast()))
                 let first = Frames.notice(1) + Frames.frame(8, kept) + Frames.frame(8, other) + broken
-                // In one piece, and cut in the middle of what is kept.
+                // The withheld transaction arrives once in one piece, and once in two.
                 try await local.send(first)
                 try await local.send(Array(Frames.frame(8, kept).prefix(9)))
                 try await outside.receives(
@@ -117,7 +117,7 @@ import Testing
             #expect(
                 opening[4] == 0 && Array(opening[5..<7]) == [188, 4] && Array(opening[7..<39]).allSatisfy { $0 == 0 })
             #expect(opening.count == Int(opening[0]) + Int(opening[1]) << 8 + 4)
-            // The answer to it goes nowhere, the handshake does.
+            // The gate drops what nodeos sends before its handshake, and forwards the rest.
             try await local.send(Frames.notice(1) + Frames.block(0) + Frames.handshake(1) + Frames.time(2))
             try await outside.receives(Frames.handshake(1) + Frames.time(2))
             try await outside.send(Frames.notice(3) + Frames.handshake(4))
@@ -182,7 +182,7 @@ import Testing
             _ = try await peer.wire(0)
             await node.stop()
             try await eventually("it is missed") { try await gate.on(\.nodeos.isReachable) == false }
-            // One that dials now waits.
+            // A node that dials now has to wait.
             let outside = try await Wire.dial(gate.port)
             try await outside.send(Frames.handshake(5))
             try await Task.sleep(for: .milliseconds(300))

@@ -96,7 +96,7 @@ private final class Bench {
 
     func text(_ digit: Character) -> String { asked[digit]?.text ?? "" }
 
-    /// The signature that is out.
+    /// The outstanding signature, whose block is not committed yet.
     func given() throws -> Signature { try #require(gate.permit.outstanding?.signatures.values.first) }
 }
 
@@ -211,7 +211,7 @@ private struct Stage {
         }
     }
 
-    /// keosd takes its time; a lease that ends meanwhile takes the signature back.
+    /// keosd is slow. If the lease ends while it signs, the signature is withheld.
     @Test func aSignatureIsWithheldIfTheLeaseEndsDuringSigning() async throws {
         try await Stage(isSlow: true).turn { bench in
             bench.gate.confirmedPaused()
@@ -271,7 +271,7 @@ private struct Stage {
         try await Stage(keys: [developmentKey, otherKey]).turn { bench in
             bench.gate.confirmedPaused()
             #expect(bench.ask("a").isSigned)
-            // The permit is one for both.
+            // Both keys share one permit.
             #expect(bench.ask("b", key: otherPublicKey).text.contains("uncommitted_block"))
             bench.gate.committed(try bench.given())
             #expect(bench.ask("b", key: otherPublicKey).isSigned)
@@ -302,7 +302,7 @@ private struct Stage {
             #expect(answer.response?.status == .internalServerError)
             #expect(answer.text.contains("signer_failed") && answer.text.contains("keosd is locked"))
             #expect(bench.gate.trouble == .signer("keosd is locked") && bench.gate.permit.outstanding == nil)
-            // A refusal for want of the lease says nothing of the key.
+            // A refusal because of a missing lease does not show whether the key works.
             bench.owner.obstacle = .init("not_leader", .standingBy)
             _ = bench.ask("b")
             #expect(bench.gate.trouble != nil)
@@ -331,7 +331,7 @@ private struct Stage {
         }
     }
 
-    /// nodeos's first request to the next process would else go into a closed connection.
+    /// Otherwise nodeos would send its first request for the next process into a closed connection.
     @Test func eachSignatureClosesItsConnectionAndTheNextOneIsExpected() async throws {
         try await Stage().turn { bench in
             bench.gate.confirmedPaused()
@@ -473,7 +473,7 @@ private struct Stage {
         }
     }
 
-    /// An earlier request is still with the key when nodeos asks anew.
+    /// An earlier request is still being signed when nodeos sends a new one.
     @Test func aRequestWaitsForTheKey() async throws {
         let stage = try await Stage(wait: .hours(1), isSlow: true)
         try await stage.turn { bench in

@@ -13,7 +13,7 @@ import struct Raft.SplitMix64
 private struct Bench {
     struct Block: Equatable {
         var id: BlockID
-        /// nil: another peer's.
+        /// Nil for a block that another peer signed.
         var signature: Signature?
 
         /// The signature is no part of a block's identity: a lost block may be signed again with another key.
@@ -46,7 +46,7 @@ private struct Bench {
     /// Calls of which the gate knows that nodeos waits no more.
     var abandoned: Set<UInt64> = []
     var leads = false
-    /// The latest ones: an earlier one may be asked for again.
+    /// The recent digests, because nodeos may request an earlier one again.
     var digests: [Checksum256] = []
     var questions: [SignaturePermit.Question] = []
     var answers: [(question: SignaturePermit.Question, head: BlockID?)] = []
@@ -190,7 +190,7 @@ private struct Bench {
         }
     }
 
-    /// Something has changed, or has not.
+    /// Reconsiders the waiting calls, whether or not anything has changed.
     mutating func decideAgain() {
         for waiting in pending.filter(\.isWaiting) {
             pending.removeAll { $0.call == waiting.call }
@@ -292,12 +292,12 @@ private struct Bench {
         #expect(permit.request(Self.call(1), obstacle: late) == .refuse(.mayNotProduce(late)))
         permit.ended(Self.call(1))
         #expect(permit.request(Self.call(1), obstacle: nil) == .refuse(.abandoned))
-        // Closed while the key is at work.
+        // The connection closes while the key is signing.
         #expect(permit.request(Self.call(2), obstacle: nil) == .sign)
         permit.ended(Self.call(2))
         #expect(permit.signed(Self.call(2), .zero) == false)
         #expect(permit.outstanding == nil)
-        // Overtaken.
+        // A later call overtakes an earlier one.
         #expect(permit.request(Self.call(3), obstacle: late) == .refuse(.mayNotProduce(late)))
         #expect(permit.request(Self.call(4), obstacle: nil) == .sign)
         #expect(permit.request(Self.call(3), obstacle: nil) == .refuse(.abandoned))
@@ -317,12 +317,12 @@ private struct Bench {
         #expect(permit.request(Self.call(3, Self.one, key: 0), obstacle: nil) == .again(Self.signature(0)))
         // The other key signs no other block.
         #expect(permit.request(Self.call(4, key: 1), obstacle: nil) == .refuse(.uncommittedBlock))
-        // A key that fails takes nothing back.
+        // A failure of one key does not revoke the signatures that were already given.
         #expect(permit.request(Self.call(5, Self.one, key: 2), obstacle: nil) == .sign)
         #expect(permit.outstanding?.signatures.count == 2)
         permit.abandon(Self.call(5, Self.one, key: 2))
         #expect(permit.request(Self.call(6, key: 1), obstacle: nil) == .refuse(.uncommittedBlock))
-        // The block names the last one only.
+        // The commit names only the block's last signature.
         permit.committed(Self.signature(1))
         #expect(permit.request(Self.call(7, key: 1), obstacle: nil) == .sign)
     }

@@ -64,7 +64,7 @@ enum RecordedBlocks {
         }
     }
 
-    /// The first recorded block with that in it, changed and read.
+    /// Finds the first recorded block whose JSON contains `old`, replaces that with `new`, and parses the result.
     private func one(replacing old: String, with new: String) throws -> SignedBlock {
         for packed in RecordedBlocks.packed {
             let text = String(decoding: try SignedBlock(parsing: packed).json(), as: UTF8.self)

@@ -90,12 +90,13 @@ import Testing
                 let (keys, finalizers) = (try await gate.on(\.ownFinalizerKeys), try await gate.on(\.finalizers))
                 return Dictionary(uniqueKeysWithValues: zip(keys, finalizers).map { ($0.bytes[0], $1.shared) })
             }
-            // Its own, and the echo of it.
+            // nodeos sends its own vote on all links, and the vote comes back as an echo.
             let own = Frames.vote(block, key: 1)
             for link in [one, two, three] { try await link.local.send(own) }
             try await two.outside.receives(Frames.handshake(21) + own)
             try await two.outside.send(own)
-            // One that came in over two links at the same time, and is passed on to all but the one nodeos took it from.
+            // A foreign vote arrives on two links at once. nodeos relays it on all links except the one that it took it
+            // from.
             let passed = Frames.vote(block, key: 2)
             try await one.outside.send(passed)
             try await two.outside.send(passed)
@@ -106,7 +107,8 @@ import Testing
             try await one.outside.receives(Frames.handshake(11) + own + passed)
             #expect(try await keys() == [1: false])
             #expect(try await gate.on(\.latestVotes).ofOthers != nil)
-            // Somebody else's, and then the same to all: this nodeos has that key as well.
+            // A vote arrives from outside, and nodeos then sends the same vote on all links. So this nodeos has that
+            // key too.
             let shared = Frames.vote(block, key: 3)
             try await three.outside.send(shared)
             try await three.local.receives(Frames.handshake(30) + shared)

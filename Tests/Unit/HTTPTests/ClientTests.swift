@@ -121,7 +121,7 @@ import Vocabulary
             channel.say(start)
             channel.eventLoop.scheduleRepeatedTask(initialDelay: .zero, delay: .milliseconds(20)) { task in
                 guard channel.isActive else { return task.cancel() }
-                // Without a start this drips an endless series of interim answers.
+                // If `start` is empty, the server sends an endless series of interim responses.
                 channel.say(start.isEmpty ? "HTTP/1.1 100 Continue\r\n\r\n" : "a")
             }
         }

@@ -69,14 +69,14 @@ import Testing
             let all = "GET /slow HTTP/1.1\r\n\r\n" + more + "GET /query?last HTTP/1.1\r\n\r\n"
             raw.channel.writeAndFlush(ByteBuffer(string: all), promise: sending)
             try await eventually { slow.isAskedFor }
-            // Time enough to read all of it, if it did.
+            // These calls give the server enough time to read everything, if it wrongly kept reading.
             for _ in 0..<200 { _ = try await client.send(HTTPCall(.GET, server.url("/hello"), timeout: patience)) }
             #expect(!isSent.withLockedValue { $0 })
             await raw.close()
         }
     }
 
-    /// Answering within answering would use up the stack.
+    /// Answering each request from within the previous answer would overflow the stack.
     @Test func thousandsOfPipelinedRequestsAreAnswered() async throws {
         try await TestServer.run(routes: plainRoutes) { server in
             let raw = try await server.connect()
@@ -90,7 +90,7 @@ import Testing
         }
     }
 
-    /// A client that asks and asks and never reads must not fill the memory with answers.
+    /// A client that keeps sending requests and never reads must not fill the server's memory with responses.
     @Test func answersThatNobodyReadsHoldBackFurtherRequests() async throws {
         let served = NIOLockedValueBox(0)
         try await TestServer.run { router, loop in

@@ -88,7 +88,7 @@ import Vocabulary
                     "POST /size HTTP/1.1\r\ntransfer-encoding: chunked\r\n\r\n\(String(size, radix: 16))\r\n")
             } else {
                 try await raw.send("POST /size HTTP/1.1\r\ncontent-length: \(size)\r\n\r\n")
-                // Before a byte of the body.
+                // The refusal arrives before any of the body is sent.
                 _ = try await raw.received(containing: "body_too_large")
             }
             // A client that sends everything before it reads is not cut off either.
@@ -162,7 +162,7 @@ import Vocabulary
             let raw = try await server.connect()
             try await raw.send(start)
             let text = try await raw.receivedToTheEnd()
-            // An idle connection is closed without a word.
+            // An idle connection is closed without a response.
             #expect(start.isEmpty ? text.isEmpty : text.hasPrefix("HTTP/1.1 408 "), "\(text)")
             await raw.close()
         }
@@ -220,7 +220,7 @@ import Vocabulary
             let third = try await server.connect()
             let text = try await third.receivedToTheEnd()
             #expect(text.hasPrefix("HTTP/1.1 503 ") && text.contains("too_many_connections"))
-            // The third still lingers: closed without a word.
+            // While the third connection lingers, a fourth is closed without a response.
             let fourth = try await server.connect()
             #expect(try await fourth.receivedToTheEnd().isEmpty)
             for raw in [third, fourth, first] { await raw.close() }
@@ -238,7 +238,7 @@ import Vocabulary
         try await TestServer.run(limits: limits, routes: plainRoutes) { server in
             let silent = try await server.connect()
             #expect(try await silent.receivedToTheEnd().isEmpty)
-            // One that has spoken may be idle.
+            // A connection that has sent a request may stay idle.
             let raw = try await server.connect()
             try await raw.send("GET /hello HTTP/1.1\r\n\r\n")
             _ = try await raw.received(containing: "hello")
@@ -318,7 +318,7 @@ import Vocabulary
             let text = try await raw.receivedToTheEnd()
             #expect(text.hasSuffix("2=") && text.contains("connection: close"))
             await raw.close()
-            // The handler wants no more.
+            // The handler asks for the connection to be closed.
             let last = try await server.connect()
             try await last.send("GET /last HTTP/1.1\r\n\r\nGET /hello HTTP/1.1\r\n\r\n")
             let answer = try await last.receivedToTheEnd()
@@ -453,7 +453,7 @@ import Vocabulary
             try await eventually { asked.withLockedValue { $0 } == 4 }
             await leaves.close()
             try await eventually { over.withLockedValue { $0 } == 4 }
-            // Too late, and no harm.
+            // An answer after the client has gone does no harm.
             waiting.answer("late")
             let next = try await server.connect()
             try await next.send("GET /nowhere HTTP/1.1\r\n\r\n")
@@ -476,7 +476,7 @@ import Vocabulary
                 waiting.answer("answer 1")
                 _ = try await client.received(containing: "answer 1")
             }
-            // Asked for late, by both.
+            // Both requests get their observer only after they are over.
             let are = try await server.loop.submit {
                 requests.withLockedValue { $0 }.map { request in
                     let isOver = NIOLockedValueBox(false)
@@ -517,7 +517,7 @@ import Vocabulary
             try await leaver.send("GET /quiet HTTP/1.1\r\n\r\n")
             _ = try await leaver.received(containing: "first")
             await leaver.close()
-            // Its writer is gone, and its connection too.
+            // The writer is closed when the client leaves.
             try await eventually { ended.withLockedValue { $0 } == 1 }
             let sleeper = try await RawConnection.connect(port: server.port, autoRead: false)
             try await sleeper.send("GET /flood HTTP/1.1\r\n\r\n")
@@ -528,7 +528,7 @@ import Vocabulary
     }
 }
 
-/// Sends as fast as it may until it may not.
+/// Sends as fast as possible until the writer refuses more.
 private func flood(_ writer: StreamWriter, _ loop: any EventLoop, _ sent: NIOLockedValueBox<Int>) {
     guard writer.send(ByteBuffer(repeating: 0x61, count: 50_000)) else { return }
     sent.withLockedValue { $0 += 50_000 }
@@ -544,7 +544,7 @@ struct Seeded: RandomNumberGenerator {
     }
 }
 
-/// Awaits a condition that nothing announces.
+/// Polls a condition for which there is no notification.
 func eventually(_ condition: () async throws -> Bool) async throws {
     let deadline = NIODeadline.now() + patience
     while !(try await condition()) {

@@ -59,7 +59,7 @@ struct TestServer {
 
     func stop() async throws { try await loop.flatSubmit { server.value.stop() }.get() }
 
-    /// Errors in a form of the owner's.
+    /// Formats errors in the owner's own format.
     @Sendable private static func document(_ refusal: HTTPRefusal) -> Response {
         .json(refusal.status, Array("{\"name\":\"\(refusal.name)\"}".utf8))
     }
@@ -214,7 +214,7 @@ private final class Inbox: ChannelInboundHandler, Sendable {
     func errorCaught(context: ChannelHandlerContext, error: any Error) {}
 }
 
-/// A server that does what a test says, which is mostly wrong.
+/// A server that behaves as the test tells it to, usually in violation of the protocol.
 struct OddServer {
     let channel: any Channel
     let connections: NIOLockedValueBox<Int>

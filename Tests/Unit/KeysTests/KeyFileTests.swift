@@ -11,7 +11,7 @@ import Testing
         let path = NSTemporaryDirectory() + "prodha-key-\(UUID().uuidString)"
         #expect(FileManager.default.createFile(atPath: path, contents: Data(contents.utf8)))
         defer { try? FileManager.default.removeItem(atPath: path) }
-        // Not by attributes of createFile, which the process's mask would change.
+        // Set the mode separately, because the umask would change one that is passed to `createFile`.
         #expect(chmod(path, mode_t(mode)) == 0)
         do {
             return try KeyFile.read(path)
@@ -38,15 +38,15 @@ import Testing
         #expect(try read(Vectors.developmentWIF, mode: mode).publicKey.description == Vectors.developmentLegacy)
     }
 
-    /// Kubernetes lends secrets by their group, and systemd credentials by an access control list, which a mode shows as the
-    /// group's bits.
+    /// Kubernetes grants access to secrets through their group. systemd grants access to credentials through an ACL,
+    /// which appears as the group bits of the mode.
     @Test func aFileThatRootLendsToItsReaderIsRead() {
         func isRead(_ mode: mode_t, owner: uid_t = 0, reader: uid_t = 997) -> Bool {
             PrivateFile.isPrivate(mode: S_IFREG | mode, owner: owner, reader: reader)
         }
         #expect(isRead(0o440) && isRead(0o640) && isRead(0o400))
         #expect(!isRead(0o444) && !isRead(0o460) && !isRead(0o450) && !isRead(0o540))
-        // Root needs no group, and nobody lends to the owner.
+        // Group access is allowed only if root owns the file and another user reads it.
         #expect(!isRead(0o440, owner: 997) && !isRead(0o440, reader: 0))
     }
 

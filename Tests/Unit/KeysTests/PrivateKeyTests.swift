@@ -65,7 +65,7 @@ import Testing
         let copy = bytes.withUnsafeBytes { SecretBytes(copying: $0) }
         #expect(copy.withUnsafeBytes { Array($0) } == bytes)
         struct Stop: Error {}
-        // Nothing may be said about memory that was given back, so the memory is looked at before that.
+        // Freed memory must not be read, so the test inspects the memory before it is freed.
         let wiped = withWipedMemory(byteCount: 32) { memory in
             memory.copyBytes(from: bytes)
             wipe(memory)

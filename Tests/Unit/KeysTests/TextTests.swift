@@ -114,7 +114,8 @@ import Testing
             // The right checksum for the other curve, and for the legacy form.
             (Vectors.publicR1.replacingPrefix("PUB_R1_", "PUB_K1_"), .wrongChecksum),
             (Vectors.developmentPublic.replacingPrefix("PUB_K1_", "EOS"), .wrongChecksum),
-            // Right checksums over what no key can be: x beyond the field, an uncompressed point's first byte.
+            // The checksums are valid, but the keys are not: x is outside the field, or the first byte marks an
+            // uncompressed point.
             ("PUB_K1_6qEXhM6ZH2gQTk7ijrzrxoKkLr9x7XdMvDKjT4gyy2AUp5Ddy5", .invalidForCurve),
             ("PUB_R1_6qEXhM6ZH2gQTk7ijrzrxoKkLr9x7XdMvDKjT4gyy2AUo6E7KQ", .invalidForCurve),
             ("PUB_K1_AEvKddUXzG5PLenMmunQ2WPSj4JummCNQKvNbH4Y9FE4UWRU8u", .invalidForCurve),

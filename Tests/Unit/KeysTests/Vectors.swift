@@ -13,7 +13,7 @@ enum Vectors {
     static let developmentLegacy = "EOS6MRyAjQq8ud7hVNYcfnVPJqcVpscN5So8BhtHuGYqET5GDW5CV"
     static let developmentPublic = "PUB_K1_6MRyAjQq8ud7hVNYcfnVPJqcVpscN5So8BhtHuGYqET5BoDq63"
     static let developmentPoint = "02c0ded2bc1f1305fb0faac5e6c03ee3a1924234985427b6167ca569d13df435cf"
-    /// The development key in hexadecimal digits: what must never be seen.
+    /// The development key in hexadecimal, which must never appear in any output.
     static let developmentSecret = "d2653ff7cbb2d8ff129ac27ef5781ce68b2558c41a74af1f2ddca635cbeef07d"
 
     static let otherWIF = "5KBj4hCJNTZkaWw5XLgXmiqMC1Ryjkcrz6nDDoxMp7fwK2EJcvT"
@@ -22,7 +22,7 @@ enum Vectors {
     static let privateR1 = "PVT_R1_2RYQaPV2rezxvWVyZAU8GM42n3BCKnJfTjk2JATzVCqUAvhSj5"
     static let publicR1 = "PUB_R1_6dTawVrr1LFKuC3oRLXqtPf7iDB8zE8zUNTB381gRiYAPfd3ys"
 
-    /// Everything of the development key that would give it away.
+    /// Every form of the development key that would reveal it.
     static func isSecret(_ text: String) -> Bool {
         [developmentWIF, developmentPrivate, developmentSecret].contains { secret in
             text.lowercased().contains(secret.lowercased().dropFirst(8).prefix(16))

@@ -64,7 +64,8 @@ struct AuditTests {
         #expect(verdict.unchecked == 1)
     }
 
-    /// East made `east`, all of it acknowledged, and west `west` on `base`; the last of west's is the end.
+    /// East produced `east`, all of it acknowledged. West produced `west` on top of `base`, and its last block ends the
+    /// chain.
     func verdict(
         east: [BlockID], west: [BlockID], on base: BlockID, lost: Set<BlockID> = [], westLogs: [BlockID]? = nil
     ) -> ChainAudit.Verdict {

@@ -15,7 +15,7 @@ import Vocabulary
 /// Three peers as a block producer sees them: one chain, commit calls answered as a test says.
 private final class FakeGroup: Sendable {
     enum Reply: Sendable {
-        /// Committed, if it fits.
+        /// The block is committed if it extends the chain.
         case honest
         case refuse(CommitBlockReason)
         /// Committed, and the answer withheld.
@@ -93,7 +93,7 @@ private final class FakeGroup: Sendable {
         }
     }
 
-    /// Nil: no answer.
+    /// Returns nil if the peer does not answer.
     private func commit(_ bytes: [UInt8], at peer: Int) -> Response? {
         guard let block = try? SignedBlock(parsing: bytes) else {
             return .json(.badRequest, ErrorDocument(.malformedBlock).json())

@@ -8,7 +8,7 @@ import Testing
 @testable import Gate
 @testable import Lab
 
-/// Against a transaction that another program built, in the way of one that a real nodeos took.
+/// The expected transaction was built by another program, modelled on one that a real nodeos accepted.
 struct NewAccountTests {
     let info: NodeosInfo
 

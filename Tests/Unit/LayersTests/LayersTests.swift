@@ -11,7 +11,7 @@ private struct Layer {
     /// Layers and products of packages.
     var permitted: Set<String>
 
-    /// Those of Package.swift, bottom to top.
+    /// The layers that Package.swift declares, from bottom to top.
     static let all: [Layer] = {
         guard let package = try? String(contentsOf: root.appending(path: "Package.swift"), encoding: .utf8),
             let list = package.firstMatch(of: /(?s)let layers: \[Target\] = \[(.*?)\n\]/)?.1
@@ -58,7 +58,7 @@ private let pure: [String: Set<String>] = [
         for (file, module) in try layer.imports() where !layer.permitted.contains(module) {
             #expect(!names.contains(module), "\(file) imports \(module), which Package.swift does not say")
             if let others = pure[layer.name] { #expect(others.contains(module), "\(file) imports \(module)") }
-            // It brings its Unicode tables with it, 44 MB of a static program.
+            // Foundation includes its Unicode tables, which add 44 MB to a static program.
             #expect(module != "Foundation", "\(file) imports all of Foundation")
         }
     }

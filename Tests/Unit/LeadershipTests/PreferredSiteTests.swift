@@ -16,7 +16,7 @@ import Vocabulary
         #expect(home.settled(among: [one], at: at(0)) == [])
         #expect(home.settled(among: [one, two], at: at(900)) == [])
         #expect(home.settled(among: [one, two], at: at(1000)) == [one])
-        // Not well for a moment: it begins anew.
+        // A peer that was unhealthy for a moment must wait for the whole delay again.
         #expect(home.settled(among: [two], at: at(1100)) == [])
         #expect(home.settled(among: [one, two], at: at(1900)) == [two])
         #expect(home.settled(among: [one, two], at: at(2900)) == [one, two])

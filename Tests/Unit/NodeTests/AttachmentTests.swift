@@ -98,7 +98,8 @@ private func id(_ number: UInt32, _ fill: UInt8 = 1) -> BlockID {
     }
 }
 
-/// East, cut off, makes blocks that nobody else gets; west goes on without them, and east after that.
+/// East is cut off and produces blocks that nobody else gets. West continues without them, and east later continues
+/// from west.
 @Suite struct FetchedHeadTests {
     private func report(
         _ name: String, _ head: BlockID, epoch: UInt64, activated: UInt64, _ activity: RegionActivity = .active
@@ -120,11 +121,11 @@ private func id(_ number: UInt32, _ fill: UInt8 = 1) -> BlockID {
         // An answer that comes late.
         heads.keep([6], id(6), of: report("east", id(6), epoch: 1, activated: 1))
         #expect(heads.held(of: "east", as: watch) == id(7) && heads.held(of: "west", as: watch) == nil)
-        // It has made one more, which is not here yet, and stopped.
+        // East has produced one more block and stopped. That block has not been fetched yet.
         let last = report("east", id(8), epoch: 2, activated: 1, .standby)
         watch.hear(last, from: PeerID(1), at: Instant(nanoseconds: 2))
         #expect(heads.held(of: "east", as: watch) == id(7) && heads.wants(last, as: watch))
-        // It never was active.
+        // The head of a region that was never active is not fetched.
         #expect(!heads.wants(report("west", id(9), epoch: 1, activated: 0, .standby), as: watch))
     }
 
@@ -162,7 +163,7 @@ private func id(_ number: UInt32, _ fill: UInt8 = 1) -> BlockID {
         let url = ServiceURL(endpoint: HostPort(host: "127.0.0.1", port: port))
         do {
             let first = try NodeosLock(url)
-            // Another name of the same place.
+            // A different name for the same address takes the same lock.
             #expect(throws: PlainError.self) {
                 _ = try NodeosLock(ServiceURL(endpoint: HostPort(host: "localhost", port: port)))
             }
@@ -228,7 +229,7 @@ private func id(_ number: UInt32, _ fill: UInt8 = 1) -> BlockID {
         #expect(clock.time(at: at(1)) == nil)
         clock.update(wall: 1_000_000, isOff: false, at: at(1))
         #expect(clock.time(at: at(3)) == 1_002_000)
-        // It is set by a little, as clocks are.
+        // A small adjustment of the clock is accepted at once.
         clock.update(wall: 1_002_500, isOff: false, at: at(3))
         #expect(clock.time(at: at(3)) == 1_002_500)
         // The clock jumps before any peer has compared it. Then the others disagree with it.

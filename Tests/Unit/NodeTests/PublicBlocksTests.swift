@@ -46,7 +46,7 @@ import Testing
 
     @Test func publicBlocksAndOrphansAreBounded() throws {
         var blocks = PublicBlocks()
-        // From a node that sends blocks without those before them.
+        // A node sends blocks without their parents.
         for number in stride(from: UInt32(10), to: 20_000, by: 2) {
             blocks.insert(try id(number), above: 2) { _ in nil }
         }

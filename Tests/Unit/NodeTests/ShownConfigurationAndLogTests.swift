@@ -111,7 +111,7 @@ import Testing
         #expect(again == configuration)
     }
 
-    /// A key that is new must be shown, or be kept back on purpose.
+    /// Every new key must either be shown or be withheld on purpose.
     @Test func noKeyIsForgotten() throws {
         let shown = try load(Self.file).shown
         let signer = try load(

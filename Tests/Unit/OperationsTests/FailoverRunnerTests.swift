@@ -151,7 +151,8 @@ extension CommittedBlock {
         var alice = Operator(fakes)
         let (told, looks) = (alice.told, NIOLockedValueBox(0))
         alice.interruptions = {
-            // nodeos lags from the last request of the way there on, so that the first look of the way back sees it.
+            // nodeos starts to lag at the last request of the first switch, so that the first reading of the switch
+            // back sees the lag.
             guard fakes.world.requests == 8 else { return 0 }
             let isOnWayBack = told.withLockedValue { $0.contains { $0.hasPrefix("the way back") } }
             let look = looks.withLockedValue { looks in
@@ -172,7 +173,8 @@ extension CommittedBlock {
         let told = alice.told
         let looks = NIOLockedValueBox(0)
         alice.interruptions = {
-            // After the last request of the way there the old region is not ready any more, so that it is waited for.
+            // After the last request of the first switch, the old region is no longer ready, so the switch back waits
+            // for it.
             if fakes.world.requests == 8 { fakes.change { $0.regions["east"]?.isSilent = true } }
             guard told.withLockedValue({ $0.contains { $0.hasPrefix("the way back") } }) else { return 0 }
             return looks.withLockedValue { looks in
@@ -198,7 +200,7 @@ extension CommittedBlock {
             let fakes = try await FakeRegions()
             fakes.change { $0.fault = { at, _ in at == number ? fault : .none } }
             let outcome = try await Operator(fakes)(planned)
-            // One fault is no reason to turn back.
+            // A single fault does not cause a rollback.
             #expect(outcome.kind == .done, "\(fault) at \(number): \(outcome.message)")
             check(fakes, outcome, "\(fault) at \(number)")
         }

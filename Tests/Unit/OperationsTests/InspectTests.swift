@@ -173,7 +173,7 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
         #expect(found.first?.hasPrefix("2 peers say that they may produce") == true, "\(found)")
     }
 
-    /// A peer of 0.1.0 knows no calls for others.
+    /// A peer of version 0.1.0 cannot forward calls.
     @Test func aPeerWithoutForwardingIsNotUsedAsAProxy() async throws {
         let asked = NIOLockedValueBox<[String]>([])
         let ports = [try await forwardingPeer(asked, passes: false), try net.closedPort()]
@@ -182,7 +182,7 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
         #expect(reports[1].failure == .refused)
     }
 
-    /// It takes connections and says nothing: the answer by way of the other does not wait for it.
+    /// The API accepts connections but never answers. The forwarded answer must not wait for it.
     @Test func aSilentAPIHoldsNobodyUp() async throws {
         let asked = NIOLockedValueBox<[String]>([])
         let ports = [try await forwardingPeer(asked), try await net.listen(writing: "", thenClose: false)]
@@ -308,7 +308,7 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
         let ports = try await group()
         let gate = SharedPorts()
         gate.ports = [0]
-        // The given peer: well at first, then garbage.
+        // The peer named on the command line answers correctly at first, and then with garbage.
         let given = try await net.serve { path, _ in
             if !gate.ports.isEmpty, path == "/v1/prodha/status" {
                 var status = PeerFixture.leader(1).status

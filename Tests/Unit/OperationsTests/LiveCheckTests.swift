@@ -83,7 +83,7 @@ import Testing
         expect(try clocks(-200, 100, 0), .warning, nil, "clock of peer 2 is 300 ms ahead of that of peer 1")
     }
 
-    /// It is older than the group, and nothing that runs is wrong.
+    /// The file is only out of date, and nothing is wrong with the running group.
     @Test func aFileFromBeforeTheMembersChangedGetsItsNewLines() throws {
         let reports = [2, 3, 4].map { id -> PeerReport in
             var said = id == 2 ? PeerFixture.leader() : PeerFixture.follower(id)

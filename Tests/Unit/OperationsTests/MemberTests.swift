@@ -11,7 +11,7 @@ import Testing
 @testable import Operations
 @testable import StatusFixtures
 
-/// Peers 1 to 3 of a group, and more that may join it. It keeps the rules of changes of members.
+/// A fake group of peers 1 to 3, which further peers may join. It enforces the rules for member changes.
 private final class FakeGroup: Sendable {
     struct State: Sendable {
         var members = [1, 2, 3]

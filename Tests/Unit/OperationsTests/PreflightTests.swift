@@ -291,7 +291,7 @@ let flaws: [Flaw] = [
                     && (flaw.remedy.isEmpty || $0.remedy.contains(flaw.remedy))
             }, "\(preflight.findings)")
         #expect(preflight.passes == (flaw.severity != .refusal), "\(preflight.findings)")
-        // A remedy for everything that is to be remedied.
+        // Every finding other than a note names a remedy.
         #expect(preflight.findings.allSatisfy { $0.severity == .note || !$0.remedy.isEmpty })
     }
 
@@ -395,7 +395,7 @@ let flaws: [Flaw] = [
         return try #require(FailoverPlan(preflight, view.regions))
     }
 
-    /// A standby region's log stands still; what its peers fetched of the other's blocks counts too.
+    /// A standby region's log does not grow, so the blocks that its peers fetched from the other region count too.
     @Test func missingBlocksAreCountedFromTheRegionsHighestBlock() throws {
         let heard = report("east", epoch: 3)
         func held(_ number: UInt32) -> BlockReference { BlockReference(blockNum: number, blockID: "00") }
@@ -421,7 +421,7 @@ let flaws: [Flaw] = [
             $0.eachOfWest { $0.hears = [.init(name: "east", ageMS: 7000, report: heard, held: held(900))] }
         }
         #expect(old.loss.contains("lacks 34 blocks") && old.loss.contains("the end of its log"), "\(old.loss)")
-        // East had gone further, and was given up, and is active again: those blocks are not the chain's.
+        // East was ahead, was given up, and is active again. Its earlier blocks are not on the chain.
         for abandoned in [held(1034), held(7300)] {
             let back = try forcedPlan {
                 $0.eachOfWest { $0.hears = [.init(name: "east", ageMS: 7000, report: heard, held: abandoned)] }

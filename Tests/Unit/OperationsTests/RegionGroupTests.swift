@@ -296,7 +296,7 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
                 find(entries) { $0.eachOfWest { $0.hears = [.init(name: "east", ageMS: age, report: gone)] } }.givenUp
                     == nil)
         }
-        // It was standby before, and was not heard since.
+        // East's standby report predates its activation, and no report has arrived since.
         gone.epoch = 3
         #expect(
             find(entries) { $0.eachOfWest { $0.hears = [.init(name: "east", ageMS: 59_000, report: gone)] } }.givenUp

@@ -447,7 +447,7 @@ private func refusal(_ body: () throws -> Outcome) -> String {
 
     private static func mixture(seed: UInt64) -> String {
         var random = SeededNumbers(state: seed)
-        // Those that setup would otherwise choose.
+        // These are the ports that setup would choose by default.
         var ports = [8988, 8989, 9877, 9878, 9988, 10988, 11988, 12988, 13988].shuffled(using: &random)
         let hosts = ["0.0.0.0", "[::]", "127.0.0.1", "192.0.2.1", "10.8.0.1"]
         let lines = forms.shuffled(using: &random).flatMap {

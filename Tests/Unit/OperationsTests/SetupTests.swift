@@ -82,7 +82,7 @@ import Testing
                 #expect(file.peers.map(\.site) == ["paris", "oslo", "rome"])
                 #expect(file.peers.map(\.isWitness) == [false, false, true])
                 #expect((file.nodeos.http == nil) == machine.isWitness)
-                // The other gate and the seed: a witness has none.
+                // A gate dials the other gate and the seed. A witness has no gate.
                 #expect(file.nodeos.p2p?.peers.count == (machine.isWitness ? nil : 2), "\(text)")
             }
         }

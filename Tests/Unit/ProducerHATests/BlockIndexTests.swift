@@ -8,7 +8,8 @@ import Vocabulary
 @testable import ProducerHA
 
 @Suite struct BlockIndexTests {
-    /// Against a plain dictionary: consecutive blocks, gaps of either kind, new bases, and entries that are dropped.
+    /// Compares the index with a plain dictionary for consecutive blocks, both kinds of gap, new bases and dropped
+    /// entries.
     @Test(arguments: 1...40 as ClosedRange<UInt64>) func answersAsADictionaryWould(seed: UInt64) {
         var random = SplitMix64(seed: seed)
         var blocks = BlockIndex()
@@ -113,7 +114,7 @@ import Vocabulary
             return kept[0]
         }
         func block(on block: BlockRef, _ slot: UInt32) throws -> [UInt8] { try Chain.block(on: block, slot: slot) }
-        // The head again, one in its place, the same further below, and the next one.
+        // The bases are the head itself, a sibling of the head, the same two cases further down, and the head's child.
         #expect(try isKept(chain[5].bytes) == numbers.dropLast())
         #expect(try isKept(block(on: own[4], 90)) == numbers.dropLast())
         #expect(try isKept(chain[3].bytes) == numbers.dropLast(3))
@@ -138,7 +139,7 @@ import Vocabulary
         #expect(try isKept(block(on: seventh, 96), lostFrom: numbers[2]) == numbers.dropLast(4))
     }
 
-    /// Among several producers the log has not every block, and so not every parent.
+    /// With several producers the log lacks some blocks, and therefore some parents.
     @Test func aBaseFromTheOwnLogIsRecognizedWithoutItsParent() throws {
         let chain = try Self.chain(4)
         let between = try Chain.ref(Chain.block(on: chain[3].block, slot: 90))

@@ -113,7 +113,8 @@ import Testing
         #expect(ask(trio, .remove(PeerID(7), isForced: false)) == .refused(.member(.unknownPeer)))
         #expect(ask(trio, .remove(PeerID(1), isForced: true)) == .refused(.member(.tooFew)))
         #expect(ask(trio, .add(.init(id: PeerID(2)))) == .refused(.member(.idTooLow(highest: PeerID(2)))))
-        // Five, of which three answer: without one of these there would be two, and four need three.
+        // The group has five members, of which three answer. Removing one of those three would leave two, but four
+        // members need a quorum of three.
         for id in [3, 4] {
             _ = ask(trio, .add(.init(id: PeerID(id))))
             try trio.join(id)
@@ -127,7 +128,7 @@ import Testing
         #expect(ask(trio, .add(.init(id: PeerID(4)))) == .refused(.member(.idTooLow(highest: PeerID(4)))))
     }
 
-    /// It would have to be asked for each block.
+    /// If the silent member had a vote, every commit could depend on it.
     @Test func aNewMemberThatDoesNotAnswerGetsNoVote() throws {
         let trio = try Trio.serving()
         _ = ask(trio, .add(.init(id: PeerID(3))))

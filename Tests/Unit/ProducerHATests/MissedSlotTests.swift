@@ -55,7 +55,7 @@ import Testing
         #expect(try missed(before: 3612) == 10)
     }
 
-    /// Twelve slots in a row belong to one producer; of the others' turns nothing is said.
+    /// A producer has twelve consecutive slots. Slots in other producers' turns are not counted.
     @Test func onlySlotsOfTheOwnTurnCount() throws {
         #expect(try missed(.several, (22, 1), (23, 1), (60, 1)) == [])
         #expect(try missed(.several, (12, 1), (15, 1)).map(\.count) == [2])

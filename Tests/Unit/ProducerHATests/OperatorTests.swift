@@ -148,7 +148,7 @@ import Testing
         #expect(GroupState(log.state.snapshot()) == log.state)
     }
 
-    /// A group that elects all night must not forget what operators did, and the reverse.
+    /// Many elections must not push operators' actions out of the history, and vice versa.
     @Test func electionsAndOperatorActsHaveSeparateHistoryLimits() {
         let log = Log()
         for number in 1...History.kept {

@@ -35,7 +35,7 @@ import Vocabulary
     @Test func anotherBlockOfTheHeightConflicts() throws {
         let trio = try Trio.serving()
         _ = try trio.commit(try Chain.block(on: nil, slot: 1), at: 0)
-        // While the first one is on its way, and when it is committed.
+        // A rival block conflicts both while the first block is pending and after it is committed.
         #expect(try trio.answer(to: try Chain.block(on: nil, slot: 2), at: 0) == .refused(.conflictsWithHead))
         #expect(try trio.answer(to: try Chain.block(on: nil, slot: 3), at: 0) == .refused(.conflictsWithHead))
     }
@@ -57,7 +57,7 @@ import Vocabulary
         let second = try Chain.block(on: try Chain.ref(first), slot: 2)
         _ = try trio.answer(to: second, at: 0)
         #expect(try trio.answer(to: first, at: 0) == .compareWithEntry(index, try Chain.ref(first)))
-        // Below everything that the group ever had.
+        // A block below the group's first height is stale.
         let producer = Name(rawValue: 1)
         let old = try BlockBuilder(startingAt: 50, timestamp: BlockTimestamp(slot: 1), producer: producer).build()
         #expect(try trio.answer(to: old, at: 0) == .refused(.stale))
@@ -204,7 +204,7 @@ import Vocabulary
         #expect([1, 2].contains { other.replicas[$0].canProduce(at: other.now) }, "without a wait")
     }
 
-    /// A peer that gets its vote back needs an entry that was made since; where nobody writes any, the leader does.
+    /// A peer regains its vote only through a new entry. If the group is idle, the leader writes one.
     @Test func anIdleGroupFillsAReplacedDiskToo() throws {
         let trio = try Trio.serving(startsActive: false)
         let before = trio.replicas[0].raft.lastIndex

@@ -37,11 +37,11 @@ final class Trio {
     var changes: [Ticket: ChangeAnswer] = [:]
     /// How transfers ended, by the peer that handed over.
     var transfers: [(from: Int, to: PeerID, TransferOutcome)] = []
-    /// Messages from and to these are lost.
+    /// Messages from and to these peers are lost.
     var cut: Set<Int> = []
-    /// Writes of these are never finished.
+    /// Writes of these peers never complete.
     var stalled: Set<Int> = []
-    /// Writes and messages of each so far.
+    /// The number of writes and messages of each peer so far.
     private(set) var writes = [0, 0, 0]
     private(set) var messages = [0, 0, 0]
     private var mail: [(from: Int, to: Int, Message)] = []
@@ -111,7 +111,7 @@ final class Trio {
     }
 
     func elect(_ id: Int) {
-        // Its timer alone is looked at.
+        // Only this peer gets ticks, so only its election timer can expire.
         while replicas[id].raft.role != .leader {
             now = now + .milliseconds(500)
             step(id, .tick)
@@ -119,7 +119,7 @@ final class Trio {
         }
     }
 
-    /// Time passes, and the leaders' heartbeats with it.
+    /// Advances time and delivers the leaders' heartbeats.
     func lead(for length: Duration) {
         let end = now + length
         while now < end {
@@ -131,7 +131,7 @@ final class Trio {
 
     func step(_ id: Int, _ event: Event) { perform(replicas[id].step(event, at: now), id) }
 
-    /// Until nothing is on its way, or something has come about.
+    /// Delivers messages until none is left or `isDone` returns true.
     func deliver(until isDone: () -> Bool = { false }) {
         while !mail.isEmpty && !isDone() {
             let (from, to, message) = mail.removeFirst()

@@ -8,7 +8,8 @@ import Testing
 @Suite struct WitnessTests {
     private let witness = PeerID(2)
 
-    /// Two of three have the last block, and the one with a nodeos dies. The other one lacks it, and must lead all the same.
+    /// Only the leader and the witness have the last block, and the leader dies. The third peer lacks the block, but
+    /// must become the leader.
     @Test func aWitnessLeadsUntilAnotherPeerHasTheLastBlock() throws {
         let trio = try Trio.serving(witnesses: [witness])
         let block = try trio.loseLeader(withBlockUnknownTo: 1)
@@ -26,7 +27,7 @@ import Testing
             }
         }
         #expect(hasWitnessLed && trio.replicas[1].raft.role == .leader)
-        // Two election timers at most: with those of low priority it would be four more.
+        // The limit allows two election timeouts. With the timeouts of low priority it would take four more.
         #expect(trio.now - start < .seconds(12), "\(trio.now - start)")
         trio.lead(for: .milliseconds(1500))
         #expect(trio.replicas[1].state.head?.block == block)
@@ -51,7 +52,7 @@ import Testing
         _ = trio.answer(to: .record(.maintenance(PeerID(1), isOn: true, Self.act)), at: 0)
         trio.lead(for: .milliseconds(300))
         trio.cut = [0]
-        // Its own timer alone runs out, so it is elected.
+        // Only its election timer expires, so it is elected.
         while trio.replicas[1].raft.role != .leader, trio.now.nanoseconds < 200_000_000_000 {
             trio.now = trio.now + .milliseconds(500)
             trio.step(2, .tick)

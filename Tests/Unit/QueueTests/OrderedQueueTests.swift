@@ -62,7 +62,7 @@ import Vocabulary
         for sample in samples[0..<5] { stage.step(.outcome(sample.executed)) }
         #expect(stage.acknowledged == [1, 2] && stage.queue.waiting == 5)
         stage.step(.committed(try block(10, [samples[0], samples[3]])))
-        // The fourth is done, the third may be forgotten in place of the first.
+        // The fourth message is finished, so the third can now be acknowledged early in place of the first.
         #expect(stage.acknowledged == [1, 2, 4, 3] && stage.queue.waiting == 3)
         stage.step(.committed(try block(11, [samples[1], samples[2], samples[4]])))
         #expect(stage.acknowledged.sorted() == [1, 2, 3, 4, 5] && stage.queue.waiting == 0)
@@ -129,7 +129,7 @@ import Vocabulary
         #expect(stage.acknowledged == [1])
     }
 
-    /// In a block so old that this peer does not know it any more.
+    /// The transaction is in a block so old that this peer no longer knows it.
     @Test func aDuplicateInNoBlockIsAskedOnceMoreAndThenAnswered() throws {
         let stage = Stage()
         stage.deliver(1, samples[0], replyTo: "r")
@@ -174,7 +174,7 @@ import Vocabulary
         #expect(stage.executed.count == 2 && stage.queue.waiting == 0)
     }
 
-    /// A later one would overtake it.
+    /// The session must end, because a later transaction would overtake the lost one.
     @Test func aTransactionThatNodeosLostEndsTheSession() throws {
         let stage = Stage()
         stage.deliver(1, samples[0])

@@ -16,7 +16,7 @@ struct Sample {
     /// The first slot after the expiration of every sample.
     static let lateSlot = UInt32((0x7000_0000 - BlockTimestamp.epochUnixMilliseconds / 1000) * 2 + 1)
 
-    /// Packed.
+    /// The transaction in its packed form.
     var packed: [UInt8] {
         [0, 0, 0, 0x70, UInt8(truncatingIfNeeded: number), UInt8(number >> 8), 1, 2, 3, 4, 0, 0, 0, 0, 0, 0]
     }

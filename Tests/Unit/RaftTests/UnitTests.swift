@@ -5,7 +5,8 @@ import Testing
 @testable import Raft
 
 @Suite struct LogTests {
-    /// Against a plain array: appends, cuts, compaction, trimming, resets, and every question that can be asked.
+    /// Compares the log with a plain array under appends, truncations, compaction, trimming and resets, for every
+    /// query.
     @Test(arguments: 1...40 as ClosedRange<UInt64>) func answersAsAnArrayWould(seed: UInt64) {
         var random = SplitMix64(seed: seed)
         var log = Log(RecoveredLog())
@@ -104,7 +105,7 @@ import Testing
         #expect(grant.remaining(at: start + .seconds(4.5)) == .seconds(1))
     }
 
-    /// After a restart the longest one that may still run counts, so it is kept until it has ended.
+    /// After a restart, the longest grant that may still be running counts, so it is kept until it has ended.
     @Test func aLongGrantIsForgottenWhenItHasEnded() {
         var grant = LeaseGrant(longest: .seconds(5), startedAt: start)
         _ = grant.acknowledge(.seconds(5), at: start + .seconds(1))

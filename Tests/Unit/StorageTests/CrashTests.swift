@@ -33,7 +33,7 @@ import Testing
     /// The `number`th write, counted from 1: appends, overwrites and snapshots by turns.
     private static func write(_ number: Int64, after model: Model) -> StoreWrite {
         var random = SplitMix64(seed: UInt64(number))
-        // Within the log's bounds, that a model of it is quick to make.
+        // Compact the log regularly, so that its model stays quick to build.
         if number % 50 == 0 {
             let drop = model.base + (model.lastIndex - model.base) / 2
             let term = model.log.first { $0.index == drop }?.term ?? model.baseTerm
@@ -81,7 +81,7 @@ import Testing
         case flippedBits, garbage, zeros, truncation, swappedPages
     }
 
-    /// A store with some history, and all that was ever in it.
+    /// Writes a random history to a new store, and returns every state that the store had.
     private static func history(_ place: Place, _ random: inout SplitMix64) throws -> [Model] {
         var models = [Model()]
         let store = try place.open()
@@ -125,7 +125,7 @@ import Testing
         var random = SplitMix64(seed: seed)
         let place = try Place()
         let models = try Self.history(place, &random)
-        // All is in the database by now; the log would hide the damage.
+        // The database has all the data by now. Remove the write-ahead log, which would hide the damage.
         try FileManager.default.removeItem(atPath: place.log)
         try Self.harm(place.database, damage, &random)
         // SQLite takes a file of at most one byte for a new database. No other damage may yield an empty store.

@@ -7,12 +7,13 @@ import Testing
 
 @testable import Storage
 
-/// A store whose files were cut short, at every byte of their last pages: by a copy that was broken off, or a repair of the
-/// file system. It opens to what it once was, or says what is wrong.
+/// An interrupted copy or a file system repair can truncate a store's files at any byte. The store must then open with
+/// a state that it once had, or report the damage.
 @Suite struct CutShortTests {
     private static let pages = 3
 
-    /// Lengths to cut a file to: by hand (`PRODHA_ROUNDS` of 5 or more) all within the last pages, else a few of each.
+    /// The lengths to truncate a file to: every length within the last pages if `PRODHA_ROUNDS` is 5 or more, otherwise
+    /// a few for each page.
     private static func cuts(of file: [UInt8], pageBytes: Int, seed: UInt64) -> [Int] {
         let all = max(0, file.count - pages * pageBytes)..<file.count
         // The ends of pages, and of a log's frames.
@@ -44,7 +45,7 @@ import Testing
             disk.crash(.cache) { withExtendedLifetime(store) {} }
         }
 
-        /// The log without what is left of its earlier uses: the frames with the salt that its header has.
+        /// The write-ahead log without the remains of earlier uses: only the frames whose salt matches its header.
         private static func current(_ log: [UInt8]) -> [UInt8] {
             guard log.count > 32 else { return log }
             var end = 32
@@ -57,7 +58,7 @@ import Testing
         var latest = 0
         var earlier = 0
         var refused = 0
-        /// None of the states, and not refused.
+        /// The lengths at which the store opened with a state that it never had.
         var wrong: [Int] = []
     }
 

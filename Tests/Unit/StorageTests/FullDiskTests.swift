@@ -22,7 +22,7 @@ final class SmallDisk {
 
     static let isPermitted = (try? SmallDisk(megabytes: 1)) != nil
 
-    /// Takes all room but `bytes`.
+    /// Fills the disk until only `bytes` are free.
     func fill(leaving bytes: Int) throws {
         let file = open(place.path + "/filler", O_RDWR | O_CREAT | O_TRUNC, 0o600)
         defer { close(file) }
@@ -81,7 +81,7 @@ final class SmallDisk {
     @Test func aCheckpointWithoutRoomIsNoFailure() throws {
         let disk = try #require(try SmallDisk(megabytes: 16))
         let store = try disk.place.open()
-        // In the write-ahead log alone; the database has no room for it.
+        // These entries exist only in the write-ahead log, because the database has no room for them.
         try store.write([.persist(Persist(state(term: 1), entries(1...40, bytes: 50_000)))])
         try disk.fill(leaving: 0)
         #expect(throws: StoreError.full(path: disk.place.database)) { try store.database.checkpoint() }

@@ -156,7 +156,7 @@ struct PowerLossRun {
         return .wellOrNotBegun
     }
 
-    /// After an error nothing is known of the disk: the store must not go on as if nothing had been.
+    /// After an error the disk's state is unknown, so the store must refuse to continue.
     private func expectRefusal(_ store: Store) throws {
         let before = disk.counters
         for _ in 0..<2 {

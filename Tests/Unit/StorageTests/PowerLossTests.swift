@@ -7,10 +7,10 @@ import Testing
 
 @testable import Storage
 
-/// A store on a disk that loses power at any point, fills up and fails. Each run is one disk with many lives; a failure
-/// names its seed.
+/// A store on a disk that loses power at any point, fills up and fails. Each run starts many processes in turn on one
+/// disk. A failure names its seed.
 @Suite struct PowerLossTests {
-    /// Lives of processes on one disk; its content grows with them, and so does the time that each takes.
+    /// The number of processes that run in turn on one disk. Each adds data, so each takes longer than the last.
     private static let livesOnADisk = 12
 
     @Test func acknowledgedWritesSurviveEveryPowerCut() {

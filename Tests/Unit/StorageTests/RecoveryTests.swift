@@ -51,7 +51,7 @@ import Vocabulary
                 .build()
         }
 
-        /// In the head's place.
+        /// A different block at the height of the head.
         private func sibling() throws -> [UInt8] {
             guard let head = state.head?.block else { return try block(startingAt: 100) }
             return try BlockBuilder(
@@ -73,7 +73,7 @@ import Vocabulary
             ).build()
         }
 
-        /// Some are refused, as the region has stopped without blocks of its own, or knows it.
+        /// Some of these records are refused, because the region has no blocks of its own or is already orphaned.
         private func leftBehind(_ random: inout SplitMix64) throws -> Record {
             let lowest = try BlockHeader(parsingPrefixOf: block(startingAt: .random(in: 50...200, using: &random)))
             let report = superseder(lowest.id, activated: state.region.epoch + .random(in: 0...2, using: &random))

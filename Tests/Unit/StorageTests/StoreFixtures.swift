@@ -12,7 +12,7 @@ extension SplitMix64 {
     }
 }
 
-/// A new directory on a disk (/tmp may be memory), gone with this object.
+/// A new directory on a real disk, because /tmp may be in memory. It is removed with this object.
 final class Place: Sendable {
     let path: String
     var data: String { path + "/data" }
@@ -151,7 +151,7 @@ struct Model: Equatable {
             hardState.vote = Bool.random(using: &random) ? nil : PeerID(Int.random(in: 0...1000, using: &random))
             hardState.voterSince = Bool.random(using: &random) ? nil : random.next()
             hardState.grant = .nanoseconds(Int64(random.next() >> 2))
-            // At the end, or in place of what is there.
+            // New entries are appended, or overwrite uncommitted ones.
             let lowest = max(base, snapshot?.index ?? 0, hardState.commit) + 1
             let isAppend = hardState.term == state.term || lowest > lastIndex || Bool.random(using: &random)
             let first = isAppend ? lastIndex + 1 : LogIndex.random(in: lowest...lastIndex, using: &random)

@@ -38,7 +38,7 @@ import Testing
         hardState.vote = vote
         hardState.voterSince = voterSince
         hardState.grant = .nanoseconds(Int64.max)
-        // The opposite first: what is nil now must not keep the value from before.
+        // Write the opposite case first, to check that a nil value replaces the earlier one.
         var before = HardState()
         before.vote = vote == nil ? PeerID(9) : nil
         before.voterSince = voterSince == nil ? 9 : nil
@@ -193,7 +193,7 @@ import Testing
             if syncs == 1 {
                 most = max(most, after.bytesWritten - before.bytesWritten)
             } else {
-                // The log, the database, and the log's new beginning.
+                // A checkpoint syncs the write-ahead log, the database, and the header of the restarted log.
                 #expect((3...4).contains(syncs))
                 checkpoints += 1
             }
@@ -233,13 +233,13 @@ import Testing
             .persist(Persist(written(3, commit: 4), entries(6...6, term: 5))),
         ])
         try check(written(3, commit: 4), [5, 0, 1])
-        // One without entries behind one with: the last entry does not know of it.
+        // A write without entries follows one with entries, so the last entry does not carry the latest hard state.
         try place.open().write([
             .persist(Persist(written(4, commit: 5), entries(7...8, term: 5))), .persist(Persist(written(5, commit: 5))),
         ])
         try check(written(5, commit: 5), [5, 5, 5])
         try place.open().write([.persist(Persist(written(6, commit: 6), entries(9...9, term: 5)))])
-        // The entries that said more are cut off.
+        // The entries that carried a later hard state are overwritten.
         try place.open().write([.persist(Persist(written(7, commit: 6, term: 6), entries(8...8, term: 6)))])
         try check(written(7, commit: 6, term: 6), [6, 6, 7])
         try place.open().write([.persist(Persist(written(8, commit: 6, term: 6), entries(9...9, term: 6)))])
@@ -285,7 +285,7 @@ import Testing
         let store = try place.open()
         try store.write([.persist(Persist(state(term: 1), entries(1...10)))])
         let before = try Model(store)
-        // Two entries with one index cannot be.
+        // Two entries with the same index make the write fail.
         let wrong = entries(11...12) + entries(12...12)
         #expect(throws: StoreError.self) {
             try store.write([
@@ -294,7 +294,7 @@ import Testing
             ])
         }
         #expect(try Model(store) == before)
-        // It is not known what went wrong, so nothing more is written.
+        // The cause of the failure is unknown, so the store refuses further writes.
         #expect(throws: StoreError.self) { try store.write([.flag(FlagRecord())]) }
     }
 }

@@ -30,7 +30,7 @@ final class Reports: Sendable {
         }
     }
 
-    /// False if it does not come to pass in time.
+    /// Returns false on a timeout.
     func wait(seconds: Double = 20, _ condition: (Reports) -> Bool) -> Bool {
         let end = Date().addingTimeInterval(seconds)
         while !condition(self) {
@@ -118,7 +118,7 @@ func startThread(_ place: Place, _ reports: Reports) throws -> StoreThread {
             let first = round * 10 + 1
             for number in first...first + 9 { thread.write([persist(number)]) }
             thread.stop(withinSeconds: 20)
-            // Open anew at once: the lock is gone, and all is there.
+            // The store can be reopened at once: the lock is released, and all data is there.
             #expect(try Model(try place.open()).lastIndex == first + 9)
         }
         #expect(!reports.list.contains("failed"))
@@ -153,7 +153,7 @@ func startThread(_ place: Place, _ reports: Reports) throws -> StoreThread {
 
     @Test func afterAFailureEveryReadIsRefusedAndNothingIsWritten() throws {
         let thread = try startThread(place, reports)
-        // The same index twice in one write cannot be.
+        // A write that has the same index twice fails.
         let wrong = StoreWrite.persist(Persist(2, state(term: 2), entries(2...2) + entries(2...2)))
         thread.write([persist(1)])
         #expect(reports.wait { $0.lastPersisted == 1 })

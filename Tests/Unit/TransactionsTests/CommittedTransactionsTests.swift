@@ -40,7 +40,7 @@ import Testing
         #expect(index[id(1)] == nil && index[id(2)] == nil && index[id(3)] == stage.place(11, 3))
         #expect(!prepend(block(10, 1...2), to: &index))
         #expect(index.first == stage.reference(11))
-        // One block alone may be over it.
+        // A single block may exceed the limit.
         index.append(block(13, 10...20))
         #expect(index.first == stage.reference(13) && index.count == 11)
     }
@@ -60,7 +60,7 @@ import Testing
         #expect(index[id(1)] == stage.place(11, 1))
         #expect(prepend(block(9, 1...1), to: &index))
         #expect(index[id(1)] == stage.place(11, 1))
-        // The first of its blocks makes room: it stays known by the second.
+        // When its first block is evicted, the transaction stays known through the second.
         index.append(block(12, 2...2))
         index.append(block(13, 3...3))
         #expect(index[id(1)] == stage.place(11, 1))

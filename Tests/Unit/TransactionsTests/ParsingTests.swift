@@ -48,7 +48,7 @@ private let recorded = (
     @Test func aCompressedTransactionHasTheSameID() {
         let bytes = unhex(recorded.packed)
         for word in [#""zlib""#, "1", #""1""#] {
-            // nodeos passes over what follows the stream.
+            // nodeos ignores bytes after the compressed stream.
             for tail in ["", "ffff"] {
                 #expect(read(body(hex(deflated(bytes)) + tail, word))?.id.description == recorded.id)
             }
@@ -99,7 +99,7 @@ private let recorded = (
             body(good + "zz", #""none""#), body(good, #""zlib""#), body(good, #""none""#) + "x",
             // The unpacked form.
             #"{"expiration":"2026-11-24T20:01:58","ref_block_num":4,"actions":[],"signatures":[]}"#,
-            // Twice: which one does nodeos take?
+            // With a duplicate key, it is unclear which value nodeos would use.
             #"{"compression":"none","packed_trx":"\#(good)","packed_trx":"00"}"#,
         ] {
             #expect(read(text) == nil, "\(text.prefix(80))")
@@ -111,7 +111,7 @@ private let recorded = (
         #expect(bomb.count < 100_000)
         #expect(Inflate.inflate(bomb[...]) == nil)
         #expect(read(body(hex(bomb), #""zlib""#)) == nil)
-        // To the byte.
+        // The limit is exact to the byte.
         let most = [UInt8](repeating: 7, count: Inflate.maxSize)
         #expect(Inflate.inflate(deflated(most)[...]) == most)
         #expect(Inflate.inflate(deflated(most + [7])[...]) == nil)

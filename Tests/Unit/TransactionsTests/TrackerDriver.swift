@@ -91,7 +91,7 @@ func packed(_ number: UInt64, expires expiration: UInt32 = farOff) -> [UInt8] {
 }
 
 func trx(_ number: UInt64, expires expiration: UInt32 = farOff) -> UnpackedTransaction {
-    // The id must be the number's alone.
+    // The ID must depend only on the number, not on the expiration.
     let plain = UnpackedTransaction(unpacking: packed(number)[...])
     guard let plain else { preconditionFailure("packed(\(number)) is no transaction") }
     return UnpackedTransaction(id: plain.id, expiration: expiration)

@@ -37,7 +37,7 @@ import Testing
         #expect(stage.step(.outcome(1, executed(1))) == [.answer(1, .nodeos(executedReply(1)))])
         #expect(stage.tracker.waiting == 1)
         #expect(stage.sends(stage.step(.leader(stage.leader(3)))) == [1])
-        // And another that comes later need not wait.
+        // A later client with the same transaction is answered at once.
         #expect(stage.handIn(2, trx(1), wait: .executed) == [.answer(2, .nodeos(executedReply(1)))])
     }
 
@@ -127,7 +127,7 @@ import Testing
         #expect(stage.step(.tick) == [])
         stage.wait(.milliseconds(1))
         #expect(stage.sends(stage.step(.tick)).count == 1)
-        // Not yet again: twice as long.
+        // A second rejection doubles the pause before the next attempt.
         #expect(stage.step(.outcome(5, .notTaken("not yet"))) == [])
         #expect(stage.tracker.nextWake == stage.now + .milliseconds(40))
         stage.wait(.milliseconds(40))
@@ -462,7 +462,7 @@ import Testing
                 1: .committed(stage.place(10, 1), reply: executedReply(1)),
                 2: .committed(stage.place(10, 2, at: 1), reply: nil),
             ])
-        // Its room is free again.
+        // The space of its reply is free again.
         stage.handIn(3, trx(3))
         stage.step(.outcome(3, executed(3)))
         #expect(
