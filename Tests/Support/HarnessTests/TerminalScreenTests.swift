@@ -115,7 +115,7 @@ import Testing
         #expect(screen.unknown == ["CSI 6n", "ESC Z", "mode 77"])
     }
 
-    @Test func charactersAreOfUTF8() {
+    @Test func textIsDecodedAsUTF8() {
         expect("žlutý", shows: "žlutý", cursor: (0, 5))
         // A combining mark joins the character before it.
         expect("e\u{301}x", shows: "e\u{301}x", cursor: (0, 2))
@@ -140,7 +140,7 @@ import Testing
         #expect(pieces.column == whole.column)
     }
 
-    @Test func aChangeOfTheSizeCutsOrAdds() {
+    @Test func aResizeRemovesOrAddsRowsAndColumns() {
         var screen = screen("1\r\n2\r\n3\r\n0123456789")
         screen.resize(rows: 2, columns: 5)
         #expect(screen.text == "3\n01234" && screen.row == 1 && screen.column == 4 && screen.scrolled == 2)

@@ -27,7 +27,7 @@ extension Acceptance {
         }
 
         /// A working directory for the command, so that the test sees every file that it leaves.
-        private func cwd(_ cluster: Cluster, _ name: String = "desk") throws -> URL {
+        private func cwd(_ cluster: Cluster, _ name: String = "work") throws -> URL {
             let cwd = cluster.directory.appending(path: name)
             try FileManager.default.createDirectory(at: cwd, withIntermediateDirectories: true)
             return cwd

@@ -36,7 +36,7 @@ extension Acceptance {
                         peer["api"] = .string("127.0.0.1:\(port)")
                         return peer
                     })
-                file = cluster.directory.appending(path: "desk-\(port).json").path
+                file = cluster.directory.appending(path: "file-\(port).json").path
                 try document.text.write(toFile: file, atomically: true, encoding: .utf8)
             }
 

@@ -22,7 +22,7 @@ extension Acceptance {
         }
 
         /// A lease that was handed over may end early, but must not be used after the next one has begun.
-        @Test func theWatchOverHandOversFindsTwoLeasesAtOnce() throws {
+        @Test func theLeaseWatchDetectsOverlappingLeasesDuringHandOvers() throws {
             let start = ContinuousClock.now
             func yes(_ peer: Int, term: Int, at instant: Int) -> LeaseWatch.Yes {
                 let sent = start + .milliseconds(instant)

@@ -128,7 +128,7 @@ extension Acceptance {
 
         /// Monitoring agents preload libraries that change the environment before the program starts.
         @Test(.enabled(if: FakeClock.library != nil, "there is no libfaketime: install the Debian package faketime"))
-        func aPreloadedLibraryTakesNoArgumentAway() async throws {
+        func argumentsAreReadCorrectlyWithAPreloadedLibrary() async throws {
             try await TemporaryDirectory.with { directory in
                 let library = try #require(FakeClock.library)
                 let finished = try await Program.run(

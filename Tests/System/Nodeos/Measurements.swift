@@ -86,7 +86,7 @@ extension Guarded {
     struct Measurements {
         /// Measures the time from killing the leader's nodeos and prodha until the outside node gets a block from
         /// another machine.
-        @Test func killOfBoth() async throws {
+        @Test func timeToTheNextBlockAfterTheLeadersMachineIsKilled() async throws {
             try await withGuardedChain { chain in
                 var times: [Double] = []
                 var missed: [Int] = []
@@ -116,7 +116,7 @@ extension Guarded {
 
         /// Compares a block's arrival directly from nodeos with its arrival through the gate. The difference is the
         /// commit plus the gate's overhead.
-        @Test func aBlocksWayOut() async throws {
+        @Test func delayOfABlockThroughTheGate() async throws {
             try await withGuardedChain(.calm) { chain in
                 let machine = try await chain.producer()
                 try await chain.advances(by: 10)
@@ -146,7 +146,7 @@ extension Guarded {
         }
 
         /// Measures the time to drain a full queue, from the start of consumption to the last reply.
-        @Test func transactionsOutOfAQueue() async throws {
+        @Test func timeToDrainAFullQueue() async throws {
             let count = 4000
             try await withQueue(["queue": "full"]) { chain, broker in
                 let info = try await chain.producer().nodeos.info()

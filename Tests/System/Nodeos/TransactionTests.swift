@@ -10,15 +10,15 @@ extension Guarded {
     /// must be in the chain once, and an unknown outcome must later be reported correctly. Each test is slow, because
     /// it waits for the open transactions to expire.
     @Suite struct TransactionPromiseTests {
-        @Test func promisesOutliveAKill() async throws {
+        @Test func answersStayTrueWhenLeadersAreKilled() async throws {
             try await withPromises { try await $0.killLeaders() }
         }
 
-        @Test func promisesOutliveAStop() async throws {
+        @Test func answersStayTrueWhenLeadersAreSuspended() async throws {
             try await withPromises { try await $0.stopLeaders() }
         }
 
-        @Test func promisesOutliveAPartition() async throws {
+        @Test func answersStayTrueWhenLeadersArePartitioned() async throws {
             let relay = try Relay()
             defer { relay.stop() }
             var network: Network?

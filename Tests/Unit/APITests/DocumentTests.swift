@@ -524,7 +524,7 @@ private let id1034 = String(repeating: "0", count: 5) + "40a" + String(repeating
         }
     }
 
-    @Test func everyNameOfTheCatalogueMeansOneThing() {
+    @Test func everyErrorNameHasOneMeaning() {
         let seen = Dictionary(grouping: ErrorKind.catalogue, by: { "\($0.name) \($0.status)" })
         for (name, kinds) in seen where kinds.count > 1 {
             #expect(["not_leader 409", "no_quorum 409"].contains(name), "\(name) is there twice")

@@ -91,7 +91,7 @@ private let pem = """
             "token\":\\\"",
             "5K", "password: ", "=", ":",
         ])
-    func noTextTakesLong(_ piece: String) {
+    func scrubbingIsFastForRepetitiveText(_ piece: String) {
         let text = String(repeating: piece, count: (1 << 15) / piece.utf8.count)
         let scrubber = Scrubber(known: ["token=token=x", "-----BEGIN!"])
         let once = scrubber.scrubbed(text)
@@ -99,7 +99,7 @@ private let pem = """
     }
 
     /// A secret is masked wherever it appears in a text, and the result is still valid text.
-    @Test(arguments: 0..<200) func noNeighbourHidesASecret(_ seed: UInt64) {
+    @Test(arguments: 0..<200) func aSecretIsMaskedWhateverSurroundsIt(_ seed: UInt64) {
         var random = SplitMix64(seed: seed)
         let secrets = [
             "amqp://u:hunter2hunter2@h", wif, pvt, pem, "Bearer hunter2hunter2", " password=hunter2hunter2 ",

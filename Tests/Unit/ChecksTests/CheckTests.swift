@@ -152,7 +152,7 @@ import Testing
         #expect(Set(Check.all.map(\.name)).subtracting(Self.spoiled.map(\.check)) == ["local_peer", "region_switch"])
     }
 
-    @Test func aHealthyGroupSpeaksOfTheChainAndOfNoFault() {
+    @Test func aHealthyGroupsStatusDescribesTheChainAndHasNoFinding() {
         let group = Group()
         #expect(group.findings.isEmpty && group.view.exitCode == 0)
         let words = group.status.split(whereSeparator: \.isWhitespace).joined(separator: " ")
@@ -166,7 +166,7 @@ import Testing
             group.doctor().hasSuffix("loss of peer 1: survives\nloss of peer 2: survives\nloss of peer 3: survives\n"))
     }
 
-    @Test func theUsualMomentsOfAHealthyGroupAreNoFinding() {
+    @Test func transientStatesOfAHealthyGroupCauseNoFinding() {
         let groups = [
             Group { ($0.peers[0].nodeos!.condition, $0.peers[0].nodeos!.distance) = (.behind, 1) },
             Group { $0.peers[1].nodeos?.condition = .diverged },

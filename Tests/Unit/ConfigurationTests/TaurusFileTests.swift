@@ -224,7 +224,7 @@ import Testing
     }
 
     @Test(arguments: Configuration.keys.map(\.known))
-    func anyKeyOfProdhaMakesAFileOfProdha(_ key: KnownKey) throws {
+    func aFileWithAnyProdhaKeyIsNotATaurusFile(_ key: KnownKey) throws {
         let document = try readStrictly(Array(#"{"\#(key.name)": null}"#.utf8), file: "a.json")
         #expect(KnownKeys.isTaurusFile(document) == key.isTaurus)
         #expect(

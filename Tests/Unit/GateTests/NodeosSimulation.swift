@@ -21,7 +21,7 @@ struct NodeosSimulation {
         var sentAt: Instant
     }
 
-    enum Happening {
+    enum SimulatedEvent {
         case arrives(Call)
         case ends(Call, NodeosAnswer?)
         case timesOut(Call)
@@ -38,7 +38,7 @@ struct NodeosSimulation {
 
     var numbers: SplitMix64
     var now = Instant(nanoseconds: 0)
-    var agenda: [(at: Instant, order: UInt64, what: Happening)] = []
+    var agenda: [(at: Instant, order: UInt64, what: SimulatedEvent)] = []
     var order: UInt64 = 0
     var control: NodeosControl
     var faultsUntil: Instant
@@ -95,7 +95,7 @@ struct NodeosSimulation {
         if trace.count > 400 { trace.removeFirst(200) }
     }
 
-    mutating func at(_ delay: Duration, _ what: Happening) {
+    mutating func at(_ delay: Duration, _ what: SimulatedEvent) {
         order += 1
         agenda.append((now + delay, order, what))
     }
@@ -117,7 +117,7 @@ struct NodeosSimulation {
         {
             let item = agenda.remove(at: next)
             now = max(now, item.at)
-            happen(item.what)
+            process(item.what)
         }
         now = end
     }
@@ -129,7 +129,7 @@ struct NodeosSimulation {
         at(max(control.nextWake - now, .zero), .wake)
     }
 
-    mutating func happen(_ what: Happening) {
+    mutating func process(_ what: SimulatedEvent) {
         switch what {
         case .wake:
             wakes += 1

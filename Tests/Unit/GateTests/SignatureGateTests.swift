@@ -199,7 +199,7 @@ private struct Stage {
         }
     }
 
-    @Test func aBlockOutOfTheQueuesOrderIsRefusedAtOnceButNoSecondKeyOfASignedOne() async throws {
+    @Test func aBlockOutOfQueueOrderIsRefusedUnlessAnotherKeyHasSignedIt() async throws {
         try await Stage(keys: [developmentKey, otherKey], wait: .hours(1)).turn { bench in
             bench.gate.confirmedPaused()
             bench.owner.isQueueInOrder = false
@@ -293,7 +293,7 @@ private struct Stage {
         }
     }
 
-    @Test func aKeyThatDoesNotSignIsTroubleUntilItDoes() async throws {
+    @Test func aFailingKeyIsReportedUntilItSignsAgain() async throws {
         try await Stage(isSlow: true).turn { bench in
             bench.gate.confirmedPaused()
             let answer = bench.ask("a")
@@ -437,7 +437,7 @@ private struct Stage {
         }
     }
 
-    @Test func afterATimeOutOfNodeosRequestsAreRefusedBeforeItUntilNodeosRestarts() async throws {
+    @Test func onceNodeosHasTimedOutRequestsAreRefusedEarlierUntilItRestarts() async throws {
         let stage = try await Stage(wait: .zero)
         try await stage.turn { bench in
             bench.gate.commitWait = CommitWait(longest: .seconds(3600))
@@ -455,7 +455,7 @@ private struct Stage {
         }
     }
 
-    @Test func aRequestThatIsOverWhileItWaitsSpendsNothing() async throws {
+    @Test func aRequestThatEndsWhileWaitingDoesNotSpendThePermit() async throws {
         let stage = try await Stage(wait: .hours(1))
         try await stage.turn { bench in
             bench.gate.confirmedPaused()

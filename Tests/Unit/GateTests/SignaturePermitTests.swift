@@ -338,7 +338,7 @@ private struct Bench {
         #expect(permit.outstanding == nil)
     }
 
-    @Test func nodeosIsNeverMoreThanOneBlockAway() {
+    @Test func nodeosIsNeverMoreThanOneBlockAheadOfTheGroup() {
         var (made, freed, paused) = (0, 0, 0)
         var (waited, abandoned, keptBack) = (0, 0, 0)
         for seed in 1...200 as ClosedRange<UInt64> {

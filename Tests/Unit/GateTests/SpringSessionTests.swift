@@ -80,7 +80,7 @@ import Testing
         await node.stop()
     }
 
-    @Test func aKeyIsNodeosOwnWhenItsVoteGoesToAllAndSharedWhenItCameInBefore() async throws {
+    @Test func votesShowWhetherAFinalizerKeyIsOwnOrShared() async throws {
         let node = try await FakeNode.start()
         try await TestGate.run(node: node.port) { gate in
             let one = try await gate.link(node, 10)

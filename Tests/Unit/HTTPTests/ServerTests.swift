@@ -462,7 +462,7 @@ import Vocabulary
         }
     }
 
-    @Test func aRequestThatWasAnsweredIsOverWhateverItsConnectionDoesNow() async throws {
+    @Test func anAnsweredRequestStaysFinishedRegardlessOfItsConnection() async throws {
         let requests = NIOLockedValueBox<[Request]>([])
         let waiting = HeldAnswer()
         try await TestServer.run { router, loop in

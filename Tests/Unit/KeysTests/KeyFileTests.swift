@@ -40,7 +40,7 @@ import Testing
 
     /// Kubernetes grants access to secrets through their group. systemd grants access to credentials through an ACL,
     /// which appears as the group bits of the mode.
-    @Test func aFileThatRootLendsToItsReaderIsRead() {
+    @Test func aGroupReadableFileOwnedByRootIsAccepted() {
         func isRead(_ mode: mode_t, owner: uid_t = 0, reader: uid_t = 997) -> Bool {
             PrivateFile.isPrivate(mode: S_IFREG | mode, owner: owner, reader: reader)
         }

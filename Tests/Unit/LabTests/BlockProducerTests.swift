@@ -236,7 +236,7 @@ struct BlockProducerTests {
         #expect(group.state.withLockedValue(\.told) == [acknowledged[0].id], "it asked for the head anew")
     }
 
-    @Test func aLeaseThatIsNotThereYetIsWaitedFor() async throws {
+    @Test func theProducerWaitsUntilTheLeaderHasItsLease() async throws {
         let group = FakeGroup()
         group.state.withLockedValue { $0.script = Array(repeating: .refuse(.init(.leaseWait)), count: 20) }
         let (acknowledged, abandoned) = try await produce(2, at: group)

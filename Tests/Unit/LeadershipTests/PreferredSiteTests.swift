@@ -22,7 +22,7 @@ import Vocabulary
         #expect(home.settled(among: [one, two], at: at(2900)) == [one, two])
     }
 
-    @Test func leadershipDoesNotGoToAndFro() {
+    @Test func leadershipDoesNotOscillateBetweenSites() {
         let home = PreferredSite("east", delay: .seconds(1))
         func history(_ operation: String, who: String, at: Int64) -> History {
             let act = OperatorAct(operation: operation, who: who, from: "", reason: "", at: at)

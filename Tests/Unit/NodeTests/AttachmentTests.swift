@@ -224,7 +224,7 @@ private func id(_ number: UInt32, _ fill: UInt8 = 1) -> BlockID {
 @Suite struct AgreedClockTests {
     private func at(_ seconds: Int64) -> Instant { Instant(nanoseconds: seconds * 1_000_000_000) }
 
-    @Test func aJumpIsBelievedOnlyAfterATimeOfAgreement() {
+    @Test func aClockJumpIsAcceptedOnlyAfterPeersHaveAgreedForAWhile() {
         var clock = AgreedClock()
         #expect(clock.time(at: at(1)) == nil)
         clock.update(wall: 1_000_000, isOff: false, at: at(1))

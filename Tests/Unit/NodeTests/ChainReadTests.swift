@@ -93,7 +93,7 @@ import Testing
         }
     }
 
-    @Test func aPeerWithoutAccessControlIsNoWayAroundAnothers() {
+    @Test func forwardingThroughAnOpenPeerDoesNotBypassAccessControl() {
         var request = Request(method: .GET, path: "/")
         request.voucher = Access.Voucher(permission: .operating, from: "127.0.0.1", isAnonymous: true)
         let closed = Access(hasOtherAuthentication: true)

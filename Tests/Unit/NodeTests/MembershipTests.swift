@@ -9,7 +9,7 @@ import Vocabulary
 @testable import Node
 
 @Suite struct MembershipTests {
-    @Test func newsSurviveTheWireAndAreNoReport() {
+    @Test func memberNewsRoundTripAndAreNotMistakenForAReport() {
         let news = MemberNews(isClearedByFiles: true, gatePort: 9876, linked: [PeerID(1), PeerID(Int(Int32.max))])
         let bytes = news.encoded()
         #expect(MemberNews(encoded: bytes + [7]) == news)

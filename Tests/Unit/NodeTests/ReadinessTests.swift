@@ -101,7 +101,7 @@ import Testing
         #expect(progress.irreversibleAge(at: at(111)) == .zero && progress.blocksWithoutVotes == 0)
     }
 
-    @Test func aLeadersOwnReasonReachesTheOthersAndBeatsAGuess() {
+    @Test func aLeadersOwnReasonForLeavingReplacesOtherPeersGuesses() {
         var leader = Departures()
         leader.intend("its nodeos is behind", at: at(0))
         leader.left(4, as: PeerID(2), otherwise: nil, at: at(1))
@@ -122,7 +122,7 @@ import Testing
         #expect(NodeosProbe.testDigest != .zero && BlockID(NodeosProbe.testDigest).blockNumber == 0)
     }
 
-    @Test func everyStageOfTheAuthorityIsWeighed() throws {
+    @Test func everyStageOfTheSigningAuthorityIsChecked() throws {
         let (own, other) = (
             "EOS6MRyAjQq8ud7hVNYcfnVPJqcVpscN5So8BhtHuGYqET5GDW5CV",
             "EOS63hZRKM9e9oFFnEJytVfAqxPMRU4s8dtNgLaq2BTEhsYHUxexe"
@@ -142,7 +142,7 @@ import Testing
             ])
     }
 
-    @Test func onlyLinksThatTheGateDoesNotHaveArePastIt() {
+    @Test func onlyLinksUnknownToTheGateCountAsBypassingIt() {
         func past(peer: String = "", node: String, agent: String = "nodeos") -> String? {
             NodeosAnswers.Connection(
                 peer: peer, lastHandshake: .init(nodeId: node, p2pAddress: "seed:9876 - 1f", agent: agent)

@@ -133,7 +133,7 @@ private final class FakeGroup: Sendable {
             elsewhere.kind == .refused && elsewhere.message.contains("with the address 10.0.0.4:8988"), "\(elsewhere)")
     }
 
-    @Test func aPeerThatDoesNotComeInTimeIsAMemberAllTheSame() async throws {
+    @Test func aNewPeerStaysAMemberWhenTheWaitForItTimesOut() async throws {
         let group = try await FakeGroup()
         group.state.withLockedValue { $0.looksUntilVote = 1000 }
         let added = try await group.run { [four] in $0.add(four, region: nil, $1, waitMS: 100) }
@@ -175,7 +175,7 @@ private final class FakeGroup: Sendable {
         #expect(unknown.kind == .usage && group.requests == [], "\(unknown)")
     }
 
-    @Test func onlyAForcedRemovalWantsTheName() {
+    @Test func onlyAForcedRemovalMustBeConfirmedByName() {
         let usual = RemoveMemberAct("3").question(region: "east")
         #expect(usual.expected == nil && usual.text.contains("for good"))
         let forced = RemoveMemberAct("3", isForced: true).question(region: "east")

@@ -75,7 +75,7 @@ let situations: [Situation] = [
         "east cannot produce, as far as can be seen from here: no quorum, 1 of 3 up, peers 1 and 3 unreachable (no "
             + "answer within 2000 ms)"),
     .init(
-        "standby in the eyes of a minority without a leader is hearsay",
+        "a minority without a leader cannot confirm that the region is standby",
         [
             missing(1, silence),
             PeerFixture.follower(2) {

@@ -84,7 +84,7 @@ import Vocabulary
         }
     }
 
-    @Test func aPeerThatEndsIsNotElected() throws {
+    @Test func aPeerThatIsShuttingDownIsNotElected() throws {
         let trio = try Trio.serving()
         trio.shutDown(1)
         trio.cut = [0]

@@ -95,7 +95,7 @@ import Vocabulary
 
     /// Its block was committed while nodeos's answer was on the way.
     @Test(arguments: [0, 1, 2])
-    func theBlockMayBeFasterThanTheAnswer(_ kind: Int) throws {
+    func aBlockMayBeCommittedBeforeNodeosAnswers(_ kind: Int) throws {
         let stage = Stage()
         stage.deliver(1, samples[0], replyTo: "r")
         stage.step(.committed(try block(10, [samples[0]])))
@@ -130,7 +130,7 @@ import Vocabulary
     }
 
     /// The transaction is in a block so old that this peer no longer knows it.
-    @Test func aDuplicateInNoBlockIsAskedOnceMoreAndThenAnswered() throws {
+    @Test func aDuplicateInNoBlockIsRetriedOnceAndThenAnswered() throws {
         let stage = Stage()
         stage.deliver(1, samples[0], replyTo: "r")
         stage.deliver(2, samples[1])

@@ -80,7 +80,7 @@ import Testing
         #expect(found.base == index && found.baseTerm == 2)
     }
 
-    @Test func theBaseMovesAtOnceAndEntriesGoInPieces() throws {
+    @Test func compactionMovesTheBaseAtOnceAndDeletesEntriesInBatches() throws {
         func rows(_ store: Store) throws -> UInt64 {
             var count: UInt64 = 0
             try store.database.query("SELECT COUNT(*) FROM entry") { row in
@@ -360,7 +360,7 @@ import Testing
     }
 
     @Test(arguments: [-5, 0, 1, 2])
-    func aFormatThatIsNotKnownIsDamage(format: Int) throws {
+    func anUnknownFormatIsReportedAsDamage(format: Int) throws {
         try place.open().database.execute("PRAGMA user_version = \(format)")
         #expect { try place.open() } throws: { if case StoreError.damaged = $0 { true } else { false } }
     }

@@ -106,7 +106,7 @@ private let recorded = (
         }
     }
 
-    @Test func aBombIsNotUnpacked() {
+    @Test func aCompressionBombIsNotInflated() {
         let bomb = deflated([UInt8](repeating: 0, count: 64 << 20))
         #expect(bomb.count < 100_000)
         #expect(Inflate.inflate(bomb[...]) == nil)
