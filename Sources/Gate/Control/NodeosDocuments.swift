@@ -84,19 +84,28 @@ package enum NodeosDocuments {
         var scanner = JSONScanner(json)
         var producers: [Name] = []
         var keys: [Name: Set<String>] = [:]
+        var version: UInt32 = 0
         var isAboutToChange = false
         try scanner.object { scanner, stage throws(InvalidJSON) in
             guard ["active", "pending", "proposed"].contains(stage) else { return try scanner.skip() }
             guard !scanner.null() else { return }
-            try scanner.visit(["producers", "*"]) { scanner throws(InvalidJSON) in
-                let producer = try scheduledProducer(&scanner)
-                if stage == "active" { producers.append(producer.name) } else { isAboutToChange = true }
-                keys[producer.name, default: []].formUnion(producer.keys)
+            try scanner.object { scanner, member throws(InvalidJSON) in
+                switch member {
+                case "version" where stage == "active": version = try scanner.integer()
+                case "producers":
+                    try scanner.visit(["*"]) { scanner throws(InvalidJSON) in
+                        let producer = try scheduledProducer(&scanner)
+                        if stage == "active" { producers.append(producer.name) } else { isAboutToChange = true }
+                        keys[producer.name, default: []].formUnion(producer.keys)
+                    }
+                default: try scanner.skip()
+                }
             }
         }
         try scanner.end()
         guard !producers.isEmpty else { throw scanner.invalid("an active schedule") }
         var schedule = ActiveSchedule(turns: ProducerSchedule(producers), keys: keys)
+        schedule.version = version
         schedule.isAboutToChange = isAboutToChange
         return schedule
     }

@@ -74,10 +74,20 @@ extension NodeosGuard {
     /// The chain's other producers, if the group expects to make all blocks. It must not produce then.
     package var unexpectedProducers: [Name] {
         guard expectsAllBlocks, let schedule = turns.active else { return [] }
-        guard producers == .all else {
-            return schedule.turns.producers.filter { !producers.contains($0) }
-        }
-        return soleCheck.others(in: schedule, foreignHead: foreignHead)
+        let others =
+            producers == .all
+            ? soleCheck.others(in: schedule, foreignHead: foreignHead)
+            : schedule.turns.producers.filter { !producers.contains($0) }
+        return others.isEmpty || mustActivate(schedule) ? [] : others
+    }
+
+    /// Before Savanna, nodeos reports a new schedule while it still makes the block that activates it. Only the old
+    /// schedule's producer can sign that block, so the whole chain would stand still if the group stopped now.
+    private func mustActivate(_ schedule: ActiveSchedule) -> Bool {
+        guard foreignHead == nil, let bytes = groupState.head?.bytes,
+            let head = try? BlockHeader(parsingPrefixOf: bytes)
+        else { return false }
+        return !head.isSavanna && head.scheduleVersion < schedule.version
     }
 
     /// Cause and remedy for the operator; nil if there are no unexpected producers.

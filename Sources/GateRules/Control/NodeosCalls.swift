@@ -97,6 +97,8 @@ public struct ActiveSchedule: Hashable, Sendable {
     /// The block signing keys of each producer, as nodeos writes them. This includes the pending and the proposed
     /// schedule: with Savanna, the next block may already follow one of those.
     public var keys: [Name: Set<String>]
+    /// Before Savanna, each block's header has the version of the schedule that was active before that block.
+    public var version: UInt32 = 0
     /// Another schedule is proposed or pending.
     public var isAboutToChange = false
 

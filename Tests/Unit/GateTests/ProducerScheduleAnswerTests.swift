@@ -19,7 +19,7 @@ import Testing
         let schedule = try NodeosDocuments.activeSchedule(Array(answer.utf8))
         #expect(schedule.turns.producers == [try Name("bpa"), try Name("eosio")])
         #expect(try schedule.keys.count == 3 && schedule.keys[Name("other")] == ["EOS6MR"])
-        #expect(schedule.isAboutToChange)
+        #expect(schedule.isAboutToChange && schedule.version == 1)
     }
 
     @Test func theActiveFinalizerKeyIsReadFromTheProducersRowOnly() throws {
