@@ -88,8 +88,8 @@ public struct HandOverPolicy: Sendable {
                 among: replica.raft.progress.keys, hasNodeos: facts.hasNodeos, at: now)
             return Option(reason, successor: successor)
         case .preferredSite:
-            guard let preferredSite, !settledInPreferredSite.isEmpty, !facts.isInTurn,
-                replica.state.region.activity == .active,
+            let isBetweenTurns = replica.state.region.activity == .active && !facts.isInTurn
+            guard let preferredSite, !settledInPreferredSite.isEmpty, isBetweenTurns,
                 preferredSite.mayReturn(after: replica.state.history, at: facts.wallClock)
             else { return nil }
             let successor = replica.readySuccessor(among: settledInPreferredSite, hasNodeos: facts.hasNodeos, at: now)

@@ -147,7 +147,8 @@ final class SlotCounter {
         let isAlone =
             group.replica.regionsHeard(at: now) == group.replica.regions.others.count
             && group.replica.regions.heard.values.allSatisfy { $0.report.activity != .active }
-        guard region.activity == .active, !region.isPaused, group.replica.isInQuorum(at: Clock.now()), isAlone else {
+        let shouldProduce = region.activity == .active && !region.isPaused
+        guard shouldProduce, group.replica.isInQuorum(at: Clock.now()), isAlone else {
             list.idleSince = nil
             return
         }

@@ -203,9 +203,10 @@ extension Replica {
     /// If only this leader's own file forbids it to produce, another peer can take over.
     public func successorByFiles(at now: Instant) -> PeerID? {
         let forbidding = editors(to: false)
-        guard raft.role == .leader, raft.transfer == nil, !isShuttingDown, isForbidden(),
-            forbidding.count < raft.members.quorum
-        else { return nil }
+        let canHandOver = raft.role == .leader && raft.transfer == nil && !isShuttingDown
+        // A quorum of such files makes the whole region standby instead.
+        let regionStaysActive = forbidding.count < raft.members.quorum
+        guard canHandOver, isForbidden(), regionStaysActive else { return nil }
         return bestSuccessor(among: Set(flags.reported.keys).subtracting(forbidding), at: now)
     }
 }

@@ -81,9 +81,13 @@ extension Replica {
         at now: Instant, _ reply: @escaping Reply<ChangeAnswer>
     ) -> ChangeRefusal? {
         guard let next = proposed else { return .termNotApplied }
-        guard raft.acceptsProposals(), raft.lease(at: now).isHeld, next.membersAt == state.membersAt,
-            let members, members.raft.overlaps(raft.members)
-        else { return .busy }
+        // A leader that has been replaced without knowing it must not start a second change.
+        let isSoleLeader = raft.acceptsProposals() && raft.lease(at: now).isHeld
+        // Changes go one at a time, and each quorum after one shares a peer with each quorum before it. Otherwise two
+        // quorums could each elect a leader.
+        let isLastChangeApplied = next.membersAt == state.membersAt
+        guard isSoleLeader, isLastChangeApplied else { return .busy }
+        guard let members, members.raft.overlaps(raft.members) else { return .busy }
         let change = MemberChange(
             expects: state.membersAt, step: step, peer: peer, members: members, at: regions.wall(at: now), act: act
         )

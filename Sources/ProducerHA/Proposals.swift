@@ -214,10 +214,13 @@ extension Replica {
     private func firstEpoch(at now: Instant) -> UInt64 {
         let reports = regions.heard.values.map(\.report)
         let base = pendingBootstrap?.base.flatMap { try? BlockHeader(parsingPrefixOf: $0).number } ?? .max
-        guard options.startsActive, reports.contains(where: { $0.activatedEpoch > 0 }),
-            regions.objection(toActivating: RegionState(), at: now) == nil,
-            reports.allSatisfy({ $0.activity == .standby && $0.head?.blockNumber ?? 0 <= base })
-        else { return 1 }
+        let wouldBeSuperseded = options.startsActive && reports.contains { $0.activatedEpoch > 0 }
+        // A higher epoch wins, so it must not be taken while another region produces, or has blocks that this one lacks.
+        let othersStandBy =
+            regions.objection(toActivating: RegionState(), at: now) == nil
+            && reports.allSatisfy { $0.activity == .standby }
+        let hasAllBlocks = reports.allSatisfy { $0.head?.blockNumber ?? 0 <= base }
+        guard wouldBeSuperseded, othersStandBy, hasAllBlocks else { return 1 }
         return regions.epochOfActivation(RegionState())
     }
 

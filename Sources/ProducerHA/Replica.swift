@@ -206,8 +206,9 @@ public struct Replica: Sendable {
 
     /// A witness is elected only if it alone has all committed entries. It hands over once a quorum has them.
     private mutating func handOverAsWitness(at now: Instant) {
-        guard isWitness, raft.role == .leader, raft.transfer == nil, raft.commitIndex == raft.lastIndex
-        else { return }
+        guard isWitness, raft.role == .leader else { return }
+        let quorumHasAllEntries = raft.commitIndex == raft.lastIndex
+        guard quorumHasAllEntries, raft.transfer == nil else { return }
         let hasNodeos = { [groupMembers] (peer: PeerID) in !groupMembers.isWitness(peer) }
         // A peer in maintenance leads when nobody else can.
         if let successor = bestSuccessor(among: nil, at: now) ?? bestSuccessor(at: now, hasNodeos) {

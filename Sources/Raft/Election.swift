@@ -110,7 +110,11 @@ extension RaftCore {
 
     /// A transfer to itself: the leader gives up its lease, and no earlier one runs while it holds its own.
     mutating func renewTerm(at now: Instant) {
-        guard transfer == nil, mayLead, commitIndex == lastIndex, lease(at: now).isHeld else { return }
+        // An entry that is not committed would be reported as lost, although the next term commits it.
+        let isIdle = transfer == nil && commitIndex == lastIndex
+        // The next term waits for no earlier lease. That is safe only if this peer's own is the only one.
+        let holdsOnlyLease = lease(at: now).isHeld
+        guard mayLead, isIdle, holdsOnlyLease else { return }
         loseLeadership(.renewed, at: now)
         takeOver(earlierLease: .zero, at: now)
     }

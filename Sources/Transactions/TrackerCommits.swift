@@ -14,7 +14,7 @@ extension TransactionTracker {
         if !block.isWhole { noteMissedBlocks() }
         for (key, entry) in entries {
             guard let id = entry.id, let expiration = entry.expiration, isPast(expiration) else { continue }
-            expire(key, entry, id, expiration, now)
+            expire(entry, key: key, id: id, expiration: expiration, at: now)
         }
     }
 
@@ -43,8 +43,7 @@ extension TransactionTracker {
     }
 
     /// Reports a transaction as expired only if no block that this peer has not seen can contain it.
-    private mutating func expire(_ key: Key, _ entry: Entry, _ id: TransactionID, _ expiration: UInt32, _ now: Instant)
-    {
+    private mutating func expire(_ entry: Entry, key: Key, id: TransactionID, expiration: UInt32, at now: Instant) {
         guard let first = index.first, let last = index.last, source != .ownBlocks, entry.wasNew || covers(expiration)
         else {
             if entry.clients.isEmpty { finish(key, .unknown, nil, now) }

@@ -147,9 +147,9 @@ public struct TransactionTracker: Sendable {
             // Another body may have other signatures, and so another response.
             keys[transaction.id]?.first { entries[$0]?.body == handIn.body && entries[$0]?.call == handIn.call }
         }
-        guard !isShutDown, tickets.count < bounds.waiting,
-            key != nil || entries.count < bounds.waiting && waitingBytes + handIn.body.count <= bounds.bytes
-        else {
+        // A client that joins a waiting transaction needs no room for its body.
+        let bodyFits = key != nil || entries.count < bounds.waiting && waitingBytes + handIn.body.count <= bounds.bytes
+        guard !isShutDown, tickets.count < bounds.waiting, bodyFits else {
             counters.overloaded += 1
             return answer(handIn.ticket, .overloaded(waiting: entries.count, bytes: waitingBytes))
         }

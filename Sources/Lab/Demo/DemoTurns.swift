@@ -20,7 +20,7 @@ struct DemoTurns: Sendable {
     }
 
     /// The number of consecutive slots that the chain gives each producer.
-    static let length = 12
+    static let length = Int(ProducerSchedule.turn)
     /// The producer of the genesis block, which the peers guard.
     static let own = "eosio"
     static let others = ["alice", "bob"]

@@ -137,15 +137,15 @@ final class Membership {
         }
     }
 
+    private var isTransferring: Bool { transfers.isHandingOver || transfers.transferOperation != nil }
+
     /// A standby region has no block to wait for, and may be activated in a moment. So its leader begins the next term at
     /// once. Call this after each step of the replica.
     func follow(_ now: Instant) {
         guard group.replica.state.region.activity == .standby, group.replica.voterAwaitsNextTerm else { return }
         let raft = group.replica.raft
         let canRenew = raft.commitIndex == raft.lastIndex && raft.lease(at: now).isHeld
-        let isBusy =
-            transfers.isHandingOver || transfers.transferOperation != nil || bootstrap?.isActivating == true
-            || group.replica.state.region.openSwitch != nil
+        let isBusy = isTransferring || bootstrap?.isActivating == true || group.replica.state.region.openSwitch != nil
         guard canRenew, !isBusy, endedTerm != raft.term else { return }
         endedTerm = raft.term
         group.handle(.renewTerm)
@@ -154,9 +154,9 @@ final class Membership {
     /// A peer that came without data votes from the next term on. The leader begins it between two blocks or turns.
     private func renewTermIfAwaited(_ now: Instant) {
         awaitsTermSince = group.replica.voterAwaitsNextTerm ? awaitsTermSince ?? now : nil
-        guard let since = awaitsTermSince, now - since >= Self.linkingTime, !transfers.isHandingOver,
-            transfers.transferOperation == nil, attachment?.turnEndsIn ?? .zero == .zero
-        else { return }
+        guard let since = awaitsTermSince, now - since >= Self.linkingTime else { return }
+        let isInTurn = attachment?.turnEndsIn ?? .zero != .zero
+        guard !isTransferring, !isInTurn else { return }
         awaitsTermSince = nil
         guard let attachment else { return group.handle(.renewTerm) }
         attachment.drainAfterNextBlock().assumeIsolated().whenComplete { [group] _ in

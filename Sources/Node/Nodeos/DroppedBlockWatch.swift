@@ -17,10 +17,11 @@ extension NodeosAttachment {
     func lookForDroppedBlock() {
         observer?.verifyOwnBlocks()
         let (status, state) = (driver.status, group.replica.state)
-        guard settings.producers != .all, let own = state.head?.block.id, own != droppedBlocks.askedAbout,
-            own != state.region.base, status.headProducer.map(settings.producers.contains) == false,
-            status.head?.blockNumber ?? 0 > own.blockNumber + 1
-        else { return }
+        guard settings.producers != .all, let own = state.head?.block.id, own != state.region.base else { return }
+        let haveOthersPassed =
+            status.headProducer.map(settings.producers.contains) == false
+            && status.head?.blockNumber ?? 0 > own.blockNumber + 1
+        guard haveOthersPassed, own != droppedBlocks.askedAbout else { return }
         droppedBlocks.askedAbout = own
         client.call(.blockID(own.blockNumber)).assumeIsolated().whenSuccess { [weak self] answer in
             // A nodeos without a block log may no longer have any block of that height.

@@ -76,7 +76,6 @@ final class GroupBootstrap {
     /// this after anything that may have changed a nodeos's head, and once a second.
     func follow(_ now: Instant) {
         let state = group.replica.state
-        reports.reportNewHeadOfStandby(attachment.driver.status.head)
         if let change = activation?.change {
             if !group.isLeader {
                 end(.refused(.notLeader))
@@ -92,46 +91,64 @@ final class GroupBootstrap {
         }
         if group.replica.need == .chain { return start(.init(chainID: chainID, base: nil)) }
         let others = reports.nodeos.values.filter { $0.chainID == chainID }
-        let irreversible =
-            (others.map(\.irreversible) + [attachment.driver.status.irreversible?.blockNumber ?? 0]).max() ?? 0
-        let heads = others.compactMap(\.recentBlocks.first) + [attachment.driver.status.head].compactMap { $0 }
-        progress.observe(Set(heads), at: now)
+        let heads = Set(others.compactMap(\.recentBlocks.first) + [attachment.driver.status.head].compactMap { $0 })
+        progress.observe(heads, at: now)
         guard attachment.driver.isKnownPaused, !survivors.awaitsBlocks else { return }
-        // All nodeos of the group are paused. If heads still move, somebody else makes blocks.
-        let isStill = progress.areHeadsStable(now) || activation?.hasProducerEnded == true && Set(heads).count == 1
-        guard attachment.settings.producers != .all || activation?.isForced == true || isStill else {
-            if progress.shouldWarn(now) {
-                group.logger.warning(
-                    """
-                    the group cannot start while another nodeos makes blocks: pause that nodeos. If the chain has other \
-                    producers, write "producers: [YOUR_PRODUCER]" under nodeos in every peer's file instead
-                    """)
-            }
-            return
-        }
-        guard others.count >= group.linkedPeers || activation?.isForced == true || progress.isReportWaitOver(now),
-            others.count + 1 >= group.quorum
-        else { return }
+        if needsChainAtRest, !isChainAtRest(heads: heads, at: now) { return warnOfOtherProducer(at: now) }
+        guard hasEnoughReports(others, at: now) else { return }
+        let ownHeight = attachment.driver.status.head?.blockNumber ?? 0
         // A start below the chain's head would sign its last heights again. Among other producers, it would only lag.
-        if attachment.settings.producers == .all, activation?.isForced != true,
-            BootstrapProgress.isBehind(
-                ownHeight: attachment.driver.status.head?.blockNumber ?? 0, others: others.map(\.recentBlocks),
-                quorum: group.quorum
-            )
+        if needsChainAtRest,
+            BootstrapProgress.isBehind(ownHeight: ownHeight, others: others.map(\.recentBlocks), quorum: group.quorum)
         {
             if progress.shouldRelink(now) { attachment.p2p?.relink() }
             return
         }
-        let base = attachment.recentBlocks.latestFirst.filter { id in
-            id.blockNumber >= irreversible
-                && others.count { $0.recentBlocks.contains(id) } + 1 >= group.quorum
+        guard let base = highestCommonBlock(with: others), isForced || keepsCommittedBlocks(base) else { return }
+        fetchAndStart(at: base, chainID: chainID)
+    }
+
+    private var isForced: Bool { activation?.isForced == true }
+
+    /// A sole producer must start at the very end of the chain. A forced activation cannot wait for that.
+    private var needsChainAtRest: Bool { attachment.settings.producers == .all && !isForced }
+
+    /// All nodeos of the group are paused. If heads still move, somebody else makes blocks.
+    private func isChainAtRest(heads: Set<BlockID>, at now: Instant) -> Bool {
+        progress.areHeadsStable(now) || activation?.hasProducerEnded == true && heads.count == 1
+    }
+
+    private func warnOfOtherProducer(at now: Instant) {
+        guard progress.shouldWarn(now) else { return }
+        group.logger.warning(
+            """
+            the group cannot start while another nodeos makes blocks: pause that nodeos. If the chain has other \
+            producers, write "producers: [YOUR_PRODUCER]" under nodeos in every peer's file instead
+            """)
+    }
+
+    /// A peer that has not reported yet may have a higher block, so linked peers are waited for.
+    private func hasEnoughReports(_ others: [PeerReport.Nodeos], at now: Instant) -> Bool {
+        let isQuorum = others.count + 1 >= group.quorum
+        let isWaitOver = others.count >= group.linkedPeers || isForced || progress.isReportWaitOver(now)
+        return isQuorum && isWaitOver
+    }
+
+    /// The highest block that a quorum's nodeos have, unless one of them has made a later block irreversible.
+    private func highestCommonBlock(with others: [PeerReport.Nodeos]) -> BlockID? {
+        let irreversible = others.map(\.irreversible).reduce(
+            attachment.driver.status.irreversible?.blockNumber ?? 0, max)
+        return attachment.recentBlocks.latestFirst.filter { id in
+            id.blockNumber >= irreversible && others.count { $0.recentBlocks.contains(id) } + 1 >= group.quorum
         }.max { $0.blockNumber < $1.blockNumber }
-        guard let base else { return }
-        // The group never abandons its own committed blocks.
-        if activation?.isForced != true {
-            guard base.blockNumber >= state.head?.block.number ?? 0 else { return }
-            if base.blockNumber == state.head?.block.number, base != state.head?.block.id { return }
-        }
+    }
+
+    private func keepsCommittedBlocks(_ base: BlockID) -> Bool {
+        guard let head = group.replica.state.head?.block else { return true }
+        return base == head.id || base.blockNumber > head.number
+    }
+
+    private func fetchAndStart(at base: BlockID, chainID: Checksum256) {
         guard !isFetchingBase else { return }
         isFetchingBase = true
         attachment.client.call(.rawBlock(base)).assumeIsolated().whenComplete { [weak self] result in

@@ -84,11 +84,11 @@ public final class ActRunner: Sendable {
             // This very request may have removed the peer.
             return run.mayBeApplied ? nil : run.outcome(.usage, reason: "unknown_peer", error.description)
         }
-        if !run.mayBeApplied, !run.hasProducerEnded, let findings = check(act, region, in: view) {
+        if !run.mayBeApplied, !run.hasProducerEnded, let findings = check(act, in: region, of: view) {
             run.obstacle = ("needs_force", findings)
             return act.waitsOutFindings ? nil : run.giveUp(view)
         }
-        if !run.isConfirmed, region.up > 0 { return confirm(act, region, &run) }
+        if !run.isConfirmed, region.up > 0 { return confirm(act, in: region, run: &run) }
         // A request to a leader that did not answer just now would only time out.
         guard let leader = region.leader, leader.isSelfDeclared, let target = region.target(of: leader.id) else {
             run.obstacle = ("no_leader", region.headline)
@@ -104,7 +104,7 @@ public final class ActRunner: Sendable {
     }
 
     /// What the checks before an act have found; nil if nothing, or if the operator has consented.
-    private func check(_ act: some Act, _ region: RegionView, in view: ClusterView) -> String? {
+    private func check(_ act: some Act, in region: RegionView, of view: ClusterView) -> String? {
         guard !skipsChecks, region.leaderStatus != nil else { return nil }
         let findings = act.findings(in: region, of: view)
         return findings.isEmpty ? nil : "\(findings.joined(separator: "; ")). To go on all the same, give --force"
@@ -131,7 +131,7 @@ public final class ActRunner: Sendable {
     }
 
     /// Asks the operator. The answer may take long, so the region is inspected again afterwards.
-    private func confirm(_ act: some Act, _ region: RegionView, _ run: inout ActRun) -> ActOutcome? {
+    private func confirm(_ act: some Act, in region: RegionView, run: inout ActRun) -> ActOutcome? {
         let question = act.question(region: region.label)
         guard question.isConfirmed(by: ask?((run.remark.map { "\($0)\n" } ?? "") + question.prompt)) else {
             run.remark = nil
