@@ -58,12 +58,13 @@ final class PeerReports {
         for peer in group.others { group.links?.send(report: report, to: peer) }
     }
 
-    /// An activation needs the heads of a quorum, and each second that it waits for them costs a sole producer two blocks.
-    func reportNewHeadOfStandby(_ head: BlockID?) {
-        guard group.replica.state.region.activity == .standby, head != reportedHead,
-            let leader = group.replica.raft.leader,
-            leader != group.id
-        else { return }
+    /// Tells the leader of a new head at once where it cannot wait: before a turn, and in a standby region. An activation
+    /// needs the heads of a quorum, and each second that it waits for them costs a sole producer two blocks.
+    func reportNewHeadIfUrgent() {
+        guard let attachment, let leader = group.replica.raft.leader, leader != group.id else { return }
+        let head = attachment.driver.status.head
+        let isUrgent = group.replica.state.region.activity == .standby || attachment.isHeadUrgent
+        guard isUrgent, head != reportedHead else { return }
         reportedHead = head
         group.links?.send(report: ownReport().encoded(), to: leader)
     }

@@ -39,6 +39,15 @@ package enum HeadLag {
             return isOlder || missing > toleratedBlocks ? missing : nil
         }.max()
     }
+
+    /// A lag that begins just before the turn is too short for `blocks`, but with Savanna it costs the whole turn: the
+    /// finalizers do not vote for a branch that leaves out two blocks for which they have voted. The turn's first block
+    /// shows it, because a peer then has an older block that is higher.
+    /// - Parameter own: a block that the local nodeos has just made.
+    /// - Returns: how many blocks its branch has left out, at least.
+    package static func blocksLeftOut(by own: ChainHead, peers: some Sequence<ChainHead>) -> UInt32? {
+        peers.filter { $0.number > own.number && $0.slot < own.slot }.map { $0.number - own.number + 1 }.max()
+    }
 }
 
 extension NodeosGuard {
@@ -59,6 +68,16 @@ extension NodeosGuard {
             let clock = BlockTimestamp(containingUnixMilliseconds: wallClock)
         else { return nil }
         let able = peersWithHealthyNodeos.subtracting(groupState.maintenance.keys)
-        return HeadLag.blocks(own: own, peers: able.compactMap(reportedHead), clock: clock)
+        let heads = able.compactMap(reportedHead)
+        if let missing = HeadLag.blocks(own: own, peers: heads, clock: clock) { return missing }
+        // Before Savanna the longer branch wins, and that is soon the group's.
+        let hasSavanna = latestVotes.ofOthers != nil
+        let isProducing = nodeosStatus.production == .resumed && own.slot == groupState.head?.block.slot
+        return hasSavanna && isProducing ? HeadLag.blocksLeftOut(by: own, peers: heads) : nil
+    }
+
+    /// The leader needs this peer's head at once, not with the next second's report: its turn is about to begin.
+    package var isHeadUrgent: Bool {
+        isScheduled == true && !isBetweenTurns && nodeosStatus.headProducer.map(producers.contains) == false
     }
 }

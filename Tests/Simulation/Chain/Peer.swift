@@ -37,6 +37,7 @@ final class Peer: NodeosGuard {
     var hasNews = true
     private var steppedAt: Time = 0
     private var reports: [PeerID: Report] = [:]
+    private var lastUrgentHead: BlockID?
 
     var signer = Signer()
     var gate = Gate()
@@ -197,16 +198,21 @@ final class Peer: NodeosGuard {
         reports[peer] = report
         process.replica?.peersWithHealthyNodeos = Set(reports.filter { $0.value.isHealthy }.keys)
         gate.votes.peerKeys = Set(reports.values.flatMap(\.finalizerKeys))
+        if report != nil { considerHandOver() }
     }
 
-    private func runPeriodicTasks() {
-        after(milliseconds(1000)) { $0.runPeriodicTasks() }
+    private func sendReport() {
         let status = nodeosStatus
         var report = Report(isHealthy: isHealthy && status.isReachable, finalizerKeys: [])
         if status.isReachable {
             (report.head, report.finalizerKeys) = (chainHead, gate.votes.own.map(\.key.fingerprint))
         }
         if status.chainID != nil { run.send(report, from: host) }
+    }
+
+    private func runPeriodicTasks() {
+        after(milliseconds(1000)) { $0.runPeriodicTasks() }
+        sendReport()
         agreedClock.update(wall: wallClock, isOff: isClockOff, at: now)
         readSchedule()
         if let id = findBlockSignedElsewhere() { run.checkers.alarm(of: host, about: id, in: run.chain) }
@@ -303,6 +309,10 @@ final class Peer: NodeosGuard {
         followWithPermit(status)
         searchPublicBlocks()
         readSchedule()
+        if !isLeader, isHeadUrgent, status.head != lastUrgentHead {
+            lastUrgentHead = status.head
+            sendReport()
+        }
         bootstrap()
         followChainWithTransactions()
         considerHandOver()

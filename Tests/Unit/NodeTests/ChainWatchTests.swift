@@ -26,6 +26,20 @@ private func at(_ seconds: Int) -> Instant { Instant(nanoseconds: 0) + .seconds(
         #expect(lag(own: (100, 500), peers: (100, 500), (104, 504), clock: 504) == 4)
     }
 
+    @Test func aTurnThatLeavesOutTwoBlocksShowsInItsFirstBlock() {
+        func leftOut(peer number: UInt32, slot: UInt32) -> UInt32? {
+            HeadLag.blocksLeftOut(
+                by: ChainHead(number: 100, slot: BlockTimestamp(slot: 504)),
+                peers: [ChainHead(number: number, slot: BlockTimestamp(slot: slot))])
+        }
+        #expect(leftOut(peer: 101, slot: 503) == 2)
+        #expect(leftOut(peer: 103, slot: 503) == 4)
+        // One dropped block is usual at the change of producers, and the finalizers vote for either branch.
+        #expect(leftOut(peer: 100, slot: 503) == nil)
+        // The peer has the next producer's block sooner.
+        #expect(leftOut(peer: 101, slot: 505) == nil)
+    }
+
     @Test func theFirstBlockAfterAGapIsNoLag() {
         #expect(lag(own: (100, 500), peers: (101, 506), clock: 506) == nil)
         #expect(lag(own: (100, 500), peers: (102, 507), clock: 507) == 2)
