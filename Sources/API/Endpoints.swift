@@ -69,6 +69,20 @@ public enum Endpoints {
         Endpoint([.post], path, needs: .nothing)
     }
 
+    public static let chainPrefix = "/v1/chain/"
+    /// nodeos's read-only calls whose names do not begin with `get_`.
+    private static let otherChainReads: Set<Substring> = [
+        "abi_json_to_bin", "abi_bin_to_json", "compute_transaction", "send_read_only_transaction",
+    ]
+
+    /// One of nodeos's read-only calls, or nil for any other path. It needs no permission, because the chain is public.
+    public static func readChain(at path: String) -> Endpoint<OtherContent, OtherContent>? {
+        guard path.hasPrefix(chainPrefix) else { return nil }
+        let call = path.dropFirst(chainPrefix.count)
+        let isRead = !call.contains("/") && (call.hasPrefix("get_") || otherChainReads.contains(call))
+        return isRead ? Endpoint([.post, .get], path, needs: .nothing) : nil
+    }
+
     public static let forwardingPrefix = "/v1/prodha/peer/"
 
     /// Any peer forwards a request whose path begins with this to the peer that it names.

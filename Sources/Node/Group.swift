@@ -6,6 +6,7 @@ import Logging
 import NIOCore
 import ProducerHA
 import Raft
+import Storage
 import Transport
 
 /// The group, as the parts of a peer see it: they read the replica, submit work to it, and reach the other peers. `Node`
@@ -28,6 +29,8 @@ protocol Group: AnyObject {
     func commit(_ block: BlockRef, bytes: [UInt8]) -> EventLoopFuture<CommitAnswer>
     /// Reads stored entries, as many as fit into `bytes`.
     func entries(from first: LogIndex, through last: LogIndex, bytes: Int) -> EventLoopFuture<[Entry]>
+    /// The same with only the first `prefix` bytes of each payload.
+    func outlines(from first: LogIndex, through last: LogIndex, prefix: Int) -> EventLoopFuture<[EntryOutline]>
 }
 
 extension Group {

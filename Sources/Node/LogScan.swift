@@ -9,32 +9,34 @@ import Storage
 
 /// Scans the stored log once after the start, to recover the ids of committed blocks and the missed slots.
 struct LogScan {
-    let node: Node
+    let group: any Group
     let attachment: NodeosAttachment?
     let slots: SlotCounter
 
     func start() {
         attachment?.prepareCommittedIDs()
-        let missed = MissedSlotList(node.replica.options.producers)
-        scan(from: node.replica.raft.baseIndex + 1, through: node.replica.state.index, missed)
+        let missed = MissedSlotList(group.replica.options.producers)
+        scan(from: group.replica.raft.baseIndex + 1, through: group.replica.state.index, missed)
     }
 
     private func scan(from first: LogIndex, through last: LogIndex, _ missed: MissedSlotList) {
         guard first <= last else { return slots.add(older: missed) }
         let end = min(last, first + 499)
-        node.outlines(from: first, through: end, prefix: LogEntryDocument.prefixBytes).assumeIsolated().map {
+        group.outlines(from: first, through: end, prefix: LogEntryDocument.prefixBytes).assumeIsolated().map {
             outlines in
             var missed = missed
             for outline in outlines { self.scan(outline.entry, &missed) }
             self.scan(from: outlines.isEmpty ? last + 1 : end + 1, through: last, missed)
         }.whenFailure {
-            self.node.logger.warning("cannot read the ids of committed blocks from entry \(first) on: \($0)")
+            self.group.logger.warning("cannot read the ids of committed blocks from entry \(first) on: \($0)")
         }
     }
 
     private func scan(_ entry: Entry, _ missed: inout MissedSlotList) {
         // Blocks that were refused or replaced are not in the index.
-        let id = entry.blockID.flatMap { node.replica.blocks.index(ofHeight: $0.blockNumber) == entry.index ? $0 : nil }
+        let id = entry.blockID.flatMap {
+            group.replica.blocks.index(ofHeight: $0.blockNumber) == entry.index ? $0 : nil
+        }
         if let id { attachment?.committedIDs.insert(id) }
         let header = entry.kind == .block && id != nil ? try? BlockHeader(parsingPrefixOf: entry.payload) : nil
         if let header { attachment?.soleCheck.ownNames.insert(header.producer) }

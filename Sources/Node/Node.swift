@@ -12,7 +12,7 @@ import Transport
 /// What `Node` tells the rest of the peer.
 protocol NodeObserver: AnyObject {
     /// Called in the order of the log. The replica's state may already include later entries.
-    func applied(_ entry: Entry, _ outcome: Applied, _ block: BlockRef?)
+    func applied(_ entry: Entry, outcome: Applied, block: BlockRef?)
     /// The leader's snapshot has replaced the state.
     func restored()
     func noticed(_ notice: Notice)
@@ -120,7 +120,7 @@ final class Node: Group {
             case .send(let message, let peer): links?.send(message, to: peer)
             case .load(let first, let last, let peer): load(from: first, through: last, for: peer)
             case .answer(let answer): answer()
-            case .applied(let entry, let outcome, let block): observer?.applied(entry, outcome, block)
+            case .applied(let entry, let outcome, let block): observer?.applied(entry, outcome: outcome, block: block)
             case .restored: observer?.restored()
             case .notice(let notice): observer?.noticed(notice)
             }

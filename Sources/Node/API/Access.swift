@@ -138,69 +138,6 @@ struct WrongTokens {
     mutating func countToReport(at now: ContinuousClock.Instant) -> Int? { warnings.pass("", at: now).map { $0 + 1 } }
 }
 
-extension NodeAPI {
-    func guarded(_ need: Permission, _ handler: @escaping Handler) -> Route {
-        guarded(need) { request, _ in try handler(request) }
-    }
-
-    /// Runs `handler` only for authorized callers, and turns the errors that it throws into responses.
-    func guarded(
-        _ need: Permission, _ handler: @escaping (Request, Access.Caller) throws -> Answer
-    ) -> Route {
-        Route(need: need) { request in
-            do {
-                // Following a link must not change anything.
-                if need == .operating, request.isFromABrowser {
-                    throw Rejection(.forbidden, "browsers may not make this call; nothing was done")
-                }
-                switch local.live.access.verdict(need, request) {
-                // The router serves HEAD wherever it serves GET.
-                case .permitted where need == .operating && request.method == .HEAD:
-                    throw Rejection(.forbidden, "a HEAD request must not change anything; nothing was done")
-                case .permitted(let caller): return try handler(request, caller)
-                case .tokenMissing: throw Rejection(.unauthorized)
-                case .forbidden: throw Rejection(.forbidden)
-                case .tokenWrong: return refuseToken(request)
-                }
-            } catch {
-                // Any other error means that the body, or a value in it, could not be parsed.
-                return answer((error as? Rejection ?? .malformed("\(error)")).response)
-            }
-        }
-    }
-
-    /// Rejects requests from web pages and requests with a foreign `Host` header. Returns nil for all others.
-    func rejectForeign(_ request: Request) -> Response? {
-        if request.isFromAPage {
-            return .error(.forbidden, message: "web pages may not call this API; nothing was done")
-        }
-        // Health checks are exempt, because load balancers send their own name or that of the service.
-        guard !request.path.hasPrefix(Endpoints.healthPrefix),
-            let name = node.settings.apiNames.foreignName(in: request)
-        else { return nil }
-        return .error(
-            .misdirected,
-            message: "this API is not called \(printable(name)); nothing was done; use its address, or add the name to "
-                + "api.host_names")
-    }
-
-    private func refuseToken(_ request: Request) -> EventLoopFuture<Response> {
-        let response = Response.error(.unauthorized, message: "the token is none of this peer's; nothing was done")
-        if let times = local.apiTraffic.wrongTokens.countToReport(at: .now) {
-            node.logger.warning(
-                "a call of the API with a wrong token, \(printable(request.path)) from \(request.originText)\(times > 1 ? "; \(times) in all lately" : "")"
-            )
-        }
-        guard local.apiTraffic.wrongTokens.begin() else {
-            return answer(.error(.overloaded, message: "too many wrong tokens"))
-        }
-        return node.eventLoop.assumeIsolated().scheduleTask(in: WrongTokens.delay) {
-            local.apiTraffic.wrongTokens.end()
-        }
-        .futureResult.map { response }
-    }
-}
-
 extension Request {
     /// The caller's address, for logs and the history.
     var originText: String {

@@ -7,12 +7,16 @@ import NIOCore
 import ProducerHA
 import Raft
 
-// The routes that commit, check, read and wait for blocks.
+/// The routes that commit, check, read and wait for blocks.
+struct BlockAPI: APISection {
+    let group: any Group
+    let attachment: NodeosAttachment?
+    let beacon: RegionBeacon?
+    let head: CommittedHead
 
-extension NodeAPI {
     private static let longestBlockWaitMS: UInt64 = 60_000
 
-    var blockRoutes: [ServedEndpoint] {
+    var routes: [ServedEndpoint] {
         [
             serve(Endpoints.commitBlock, by: commitBlock),
             serve(Endpoints.checkBlock, by: checkBlock),
@@ -21,20 +25,20 @@ extension NodeAPI {
         ]
     }
 
-    private func commitBlock(_ request: Request) throws -> Answer {
+    private func commitBlock(_ request: Request) throws -> Answer<CommitBlockDocument> {
         let (block, bytes) = try parseBlock(request)
-        let isNew = block.number > node.replica.state.head?.block.number ?? 0
-        if isNew, node.isLeader, let attachment = local.attachment, !attachment.gave(bytes) {
+        let isNew = block.number > group.replica.state.head?.block.number ?? 0
+        if isNew, group.isLeader, let attachment, !attachment.gave(bytes) {
             throw rejection(CommitBlockReason.notSignedHere.error)
         }
-        if let ahead = local.attachment?.secondsAhead(block.slot) {
+        if let ahead = attachment?.secondsAhead(block.slot) {
             throw Rejection(.malformedBlock, "the block is stamped \(ahead) s ahead of this machine's clock")
         }
-        return node.commit(block, bytes: bytes).assumeIsolated().flatMap { result in
+        return group.commit(block, bytes: bytes).assumeIsolated().flatMap { result in
             guard case .compareWithEntry(let index, _) = result else {
-                return node.eventLoop.makeSucceededFuture(result)
+                return group.eventLoop.makeSucceededFuture(result)
             }
-            return node.readEntry(index).map { CommitAnswer(repeated: block, logged: $0) }
+            return group.readEntry(index).map { CommitAnswer(repeated: block, logged: $0) }
         }.map(response).nonisolated()
     }
 
@@ -46,8 +50,8 @@ extension NodeAPI {
                 type.hasPrefix("application/octet-stream")
                 ? Array(request.body.readableBytesView)
                 : try request.body.withUnsafeReadableBytes { try CommitBlockRequest(body: $0).block.bytes }
-            guard bytes.count <= Self.maxBlockBytes else {
-                throw Rejection(.bodyTooLarge, "the block has \(bytes.count) bytes, \(Self.maxBlockBytes) are taken")
+            guard bytes.count <= NodeAPI.maxBlockBytes else {
+                throw Rejection(.bodyTooLarge, "the block has \(bytes.count) bytes, \(NodeAPI.maxBlockBytes) are taken")
             }
             return (BlockRef(try SignedBlock(checking: bytes).header), bytes)
         } catch {
@@ -55,7 +59,7 @@ extension NodeAPI {
         }
     }
 
-    private func response(to result: CommitAnswer) -> Response {
+    private func response(to result: CommitAnswer) -> APIReply<CommitBlockDocument> {
         switch result {
         case .committed(let index, let term, let block):
             return .document(
@@ -65,20 +69,21 @@ extension NodeAPI {
         }
     }
 
-    private func refused(_ reason: CommitBlockReason) -> Response {
-        var details: [String: JSONValue] = ["leader_id": .integer(node.replica.leaderID)]
-        if reason == CommitBlockReason(.leaseWait), case .waiting(let rest) = node.replica.raft.lease(at: Clock.now()) {
+    private func refused(_ reason: CommitBlockReason) -> APIReply<CommitBlockDocument> {
+        var details: [String: JSONValue] = ["leader_id": .integer(group.replica.leaderID)]
+        if reason == CommitBlockReason(.leaseWait), case .waiting(let rest) = group.replica.raft.lease(at: Clock.now())
+        {
             details["lease_wait_ms"] = .number(rest.inMilliseconds)
         }
-        if let head = node.replica.state.head {
+        if let head = group.replica.state.head {
             details["head_block_num"] = .integer(Int64(head.block.number))
             details["head_block_id"] = .string(head.block.id.hex)
         }
         return .error(reason.error, details: details)
     }
 
-    private func checkBlock(_ request: Request) throws -> Answer {
-        @Sendable func verdict(_ refusal: CheckBlockReason?) -> Response {
+    private func checkBlock(_ request: Request) throws -> Answer<CheckBlockDocument> {
+        @Sendable func verdict(_ refusal: CheckBlockReason?) -> APIReply<CheckBlockDocument> {
             .document(CheckBlockDocument(accept: refusal == nil, reason: refusal))
         }
         let check = try CheckBlockRequest(json: request.body.readableBytesView)
@@ -86,12 +91,12 @@ extension NodeAPI {
         guard id.blockNumber == check.blockNum else {
             throw Rejection.malformed("block_id is the id of block \(id.blockNumber), not of block \(check.blockNum)")
         }
-        switch node.replica.state.verdict(number: check.blockNum, id: id, blocks: node.replica.blocks) {
+        switch group.replica.state.verdict(number: check.blockNum, id: id, blocks: group.replica.blocks) {
         case .accept: return answer(verdict(nil))
         case .conflictsWithHead: return answer(verdict(.conflictsWithHead))
         case .notCommitted: return answer(verdict(.notCommitted))
         case .compareWithEntry(let index):
-            return node.readEntry(index).map { entry in
+            return group.readEntry(index).map { entry in
                 // The entry was compacted meanwhile, and heights below the log are accepted.
                 guard let entry else { return verdict(nil) }
                 guard let committed = entry.blockID else { return .error(.internalError) }
@@ -100,7 +105,7 @@ extension NodeAPI {
         }
     }
 
-    private func block(_ request: Request) throws -> Answer {
+    private func block(_ request: Request) throws -> Answer<BlockDocument> {
         let wanted = try request.query["id"].map { text in
             guard let id = BlockID(hex: text) else { throw Rejection.malformed("id is not 64 hex digits") }
             return id
@@ -109,32 +114,33 @@ extension NodeAPI {
             throw Rejection.malformed("give num=, a block number, or id=, 64 hex digits")
         }
         let asBytes = request.headers.first(name: "accept")?.lowercased().contains("application/octet-stream") ?? false
-        let ofOtherRegion = wanted.flatMap { local.regions.beacon?.block($0) }
-        return node.committedBlock(number).map { own in
+        let ofOtherRegion = wanted.flatMap { beacon?.block($0) }
+        return group.committedBlock(number).map { own in
             guard let id = wanted ?? own?.block.id, let bytes = own?.block.id == id ? own?.bytes : ofOtherRegion else {
                 return .error(.blockNotFound)
             }
-            return asBytes
-                ? Response(status: .ok, headers: ["content-type": "application/octet-stream"], body: bytes)
-                : .json(.ok, BlockDocument(blockNum: number, blockID: id.hex, block: HexBytes(bytes)).quickJSON())
+            if asBytes { return .other(.packedBlock(bytes)) }
+            // The general encoder is slow with megabytes of hex.
+            let document = BlockDocument(blockNum: number, blockID: id.hex, block: HexBytes(bytes))
+            return .other(.json(.ok, document.quickJSON()))
         }
     }
 
-    private func waitBlock(_ request: Request) throws -> Answer {
+    private func waitBlock(_ request: Request) throws -> Answer<WaitBlockDocument> {
         guard let text = request.query["num"], let number = UInt32(text) else {
             throw Rejection.malformed("give num=, a block number")
         }
         let timeout = TimeAmount(.milliseconds(min(try request.number("timeout_ms") ?? .max, Self.longestBlockWaitMS)))
-        func isCommitted() -> Bool { node.replica.state.head.map { $0.block.number >= number } ?? false }
-        func committed() -> Answer {
-            node.committedBlock(number).map { found in
+        func isCommitted() -> Bool { group.replica.state.head.map { $0.block.number >= number } ?? false }
+        func committed() -> Answer<WaitBlockDocument> {
+            group.committedBlock(number).map { found in
                 guard let found else { return .error(.blockNotFound) }
                 return .document(WaitBlockDocument(blockNum: number, blockID: found.block.id.hex))
             }
         }
         if isCommitted() { return committed() }
-        guard !local.head.waiters.isFull else { throw Rejection(.overloaded) }
-        return local.head.waiters.wait(on: node.eventLoop, atMost: timeout, fallback: false, isReady: isCommitted)
+        guard !head.waiters.isFull else { throw Rejection(.overloaded) }
+        return head.waiters.wait(on: group.eventLoop, atMost: timeout, fallback: false, isReady: isCommitted)
             .assumeIsolated().flatMap { $0 ? committed() : answer(.error(.waitTimeout)) }.nonisolated()
     }
 }

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import API
 import Antelope
 import Gate
 import HTTP
@@ -12,11 +13,6 @@ import Raft
 /// nodeos shows every block that it has, and the state that its head made. So only a paused nodeos whose head is
 /// committed or public is asked, and never for a block beside its chain.
 enum ChainReads {
-    static let prefix = "/v1/chain/"
-    /// The read-only calls whose names do not begin with `get_`.
-    private static let others: Set = [
-        "abi_json_to_bin", "abi_bin_to_json", "compute_transaction", "send_read_only_transaction",
-    ]
     /// Limit for concurrent requests to nodeos. Further ones are rejected.
     static let most = 32
     static let timeout = TimeAmount.seconds(10)
@@ -29,11 +25,12 @@ enum ChainReads {
         return all.filter(healthy.contains) + all.filter { !healthy.contains($0) }
     }
 
-    static func isRead(_ path: String) -> Bool {
-        guard path.hasPrefix(prefix) else { return false }
-        let call = path.dropFirst(prefix.count)
-        return Routes.isName(call.utf8) && (call.hasPrefix("get_") || others.contains(String(call)))
+    /// Nil unless the path is a read, and one that no server or proxy can turn into another call.
+    static func endpoint(at path: String) -> (any AnyEndpoint)? {
+        Routes.isPlain(path) ? Endpoints.readChain(at: path) : nil
     }
+
+    static func isRead(_ path: String) -> Bool { endpoint(at: path) != nil }
 
     /// How a read names a block.
     enum Subject: Equatable {
@@ -46,6 +43,7 @@ enum ChainReads {
 
     /// Looks for hex digits instead of parsing the body, because nodeos accepts more than JSON, and shortened ids.
     static func subject(of path: String, body: some Collection<UInt8>) -> Subject {
+        let prefix = Endpoints.chainPrefix
         guard path.hasPrefix(prefix + "get_block") || path.hasPrefix(prefix + "get_raw_block") else { return .chain }
         guard !body.contains(UInt8(ascii: "\\")) else { return .unreadable }
         // A block number has at most ten digits.
@@ -72,30 +70,30 @@ extension Forwarding {
     /// A follower asks its own nodeos. If that may show an uncommitted block, or this peer leads or is a witness, the
     /// request goes to another follower.
     func readChain(_ request: Request) -> EventLoopFuture<Response> {
-        guard let attachment = local.attachment else {
-            guard node.replica.groupMembers.isWitness(node.id) else { return noNodeos("this peer has none") }
+        guard let attachment else {
+            guard group.replica.groupMembers.isWitness(group.id) else { return noNodeos("this peer has none") }
             return readElsewhere(request, because: "this peer is a witness")
         }
         guard attachment.isAtRest else { return readElsewhere(request, because: "this peer's nodeos may be producing") }
         let subject = ChainReads.subject(of: request.path, body: request.body.readableBytesView)
         guard subject != .unreadable else {
-            return api.answer(.error(.malformedRequest, message: "name one block, by its number or by 64 hex digits"))
+            return answer(.error(.malformedRequest, message: "name one block, by its number or by 64 hex digits"))
         }
         guard attachment.pendingChainReads < ChainReads.most else {
-            return api.answer(.error(.overloaded, message: "\(ChainReads.most) reading calls are at nodeos already"))
+            return answer(.error(.overloaded, message: "\(ChainReads.most) reading calls are at nodeos already"))
         }
         attachment.pendingChainReads += 1
         return attachment.read(request, about: subject).assumeIsolated()
-            .always { _ in attachment.pendingChainReads -= 1 }.map { api.answer($0) }
+            .always { _ in attachment.pendingChainReads -= 1 }.map { answer($0) }
             .recover { readElsewhere(request, because: "this peer's nodeos: \($0)") }.flatMap { $0 }.nonisolated()
     }
 
     private func readElsewhere(_ request: Request, because reason: String) -> EventLoopFuture<Response> {
         // A request is forwarded only once.
         guard request.voucher == nil else { return noNodeos(reason) }
-        let followers = node.others.filter { node.isLinked(to: $0) && $0 != node.replica.raft.leader }.shuffled()
+        let followers = group.others.filter { group.isLinked(to: $0) && $0 != group.replica.raft.leader }.shuffled()
         let servers = ChainReads.servers(
-            among: followers, node.replica.groupMembers, healthy: node.replica.peersWithHealthyNodeos)
+            among: followers, group.replica.groupMembers, healthy: group.replica.peersWithHealthyNodeos)
         return read(request, atOneOf: servers[...], because: reason)
     }
 
@@ -104,14 +102,14 @@ extension Forwarding {
     {
         guard let server = servers.first else { return noNodeos("\(reason), and no follower answers instead") }
         return forward(request, to: server, timeout: ChainReads.peerTimeout).assumeIsolated().flatMap { response in
-            guard (502...504).contains(response.status.code) else { return api.answer(response) }
+            guard (502...504).contains(response.status.code) else { return answer(response) }
             return read(request, atOneOf: servers.dropFirst(), because: reason)
         }.nonisolated()
     }
 
     private func noNodeos(_ why: String) -> EventLoopFuture<Response> {
         let message = "no nodeos answers reading calls here: \(why); ask another peer, or again later"
-        return api.answer(.error(.overloaded, message: message))
+        return answer(.error(.overloaded, message: message))
     }
 }
 

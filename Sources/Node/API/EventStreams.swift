@@ -78,25 +78,3 @@ final class EventStreams {
         writer.closed.whenComplete { _ in task.cancel() }
     }
 }
-
-extension NodeAPI {
-    /// `?types=role,region` filters the events. `Last-Event-ID` or `?after=` resumes a stream. `?once=true` returns the
-    /// stored events instead of a stream.
-    func events(_ request: Request) throws -> Answer {
-        var types: Set<EventType>?
-        if let text = request.query["types"] {
-            let named = text.split(separator: ",").map { EventType(rawValue: String($0)) }
-            guard named.allSatisfy(EventType.known.contains), !named.isEmpty else {
-                let known = EventType.known.map(\.rawValue).joined(separator: ", ")
-                throw Rejection.malformed("types= takes some of \(known)")
-            }
-            types = Set(named)
-        }
-        let after = request.headers.first(name: "last-event-id") ?? request.query["after"]
-        guard request.query["once"] == "true" else { return answer(node.events.response(after: after, types: types)) }
-        let log = node.events.log
-        let (events, missed) = after.map { log.since($0) } ?? log.all
-        let wanted = events.filter { types?.contains($0.type) ?? true }
-        return answer(.document(EventsDocument(lastID: log.lastID, missed: missed, events: wanted)))
-    }
-}

@@ -33,35 +33,38 @@ struct Forwarding {
     static let timeout = Duration.seconds(65)
     static let maxAnswerBytes = 32 << 20
 
-    let api: NodeAPI
+    let group: any Group
+    let admission: Admission
     let router: Routes
-    var local: RunningPeer { api.local }
-    var node: Node { api.node }
+    let attachment: NodeosAttachment?
+    let beacon: RegionBeacon?
+
+    func answer(_ response: Response) -> EventLoopFuture<Response> { group.eventLoop.makeSucceededFuture(response) }
 
     /// Serves the request, or forwards it if its path names another peer.
     func handle(_ request: Request) -> EventLoopFuture<Response> {
         guard let target = ForwardedPath(request.path) else { return serve(request) }
         guard ForwardedPath(target.path) == nil else {
-            return api.answer(.error(.malformedRequest, message: "a call goes to one peer, and not on from there"))
+            return answer(.error(.malformedRequest, message: "a call goes to one peer, and not on from there"))
         }
         var request = request
         request.path = target.path
         // The router knows no such path, and answers as it does to a direct call.
         guard Routes.isPlain(request.path) else { return router.handle(request) }
         let need = router.needForForwarding(request.path)
-        if target.region == node.settings.region {
-            if target.id == node.id.value { return serve(request) }
-            guard node.others.contains(PeerID(target.id)) else { return unknown(target) }
-            return api.guarded(need) { forward($0, to: PeerID(target.id)) }.handle(request)
+        if target.region == group.settings.region {
+            if target.id == group.id.value { return serve(request) }
+            guard group.others.contains(PeerID(target.id)) else { return unknown(target) }
+            return admission.guarded(need) { forward($0, to: PeerID(target.id)) }.handle(request)
         }
-        guard let beacon = local.regions.beacon, let region = beacon.regions.first(where: { $0.name == target.region }),
+        guard let beacon, let region = beacon.regions.first(where: { $0.name == target.region }),
             let peer = region.peers.first(where: { $0.id == target.id })
         else { return unknown(target) }
         // Try the peer itself first, and then reach it through the other peers of its region.
         let prefix = Endpoints.prefix(forwardingTo: peer.id, in: region.name)
         let routes = [(peer.api, "")] + region.peers.filter { $0.id != peer.id }.map { ($0.api, prefix) }
         // The other region sees this peer as the caller, and may trust it more than the real one.
-        return api.guarded(need) { forward($0, over: routes[...], beacon, errors: []) }.handle(request)
+        return admission.guarded(need) { forward($0, over: routes[...], beacon, errors: []) }.handle(request)
     }
 
     private func serve(_ request: Request) -> EventLoopFuture<Response> {
@@ -70,11 +73,11 @@ struct Forwarding {
     }
 
     private func unknown(_ target: ForwardedPath) -> EventLoopFuture<Response> {
-        let regions = [node.settings.region] + (local.regions.beacon?.regions.map(\.name) ?? [])
+        let regions = [group.settings.region] + (beacon?.regions.map(\.name) ?? [])
         let why =
-            "peer \(node.id) of \(node.settings.region) knows no peer \(target.id) of region "
+            "peer \(group.id) of \(group.settings.region) knows no peer \(target.id) of region "
             + "\(printable(target.region)), but regions \(regions.joined(separator: ", "))"
-        return api.answer(Self.unreachable(why))
+        return answer(Self.unreachable(why))
     }
 
     private static func unreachable(_ why: String) -> Response {
@@ -84,19 +87,19 @@ struct Forwarding {
     // MARK: - In this region
 
     func forward(_ request: Request, to peer: PeerID, timeout: Duration = timeout) -> EventLoopFuture<Response> {
-        guard let links = node.links else { return api.answer(.error(.peerUnreachable)) }
-        let (permission, caller) = local.live.access.permission(of: request)
+        guard let links = group.links else { return answer(.error(.peerUnreachable)) }
+        let (permission, caller) = admission.live.access.permission(of: request)
         var call = ForwardedCall(
             method: request.method.rawValue, path: request.path,
             query: request.query.items,
             accept: request.headers.first(name: "accept"), permission: permission,
             from:
-                "\(request.originText)\(caller.proof.map { " (\($0))" } ?? "") by way of peer \(node.id)")
+                "\(request.originText)\(caller.proof.map { " (\($0))" } ?? "") by way of peer \(group.id)")
         if caller == .nobody { call.anonymous = true }
         let bytes = PeerCall.request(call.packed(with: request.body.readableBytesView)).encoded()
-        return links.call(bytes, to: peer, timeout: timeout).assumeIsolated().flatMap { answer in
-            guard PeerCall.answer(to: answer) == nil, call.path == Endpoints.status.path else {
-                return api.answer(Self.response(answer, from: peer))
+        return links.call(bytes, to: peer, timeout: timeout).assumeIsolated().flatMap { reply in
+            guard PeerCall.answer(to: reply) == nil, call.path == Endpoints.status.path else {
+                return answer(Self.response(reply, from: peer))
             }
             // The first release of 0.1.0 accepts no forwarded requests, but has a separate call for its status.
             return links.call(PeerCall.status.encoded(), to: peer, timeout: Self.timeout).map {
@@ -129,7 +132,7 @@ struct Forwarding {
                 isAnonymous: call.anonymous ?? false)
             return serve(request).map(Self.packed)
         } catch {
-            return api.answer(.error(.malformedRequest, message: "\(error)")).map(Self.packed)
+            return answer(.error(.malformedRequest, message: "\(error)")).map(Self.packed)
         }
     }
 
@@ -149,7 +152,7 @@ struct Forwarding {
         _ request: Request, over routes: ArraySlice<(ServiceURL, String)>, _ beacon: RegionBeacon, errors: [String]
     ) -> EventLoopFuture<Response> {
         guard let (url, prefix) = routes.first else {
-            return api.answer(Self.unreachable(errors.joined(separator: "; ")))
+            return answer(Self.unreachable(errors.joined(separator: "; ")))
         }
         var headers: HTTPHeaders = [:]
         for name in ["accept", "content-type"] {
@@ -168,7 +171,7 @@ struct Forwarding {
             return Response(status: answer.status, headers: headers, body: answer.body)
         }.assumeIsolated().flatMapError { error -> EventLoopFuture<Response> in
             guard (error as? HTTPClientError)?.conclusion == .nothingWasSent else {
-                return api.answer(
+                return answer(
                     .error(.peerSilent, message: "\(url.place): \(error); whether it did anything is unknown"))
             }
             return forward(request, over: routes.dropFirst(), beacon, errors: errors + ["\(error)"])

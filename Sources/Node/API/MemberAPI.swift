@@ -7,10 +7,14 @@ import ProducerHA
 import Raft
 import Transport
 
-// The routes that list, add and remove the members of the group.
+/// The routes that list, add and remove the members of the group.
+struct MemberAPI: APISection {
+    let group: any Group
+    let live: LiveSettings
+    let membership: Membership
+    let snapshot: () -> PeerSnapshot
 
-extension NodeAPI {
-    var memberRoutes: [ServedEndpoint] {
+    var routes: [ServedEndpoint] {
         [
             serve(Endpoints.members, by: { _ in answer(members) }),
             operation(Endpoints.addMember, addMember),
@@ -19,8 +23,8 @@ extension NodeAPI {
         ]
     }
 
-    var members: Response {
-        var document = MembersDocument(local.snapshot().status)
+    var members: APIReply<MembersDocument> {
+        var document = MembersDocument(snapshot().status)
         for index in document.members.indices {
             document.members[index].problem = problem(of: PeerID(document.members[index].id))
         }
@@ -28,18 +32,18 @@ extension NodeAPI {
     }
 
     private func problem(of peer: PeerID) -> String? {
-        guard let link = node.links?.links[peer] else { return nil }
+        guard let link = group.links?.links[peer] else { return nil }
         guard link.connectedSince != nil else { return link.lastFailure }
-        guard node.replica.raft.members.learners.contains(peer), let missing = local.membership.missingLinks(of: peer),
+        guard group.replica.raft.members.learners.contains(peer), let missing = membership.missingLinks(of: peer),
             !missing.isEmpty
         else { return nil }
         return "it has no link to peer \(idList(missing.map(\.value))); its log says why"
     }
 
-    private func setMember(_ body: MemberSetRequest, _ act: OperatorAct) throws -> Answer {
+    private func setMember(_ body: MemberSetRequest, _ act: OperatorAct) throws -> Answer<MembersDocument> {
         try requireCurrentVersions(except: nil)
         let peer = PeerID(body.id)
-        guard let old = node.replica.groupMembers[peer] else {
+        guard let old = group.replica.groupMembers[peer] else {
             throw memberRefused(MemberRefusal.unknownPeer.message(about: peer))
         }
         guard body.site?.isLine(ofAtMost: 255) ?? true else {
@@ -49,10 +53,10 @@ extension NodeAPI {
         return try change(.place(peer, site: site, isWitness: body.witness ?? old.isWitness), act)
     }
 
-    private func addMember(_ body: MemberAddRequest, _ act: OperatorAct) throws -> Answer {
-        let peer = try Peer(body, hasTLS: local.live.configuration.apiTLS != nil)
+    private func addMember(_ body: MemberAddRequest, _ act: OperatorAct) throws -> Answer<MembersDocument> {
+        let peer = try Peer(body, hasTLS: live.configuration.apiTLS != nil)
         try requireCurrentVersions(except: nil)
-        if let other = node.replica.groupMembers.members.first(where: { $0.address == peer.address.description }) {
+        if let other = group.replica.groupMembers.members.first(where: { $0.address == peer.address.description }) {
             throw memberRefused(
                 """
                 peer \(other.id) has the address \(peer.address): give the new peer another port, or change the site or \
@@ -62,13 +66,13 @@ extension NodeAPI {
         return try change(.add(.init(peer)), act)
     }
 
-    private func removeMember(_ body: MemberRemoveRequest, _ act: OperatorAct) throws -> Answer {
+    private func removeMember(_ body: MemberRemoveRequest, _ act: OperatorAct) throws -> Answer<MembersDocument> {
         try requireCurrentVersions(except: body.id)
         return try change(.remove(PeerID(body.id), isForced: body.force == true), act)
     }
 
     private func requireCurrentVersions(except leaving: Int?) throws {
-        let versions = node.links?.links.filter { $0.value.connectedSince != nil }.mapValues(\.wireVersion) ?? [:]
+        let versions = group.links?.links.filter { $0.value.connectedSince != nil }.mapValues(\.wireVersion) ?? [:]
         guard let old = Self.outdatedPeer(wireVersions: versions, except: leaving) else { return }
         throw memberRefused("peer \(old) runs a version that knows no change of members: update it first")
     }
@@ -78,20 +82,18 @@ extension NodeAPI {
         wireVersions.filter { $0.key.value != leaving && $0.value < LinkSettings.firstWithMembers }.keys.min()
     }
 
-    private func change(_ request: MemberRequest, _ act: OperatorAct) throws -> Answer {
+    private func change(_ request: MemberRequest, _ act: OperatorAct) throws -> Answer<MembersDocument> {
         try requireLeadership()
         if earlier(act) != nil { return answer(members) }
-        return node.change(.member(request, act)).assumeIsolated().map { result in
+        return group.change(.member(request, act)).assumeIsolated().map { result in
             switch result {
             case .applied: members
-            case .refused(.member(let why)): memberRefused(why.message(about: request.peer)).response
-            case .refused(let refusal): rejection(for: refusal).response
+            case .refused(.member(let why)): .rejected(memberRefused(why.message(about: request.peer)))
+            case .refused(let refusal): .rejected(rejection(for: refusal))
             case .leadershipLost: outcomeUnknown(act)
             }
         }.nonisolated()
     }
-
-    func memberRefused(_ why: String) -> Rejection { rejection(.memberRefused, "\(why); nothing was done") }
 }
 
 extension MemberRefusal {

@@ -19,14 +19,12 @@ struct Rejection: Error {
     static func malformed(_ message: String) -> Rejection { Rejection(.malformedRequest, message) }
 }
 
-extension NodeAPI {
-    typealias Answer = EventLoopFuture<Response>
-
+extension APISection {
     /// Parses and checks the body of an operator's request, and gives `handler` the change and who asks for it.
     func operation<Body, Result>(
-        _ endpoint: OperatorEndpoint<Body, Result>, _ handler: @escaping (Body, OperatorAct) throws -> Answer
+        _ endpoint: OperatorEndpoint<Body, Result>, _ handler: @escaping (Body, OperatorAct) throws -> Answer<Result>
     ) -> ServedEndpoint {
-        func parse(_ request: Request, _ caller: Access.Caller) throws -> Answer {
+        func parse(_ request: Request, _ caller: Access.Caller) throws -> Answer<Result> {
             let bytes = Array(request.body.readableBytesView)
             let body = try OperatorRequest<Body>(json: bytes.isEmpty ? Array("{}".utf8) : bytes)
             try body.metadata.validate()
@@ -46,16 +44,16 @@ extension NodeAPI {
 
     /// Throws unless this peer leads and has applied everything that was committed before its term.
     func requireLeadership() throws {
-        guard node.isLeader else { throw rejection(for: .notLeader) }
-        guard node.replica.hasCaughtUp else { throw rejection(for: .termNotApplied) }
+        guard group.isLeader else { throw rejection(for: .notLeader) }
+        guard group.replica.hasCaughtUp else { throw rejection(for: .termNotApplied) }
     }
 
     /// The history's record of an earlier request with the same operation id. Such a request is not repeated.
-    func earlier(_ act: OperatorAct) -> History.Item? { node.replica.state.history.item(of: act.operation) }
+    func earlier(_ act: OperatorAct) -> History.Item? { group.replica.state.history.item(of: act.operation) }
 
     /// A rejection that also tells the caller which peer leads.
     func rejection(_ kind: ErrorKind, _ message: String? = nil) -> Rejection {
-        Rejection(kind, message, details: ["leader_id": .integer(node.replica.leaderID)])
+        Rejection(kind, message, details: ["leader_id": .integer(group.replica.leaderID)])
     }
 
     func rejection(for refusal: ChangeRefusal) -> Rejection {
@@ -71,16 +69,18 @@ extension NodeAPI {
         }
     }
 
+    func memberRefused(_ why: String) -> Rejection { rejection(.memberRefused, "\(why); nothing was done") }
+
     /// The response when leadership was lost before the change was known to be committed.
-    func outcomeUnknown(_ act: OperatorAct) -> Response {
+    func outcomeUnknown<Content>(_ act: OperatorAct) -> APIReply<Content> {
         .error(
             .outcomeUnknown,
             message: "whether it was done is unknown; the history tells, under the operation \(act.operation)",
-            details: ["leader_id": .integer(node.replica.leaderID), "operation": .string(act.operation)])
+            details: ["leader_id": .integer(group.replica.leaderID), "operation": .string(act.operation)])
     }
 
     private var openSwitchDetails: [String: JSONValue] {
-        guard let open = node.replica.state.region.openSwitch else { return [:] }
+        guard let open = group.replica.state.region.openSwitch else { return [:] }
         return [
             "switch": .string(open.id), "from": .string(open.from), "to": .string(open.to),
             "who": .string(open.act.who), "began_at": .string(open.act.at.description),

@@ -7,14 +7,18 @@ import NIOCore
 import ProducerHA
 import Raft
 
-// The routes below /v1/prodha/region: what other regions read, and the changes that operators and switches request.
+/// The routes below /v1/prodha/region: what other regions read, and the changes that operators and switches request.
+struct RegionAPI: APISection {
+    let group: any Group
+    let attachment: NodeosAttachment?
+    let regions: RegionService
+    let bootstrap: GroupBootstrap?
 
-extension NodeAPI {
-    var regionRoutes: [ServedEndpoint] {
+    var routes: [ServedEndpoint] {
         [
             serve(Endpoints.region, by: { _ in answer(regionReport()) }),
             serve(Endpoints.regionHead, by: lateBlock),
-            serve(Endpoints.loss, by: { _ in LostBlocks(group: node).loss().map { .document($0) } }),
+            serve(Endpoints.loss, by: { _ in LostBlocks(group: group).loss().map { .document($0) } }),
             once(Endpoints.pause) { try setPaused(true, $0, $1) },
             once(Endpoints.resume) { try setPaused(false, $0, $1) },
             once(Endpoints.deactivate, deactivate),
@@ -26,17 +30,17 @@ extension NodeAPI {
         ]
     }
 
-    private var region: RegionState { node.replica.state.region }
+    private var region: RegionState { group.replica.state.region }
 
-    private func regionReport() -> Response {
-        guard let state = node.replica.regionReport(named: node.settings.region, at: Clock.now()) else {
+    private func regionReport() -> APIReply<RegionReportDocument> {
+        guard let state = group.replica.regionReport(named: group.settings.region, at: Clock.now()) else {
             return .error(.busy, message: "the group has not begun yet")
         }
-        var report = RegionReportDocument(state, peer: node.id)
+        var report = RegionReportDocument(state, peer: group.id)
         report.paused = region.isPaused
         report.base = region.base.map { BlockReference($0) }
-        report.leaderID = Int(node.replica.leaderID)
-        report.term = node.replica.raft.term
+        report.leaderID = Int(group.replica.leaderID)
+        report.term = group.replica.raft.term
         report.switch = region.openSwitch
         // This route needs no token, so it must not reveal who began the switch, or why.
         report.switch?.act.who = ""
@@ -45,83 +49,84 @@ extension NodeAPI {
         return .document(report)
     }
 
-    private func lateBlock(_ request: Request) throws -> Answer {
+    private func lateBlock(_ request: Request) throws -> Answer<OtherContent> {
         guard let id = request.query["id"].flatMap({ BlockID(hex: $0) }) else {
             throw Rejection.malformed("give id=, 64 hex digits")
         }
-        guard node.replica.state.mayShare(id) else { return answer(.error(.blockNotFound)) }
-        return node.committedBlock(id.blockNumber).map { found in
+        guard group.replica.state.mayShare(id) else { return answer(.error(.blockNotFound)) }
+        return group.committedBlock(id.blockNumber).map { found in
             guard let found, found.block.id == id else { return .error(.blockNotFound) }
-            return Response(status: .ok, headers: ["content-type": "application/octet-stream"], body: found.bytes)
+            return .other(.packedBlock(found.bytes))
         }
     }
 
     // MARK: - Changes of the region's state
 
-    private func setPaused(_ isPaused: Bool, _ body: RegionRequest, _ act: OperatorAct) throws -> Answer {
+    private func setPaused(_ isPaused: Bool, _ body: RegionRequest, _ act: OperatorAct) throws -> Answer<RegionDocument>
+    {
         try requireEpoch(body.expects)
         if region.isPaused == isPaused { return answer(regionResponse(changedAt: nil)) }
         try requireBootstrap()
         let change = RegionChange(
             expects: region.epoch, epoch: region.epoch + 1, activity: region.activity, isPaused: isPaused, act: act)
-        return answer(to: act, local.regions.change(change))
+        return answer(to: act, regions.change(change))
     }
 
-    private func deactivate(_ body: RegionRequest, _ act: OperatorAct) throws -> Answer {
+    private func deactivate(_ body: RegionRequest, _ act: OperatorAct) throws -> Answer<RegionDocument> {
         var change = try prepareChange(body, act)
         change.activity = body.state ?? .standby
         guard [.standby, .activating].contains(change.activity) else {
             throw Rejection.malformed("state is standby or activating")
         }
-        return answer(to: act, local.regions.change(change))
+        return answer(to: act, regions.change(change))
     }
 
-    private func activate(_ body: RegionRequest, _ act: OperatorAct) throws -> Answer {
+    private func activate(_ body: RegionRequest, _ act: OperatorAct) throws -> Answer<RegionDocument> {
         var change = try prepareChange(body, act)
         let isForced = body.force ?? false
         change.activity = .active
         change.isForced = isForced
         if isForced { change.givenUp = try givenUp(body.givenUp) }
-        if body.epoch == nil { change.epoch = node.replica.regions.epochOfActivation(region) }
+        if body.epoch == nil { change.epoch = group.replica.regions.epochOfActivation(region) }
         // A switch skips this check: it has stopped the other region, whose last report may be a second old.
-        if body.switch == nil, !isForced, let refusal = node.replica.objectionToActivation(at: Clock.now()) {
+        if body.switch == nil, !isForced, let refusal = group.replica.objectionToActivation(at: Clock.now()) {
             throw rejection(refusal.kind, refusal.why)
         }
         if let hex = body.base {
             let (bytes, header) = try parseBase(hex)
             if !isForced { try requireContinuation(from: header) }
             change.base = bytes
-        } else if body.switch == nil || isForced, let bootstrap = local.bootstrap {
+        } else if body.switch == nil || isForced, let bootstrap {
             // With a nodeos, the region starts at the chain's head. Only a rollback continues from the region's own.
             let begun = bootstrap.begin(with: change, isForced: isForced, hasProducerEnded: body.producerEnded == true)
             return answer(to: act, begun)
         } else if body.switch == nil {
-            do { change.base = try local.regions.baseWithoutNodeos() } catch {
+            do { change.base = try regions.baseWithoutNodeos() } catch {
                 if !isForced { throw rejection(.baseRefused, "\(error)") }
             }
         }
-        return answer(to: act, local.regions.change(change))
+        return answer(to: act, regions.change(change))
     }
 
     /// Makes the given block the head, regardless of what was committed.
-    private func rebase(_ body: RegionRequest, _ act: OperatorAct) throws -> Answer {
+    private func rebase(_ body: RegionRequest, _ act: OperatorAct) throws -> Answer<RegionDocument> {
         var change = try prepareChange(body, act)
         guard let hex = body.base else {
             throw Rejection.malformed("base is missing: the block that is to be the head")
         }
         change.base = try parseBase(hex).bytes
         // A rebase raises the epoch. A switch that has stopped this region could then neither continue nor roll back.
-        if body.switch == nil, let open = node.replica.openSwitchText { throw rejection(.switchRunning, open) }
-        return answer(to: act, local.regions.change(change))
+        if body.switch == nil, let open = group.replica.openSwitchText { throw rejection(.switchRunning, open) }
+        return answer(to: act, regions.change(change))
     }
 
-    private func confirm(_ body: RegionRequest, _ act: OperatorAct) -> Answer {
-        answer(to: act, node.change(.record(.confirm(expects: body.expects ?? region.epoch, act))))
+    private func confirm(_ body: RegionRequest, _ act: OperatorAct) -> Answer<RegionDocument> {
+        answer(to: act, group.change(.record(.confirm(expects: body.expects ?? region.epoch, act))))
     }
 
     // MARK: - The switch record
 
-    private func beginSwitch(_ body: SwitchRecord, _ act: OperatorAct) throws -> Answer {
+    private func beginSwitch(_ body: SwitchRecord, _ act: OperatorAct) throws -> Answer<RegionDocument> {
         for (name, text) in [("id", body.id), ("from", body.from), ("to", body.to)]
         where !text.isLine(ofAtMost: OperatorAct.longestName) {
             throw Rejection.malformed("\(name) is one line of at most \(OperatorAct.longestName) bytes")
@@ -134,11 +139,11 @@ extension NodeAPI {
         if region.openSwitch?.id == body.id { return answer(regionResponse(changedAt: nil)) }
         // A switch that has ended does not begin again.
         if let item = earlier(act) { return answer(regionResponse(changedAt: item.index)) }
-        try requireEpoch(node.settings.region == body.from ? body.fromExpects : body.toExpects)
-        return answer(to: act, node.change(.record(.switchBegins(OpenSwitch(body, act: act)))))
+        try requireEpoch(group.settings.region == body.from ? body.fromExpects : body.toExpects)
+        return answer(to: act, group.change(.record(.switchBegins(OpenSwitch(body, act: act)))))
     }
 
-    private func endSwitch(_ body: SwitchEndRequest, _ act: OperatorAct) throws -> Answer {
+    private func endSwitch(_ body: SwitchEndRequest, _ act: OperatorAct) throws -> Answer<RegionDocument> {
         guard body.words.isLine(ofAtMost: OperatorAct.longestReason) else {
             throw Rejection.malformed("words are one line of at most \(OperatorAct.longestReason) bytes")
         }
@@ -152,14 +157,14 @@ extension NodeAPI {
             id: body.id, isDone: body.result == .done, summary: body.words, gapMS: body.gapMS,
             at: act.at.unixMilliseconds
         )
-        return answer(to: act, node.change(.record(.switchEnds(end))))
+        return answer(to: act, group.change(.record(.switchEnds(end))))
     }
 
     // MARK: - Checks
 
     /// Runs `handler` on the leader, unless the history shows that the request was carried out before.
     private func once(
-        _ endpoint: RegionEndpoint, _ handler: @escaping (RegionRequest, OperatorAct) throws -> Answer
+        _ endpoint: RegionEndpoint, _ handler: @escaping (RegionRequest, OperatorAct) throws -> Answer<RegionDocument>
     ) -> ServedEndpoint {
         operation(endpoint) { body, act in
             try requireLeadership()
@@ -183,7 +188,7 @@ extension NodeAPI {
         try requireEpoch(body.expects)
         try requireBootstrap()
         // Until this peer holds the lease, an earlier leader may still produce, whatever the log says.
-        guard case .held = node.replica.raft.lease(at: Clock.now()) else {
+        guard case .held = group.replica.raft.lease(at: Clock.now()) else {
             throw rejection(.busy, "this peer does not hold the lease yet")
         }
         let epoch = body.epoch ?? region.epoch + 1
@@ -196,8 +201,8 @@ extension NodeAPI {
     }
 
     private func parseBase(_ hex: String) throws -> (bytes: [UInt8], header: BlockHeader) {
-        guard let bytes = try? Hex.decode(hex), bytes.count <= Self.maxBlockBytes else {
-            throw Rejection.malformed("base is not a block in hex of at most \(Self.maxBlockBytes) bytes")
+        guard let bytes = try? Hex.decode(hex), bytes.count <= NodeAPI.maxBlockBytes else {
+            throw Rejection.malformed("base is not a block in hex of at most \(NodeAPI.maxBlockBytes) bytes")
         }
         do { return (bytes, try SignedBlock(checking: bytes).header) } catch {
             throw rejection(.malformedBlock, "base: \(error)")
@@ -207,7 +212,7 @@ extension NodeAPI {
     /// Throws if continuing from `base` would discard a committed block, or if the local nodeos lacks `base`.
     private func requireContinuation(from base: BlockHeader) throws {
         let block = "block \(base.number), \(base.id.hex)"
-        if let head = node.replica.state.head?.block,
+        if let head = group.replica.state.head?.block,
             base.number < head.number || base.number == head.number && base.id != head.id
         {
             throw rejection(
@@ -215,14 +220,14 @@ extension NodeAPI {
                 "\(block), is not on top of this region's last block, \(head.number), \(head.id.hex): "
                     + "see which of the two is the chain's; only a forced switch or a rebase goes back")
         }
-        if let attachment = local.attachment, !attachment.recentBlocks.contains(base.id) {
-            throw rejection(.baseRefused, "the nodeos of peer \(node.id) has not come to \(block)")
+        if let attachment, !attachment.recentBlocks.contains(base.id) {
+            throw rejection(.baseRefused, "the nodeos of peer \(group.id) has not come to \(block)")
         }
     }
 
     /// The region that a forced activation gives up, with what the caller and this peer know about it.
     private func givenUp(_ reported: GivenUpRegion?) throws -> GivenUpRegion? {
-        let regions = node.replica.regions
+        let regions = group.replica.regions
         guard let reported else {
             guard !regions.others.isEmpty else { return nil }
             return regions.givenUp(regions.others.first { $0 == region.openSwitch?.from }, at: Clock.now())
@@ -241,24 +246,24 @@ extension NodeAPI {
     // MARK: - Responses
 
     /// Responds with the region's state once the change is applied.
-    private func answer(to act: OperatorAct, _ result: EventLoopFuture<ChangeAnswer>) -> Answer {
+    private func answer(to act: OperatorAct, _ result: EventLoopFuture<ChangeAnswer>) -> Answer<RegionDocument> {
         result.assumeIsolated().map { result in
             switch result {
             case .applied(let index, _): regionResponse(changedAt: index)
             case .refused(.doesNotFit(.changesNothing)): regionResponse(changedAt: nil)
-            case .refused(let refusal): rejection(for: refusal).response
+            case .refused(let refusal): .rejected(rejection(for: refusal))
             case .leadershipLost: outcomeUnknown(act)
             }
         }.nonisolated()
     }
 
     /// - Parameter index: the entry that carried the request out, or nil if nothing had to change.
-    private func regionResponse(changedAt index: LogIndex?) -> Response {
+    private func regionResponse(changedAt index: LogIndex?) -> APIReply<RegionDocument> {
         .document(
             RegionDocument(
                 changed: index != nil, epoch: region.epoch, regionActive: region.activity == .active,
                 state: region.activity, paused: region.isPaused, activatedEpoch: region.activatedEpoch, index: index,
-                head: node.replica.state.head.map { BlockReference($0.block.id) }, switch: region.openSwitch))
+                head: group.replica.state.head.map { BlockReference($0.block.id) }, switch: region.openSwitch))
     }
 }
 

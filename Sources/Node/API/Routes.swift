@@ -11,12 +11,6 @@ struct Route {
     let handle: Router.Handler
 }
 
-/// An endpoint with its handler.
-struct ServedEndpoint {
-    let endpoint: any AnyEndpoint
-    let route: Route
-}
-
 /// The API's routes. It knows what each one demands, so that a forwarding peer can demand the same.
 struct Routes {
     private var router: Router
@@ -32,8 +26,10 @@ struct Routes {
         router.on(methods, path, route.handle)
     }
 
-    mutating func add(_ served: ServedEndpoint) {
-        on(served.endpoint.methods.map { HTTPMethod(rawValue: $0.rawValue) }, served.endpoint.path, served.route)
+    mutating func add(_ served: ServedEndpoint, behind admission: Admission) {
+        let endpoint = served.endpoint
+        let route = admission.guarded(endpoint.permission, withCaller: served.handle)
+        on(endpoint.methods.map { HTTPMethod(rawValue: $0.rawValue) }, endpoint.path, route)
     }
 
     /// What the route demands; nil for a path that is not routed.
@@ -44,7 +40,7 @@ struct Routes {
     /// What the caller of a forwarded request must be permitted at the forwarding peer. Nobody may use a peer as a relay
     /// without `reading`. A route that this version does not know may change anything.
     func needForForwarding(_ path: String) -> Permission {
-        let need = needs[path] ?? (ChainReads.isRead(path) ? .nothing : .operating)
+        let need: Permission = needs[path] ?? ChainReads.endpoint(at: path)?.permission ?? .operating
         return need.covers(.reading) ? need : .reading
     }
 
@@ -55,28 +51,9 @@ struct Routes {
     }
 
     /// Lower-case ASCII letters, digits and underscores.
-    static func isName(_ text: some Collection<UInt8>) -> Bool {
+    private static func isName(_ text: some Collection<UInt8>) -> Bool {
         let (letters, digits) = (UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "0")...UInt8(ascii: "9"))
         return !text.isEmpty
             && text.allSatisfy { letters.contains($0) || digits.contains($0) || $0 == UInt8(ascii: "_") }
-    }
-}
-
-extension NodeAPI {
-    /// Runs `handler` for the callers that have the endpoint's permission.
-    func serve(_ endpoint: some AnyEndpoint, by handler: @escaping Handler) -> ServedEndpoint {
-        ServedEndpoint(endpoint: endpoint, route: guarded(endpoint.permission, handler))
-    }
-
-    /// The same for a handler that records who has called.
-    func serve(
-        _ endpoint: some AnyEndpoint, withCaller handler: @escaping (Request, Access.Caller) throws -> Answer
-    ) -> ServedEndpoint {
-        ServedEndpoint(endpoint: endpoint, route: guarded(endpoint.permission, handler))
-    }
-
-    /// Serves a document that is ready at once.
-    func show<Shown: Document>(_ endpoint: ReadEndpoint<Shown>, _ document: @escaping () -> Shown) -> ServedEndpoint {
-        serve(endpoint, by: { _ in answer(.document(document())) })
     }
 }

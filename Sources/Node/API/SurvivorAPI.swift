@@ -5,51 +5,57 @@ import HTTP
 import ProducerHA
 import Raft
 
-// The routes with which one peer goes on without a quorum, and with which the others join it again.
+/// The routes with which one peer goes on without a quorum, and with which the others join it again.
+struct SurvivorAPI: APISection {
+    let group: any Group
+    let attachment: NodeosAttachment?
+    let survivors: SurvivorWatch
+    let members: () -> APIReply<MembersDocument>
 
-extension NodeAPI {
-    var survivorRoutes: [ServedEndpoint] {
+    var routes: [ServedEndpoint] {
         [
             operation(Endpoints.survive, survive),
             operation(Endpoints.rejoin, rejoin),
         ]
     }
 
-    private func survive(_ body: OwnPeerRequest, _ act: OperatorAct) throws -> Answer {
+    private func survive(_ body: OwnPeerRequest, _ act: OperatorAct) throws -> Answer<MembersDocument> {
         try requireOwn(body)
-        if earlier(act) != nil { return answer(members) }
-        if let refusal = node.replica.refusalOfSurvival(at: Clock.now()) {
+        if earlier(act) != nil { return answer(members()) }
+        if let refusal = group.replica.refusalOfSurvival(at: Clock.now()) {
             throw refusal == .hasQuorum ? rejection(.busy, refusal.message) : memberRefused(refusal.message)
         }
         // The survivor keeps only the last block of its log.
-        if let attachment = local.attachment, let head = node.replica.state.head?.block,
+        if let attachment, let head = group.replica.state.head?.block,
             attachment.driver.status.head?.blockNumber ?? 0 < head.number || !attachment.driver.status.isReachable
         {
-            throw memberRefused("the nodeos of peer \(node.id) must run and have block \(head.number) first")
+            throw memberRefused("the nodeos of peer \(group.id) must run and have block \(head.number) first")
         }
         // The request may have come over one of the links that end now, so the answer goes first.
-        node.eventLoop.assumeIsolated().scheduleTask(in: .milliseconds(100)) {
-            if node.replica.refusalOfSurvival(at: Clock.now()) == nil { local.survivors.survive(act) }
+        group.eventLoop.assumeIsolated().scheduleTask(in: .milliseconds(100)) {
+            if group.replica.refusalOfSurvival(at: Clock.now()) == nil { survivors.survive(act) }
         }
-        return answer(members)
+        return answer(members())
     }
 
-    private func rejoin(_ body: OwnPeerRequest, _: OperatorAct) throws -> Answer {
+    private func rejoin(_ body: OwnPeerRequest, _: OperatorAct) throws -> Answer<MembersDocument> {
         try requireOwn(body)
-        let isProducing = node.replica.state.region.activity == .active && node.replica.raft.leader != nil
-        let meetsOtherGroup = node.links?.links.values.contains(where: \.isOfAnotherGroup) == true
-        guard node.replica.supersededBy != nil || meetsOtherGroup && !isProducing else {
+        let isProducing = group.replica.state.region.activity == .active && group.replica.raft.leader != nil
+        let meetsOtherGroup = group.links?.links.values.contains(where: \.isOfAnotherGroup) == true
+        guard group.replica.supersededBy != nil || meetsOtherGroup && !isProducing else {
             throw memberRefused(
                 isProducing
-                    ? "peer \(node.id) is part of an active group"
-                    : "peer \(node.id) has heard of no survivor: start that one, and check the network")
+                    ? "peer \(group.id) is part of an active group"
+                    : "peer \(group.id) has heard of no survivor: start that one, and check the network")
         }
-        do { try local.survivors.rejoin() } catch { throw memberRefused("\(error)") }
-        return answer(members)
+        do { try survivors.rejoin() } catch { throw memberRefused("\(error)") }
+        return answer(members())
     }
 
     private func requireOwn(_ body: OwnPeerRequest) throws {
-        guard body.id == node.id.value else { throw Rejection(.unknownPeer, "this is peer \(node.id), not \(body.id)") }
+        guard body.id == group.id.value else {
+            throw Rejection(.unknownPeer, "this is peer \(group.id), not \(body.id)")
+        }
     }
 }
 

@@ -4,27 +4,33 @@ import API
 import Antelope
 import Gate
 import HTTP
+import NIOCore
 import NIOHTTP1
 import ProducerHA
 import Raft
 import Transactions
 
-// The routes for transactions and the message queue. Responses have nodeos's format, so that existing clients work.
+/// The routes for transactions and the message queue. Responses have nodeos's format, so that existing clients work.
+struct TransactionAPI: APISection {
+    let group: any Group
+    let transactions: TransactionService
 
-extension NodeAPI {
     /// How long a client may wait for its transaction, in milliseconds.
     static let transactionWait: ClosedRange<UInt64> = 100...300_000
     static let usualTransactionWait: UInt64 = 30_000
 
-    var transactionRoutes: [ServedEndpoint] {
+    var routes: [ServedEndpoint] {
         [
             serve(Endpoints.transaction, by: transaction),
             serve(Endpoints.startQueue, by: { _ in try holdQueue(false) }),
             serve(Endpoints.stopQueue, by: { _ in try holdQueue(true) }),
         ]
+            + TransactionCall.allCases.map { call in
+                serve(Endpoints.sendTransaction(at: call.path), by: { try takeTransaction($0, call) })
+            }
     }
 
-    func takeTransaction(_ request: Request, _ call: TransactionCall) throws -> Answer {
+    private func takeTransaction(_ request: Request, _ call: TransactionCall) throws -> Answer<OtherContent> {
         let body = Array(request.body.readableBytesView)
         let wait: TransactionTracker.Wait =
             switch request.query["wait"] {
@@ -37,21 +43,21 @@ extension NodeAPI {
             let (least, most) = (Self.transactionWait.lowerBound, Self.transactionWait.upperBound)
             throw Rejection.malformed("timeout_ms is a number of milliseconds from \(least) to \(most)")
         }
-        return local.transactions.handIn(
+        return transactions.handIn(
             call, body, wait: wait, timeout: .milliseconds(timeout), over: request.over
-        ).map { Response($0) }
+        ).map { .other(Response($0)) }
     }
 
-    private func transaction(_ request: Request) throws -> Answer {
+    private func transaction(_ request: Request) throws -> Answer<TransactionDocument> {
         guard let id = request.query["id"].flatMap({ TransactionID(hex: $0) }) else {
             throw Rejection.malformed("give id=, a transaction's id of 64 hex digits")
         }
-        return answer(.document(local.transactions.tracker.lookUp(id)))
+        return answer(.document(transactions.tracker.lookUp(id)))
     }
 
     /// Stops or starts consuming the queue. As in EOSIO-Taurus's `amqp_trx_api_plugin`, this affects only this peer.
-    private func holdQueue(_ isHeld: Bool) throws -> Answer {
-        guard let queue = local.transactions.queue else {
+    private func holdQueue(_ isHeld: Bool) throws -> Answer<QueueControlDocument> {
+        guard let queue = transactions.queue else {
             throw Rejection(.notFound, "no message queue is configured at this peer (amqp)")
         }
         queue.hold(isHeld)
@@ -64,20 +70,20 @@ extension Forwarding {
     func needsOtherPeer(_ request: Request) -> Bool {
         let isAboutTransaction =
             request.path == Endpoints.transaction.path || TransactionCall.allCases.contains { $0.path == request.path }
-        return isAboutTransaction && node.replica.hasOtherProducers && node.replica.groupMembers.isWitness(node.id)
+        return isAboutTransaction && group.replica.hasOtherProducers && group.replica.groupMembers.isWitness(group.id)
     }
 
     /// Always asks the same peer while that is healthy, so that a look-up finds a waiting transaction.
-    func forwardTransaction(_ request: Request) -> NodeAPI.Answer {
-        let linked = node.others.filter { node.isLinked(to: $0) }.sorted()
+    func forwardTransaction(_ request: Request) -> EventLoopFuture<Response> {
+        let linked = group.others.filter { group.isLinked(to: $0) }.sorted()
         let servers = ChainReads.servers(
-            among: linked, node.replica.groupMembers, healthy: node.replica.peersWithHealthyNodeos)
+            among: linked, group.replica.groupMembers, healthy: group.replica.peersWithHealthyNodeos)
         guard let peer = servers.first else {
-            return api.answer(
+            return answer(
                 .error(.overloaded, message: "this witness is linked to no peer with a nodeos; ask another peer"))
         }
-        let timeout = Self.timeout + .milliseconds(NodeAPI.transactionWait.upperBound)
-        return api.guarded(router.need(of: request.path) ?? .operating) {
+        let timeout = Self.timeout + .milliseconds(TransactionAPI.transactionWait.upperBound)
+        return admission.guarded(router.need(of: request.path) ?? .operating) {
             forward($0, to: peer, timeout: timeout)
         }.handle(request)
     }

@@ -6,7 +6,7 @@ import FoundationEssentials
 /// nodeos's `get_transaction_status` names the last block that had the transaction, even after nodeos has abandoned
 /// that block. prodha passes the block on only while it is part of nodeos's chain.
 enum TransactionStatusFilter {
-    static let path = ChainReads.prefix + "get_transaction_status"
+    static let path = Endpoints.chainPrefix + "get_transaction_status"
 
     private static let statesInChain: Set<JSONValue> = ["IN_BLOCK", "IRREVERSIBLE"]
     private static let blockMembers: Set = ["block_id", "block_number", "block_timestamp"]

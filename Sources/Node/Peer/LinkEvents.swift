@@ -58,6 +58,7 @@ extension RunningPeer: PeerLinksOwner {
             regions.hear(heard.report, from: heard.sourcePeer, age: .milliseconds(heard.ageMS))
         }
         bootstrap?.follow(Clock.now())
+        handOvers.consider(at: Clock.now())
     }
 
     func statusForInquiry() -> [UInt8]? { readiness.admitsInquiry() ? snapshot().status.json() : nil }
@@ -67,7 +68,7 @@ extension RunningPeer: PeerLinksOwner {
         case .transaction(let call, let body): transactions.execute(call, body).map { $0.encoded() }
         case .status: node.eventLoop.makeSucceededFuture(snapshot().status.json())
         case .handOver(let record): transfers.handOver(to: peer, asRecorded: record).map { $0.encoded() }
-        case .request(let call): forwarding.received(call)
+        case .request(let call): api.forwarding.received(call)
         case nil:
             node.eventLoop.makeSucceededFuture(
                 TransactionTracker.Outcome.notTaken("peer \(node.id) does not know this call: update its prodha")

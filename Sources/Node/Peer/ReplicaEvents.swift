@@ -42,7 +42,7 @@ extension RunningPeer: NodeObserver {
         node.logger.notice("took over the leader's snapshot", metadata: ["index": "\(node.replica.state.index)"])
     }
 
-    func applied(_ entry: Entry, _ outcome: Applied, _ block: BlockRef?) {
+    func applied(_ entry: Entry, outcome: Applied, block: BlockRef?) {
         if case .refused(let refusal) = outcome { return node.announce(.of(refused: entry, because: "\(refusal)")) }
         // Use the entry's own content, because the state may already include later entries.
         if let turn = entry.turn { applied(turn) }

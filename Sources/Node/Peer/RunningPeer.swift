@@ -32,7 +32,7 @@ final class RunningPeer {
     let problems: ProblemLog
     let readiness: Readiness
     let apiTraffic = APITraffic()
-    private(set) lazy var forwarding = Forwarding(api: NodeAPI(self), router: NodeAPI(self).makeRouter())
+    private(set) lazy var api = makeAPI()
 
     /// Fails if another process on this machine uses the same nodeos.
     init(_ node: Node, security: Security, nodeos: AttachmentSettings?, origin: FileProbe.Origin) throws {
@@ -80,7 +80,7 @@ final class RunningPeer {
             peer.value.runPeriodicTasks()
         }
         transactions.start()
-        LogScan(node: node, attachment: attachment, slots: slots).start()
+        LogScan(group: node, attachment: attachment, slots: slots).start()
         flags.readFlag(live.configuration.isActive)
     }
 

@@ -90,7 +90,8 @@ public struct Daemon {
                     store: thread, logger: logger)
                 receiver.value = node
                 let origin = FileProbe.Origin(overrides: overrides, environment: environment)
-                return NIOLoopBound(try Services(node, security, attachment, origin), eventLoop: eventLoop)
+                let services = try Services(node, security: security, nodeos: attachment, origin: origin)
+                return NIOLoopBound(services, eventLoop: eventLoop)
             }.wait()
             return try Daemon(services: services, signals: signals, logger: logger).serve(thread, reload)
         } catch {

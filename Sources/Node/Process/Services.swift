@@ -15,12 +15,12 @@ final class Services {
     private let links: PeerLinks
     /// The certificates for new connections.
     private var security: Security
-    private lazy var server = NodeAPI(peer).makeServer(security: security.api == nil ? nil : apiTLS)
+    private lazy var server = peer.api.makeServer(security: security.api == nil ? nil : apiTLS)
 
     private var node: Node { peer.node }
     private var live: LiveSettings { peer.live }
 
-    init(_ node: Node, _ security: Security, _ nodeos: AttachmentSettings?, _ origin: FileProbe.Origin) throws {
+    init(_ node: Node, security: Security, nodeos: AttachmentSettings?, origin: FileProbe.Origin) throws {
         self.security = security
         systemd = SystemdNotifier(environment: origin.environment)
         peer = try RunningPeer(node, security: security, nodeos: nodeos, origin: origin)

@@ -8,6 +8,7 @@ import NIOCore
 import NIOEmbedded
 import ProducerHA
 import Raft
+import Storage
 import Testing
 import Transport
 import Vocabulary
@@ -63,6 +64,10 @@ final class FakeGroup: Group {
     }
 
     func entries(from first: LogIndex, through last: LogIndex, bytes: Int) -> EventLoopFuture<[Entry]> {
+        loop.makeSucceededFuture([])
+    }
+
+    func outlines(from first: LogIndex, through last: LogIndex, prefix: Int) -> EventLoopFuture<[EntryOutline]> {
         loop.makeSucceededFuture([])
     }
 

@@ -6,7 +6,7 @@ import Testing
 @testable import Node
 
 @Test func anOutdatedPeerIsRemovedOnlyIfNoOtherOneIsOutdated() {
-    #expect(NodeAPI.outdatedPeer(wireVersions: [PeerID(2): 4, PeerID(3): 5], except: nil) == PeerID(2))
-    #expect(NodeAPI.outdatedPeer(wireVersions: [PeerID(2): 4, PeerID(3): 5], except: 2) == nil)
-    #expect(NodeAPI.outdatedPeer(wireVersions: [PeerID(2): 4, PeerID(3): 4], except: 2) == PeerID(3))
+    #expect(MemberAPI.outdatedPeer(wireVersions: [PeerID(2): 4, PeerID(3): 5], except: nil) == PeerID(2))
+    #expect(MemberAPI.outdatedPeer(wireVersions: [PeerID(2): 4, PeerID(3): 5], except: 2) == nil)
+    #expect(MemberAPI.outdatedPeer(wireVersions: [PeerID(2): 4, PeerID(3): 4], except: 2) == PeerID(3))
 }

@@ -1,0 +1,23 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+// Gives each section of the API the parts of the peer that it uses.
+
+extension RunningPeer {
+    func makeAPI() -> NodeAPI {
+        let members = MemberAPI(group: node, live: live, membership: membership, snapshot: snapshot)
+        let sections: [any APISection] = [
+            StatusAPI(
+                group: node, attachment: attachment, live: live, membership: membership, reports: reports,
+                snapshot: snapshot),
+            LogAPI(group: node),
+            BlockAPI(group: node, attachment: attachment, beacon: regions.beacon, head: head),
+            TransactionAPI(group: node, transactions: transactions),
+            OperatorAPI(group: node, transfers: transfers, membership: membership, leaders: leaders, slots: slots),
+            members,
+            SurvivorAPI(group: node, attachment: attachment, survivors: survivors, members: { members.members }),
+            RegionAPI(group: node, attachment: attachment, regions: regions, bootstrap: bootstrap),
+        ]
+        let admission = Admission(group: node, live: live, traffic: apiTraffic)
+        return NodeAPI(sections, admission: admission, attachment: attachment, beacon: regions.beacon)
+    }
+}
