@@ -47,7 +47,7 @@ let layers: [Target] = [
             "Configuration", "POSIX", "Raft", "Vocabulary", product("DequeModule", "swift-collections"),
             product("Logging", "swift-log"),
             product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"), product("NIOSSL", "swift-nio-ssl"),
-            product("NIOTLS", "swift-nio"),
+            product("NIOTLS", "swift-nio"), product("SwiftASN1", "swift-asn1"),
         ]),
     .target(
         name: "HTTP",
@@ -103,7 +103,8 @@ let layers: [Target] = [
         dependencies: [
             "API", "Antelope", "CZlib", "Checks", "Configuration", "Failover", "HTTP", "Keys", "POSIX", "Transport",
             "Vocabulary",
-            product("Crypto", "swift-crypto"),
+            product("Crypto", "swift-crypto"), product("SwiftASN1", "swift-asn1"),
+            product("X509", "swift-certificates"),
             product("NIOConcurrencyHelpers", "swift-nio"), product("NIOCore", "swift-nio"),
             product("NIOPosix", "swift-nio"), product("NIOHTTP1", "swift-nio"), product("NIOSSL", "swift-nio-ssl"),
         ]),
@@ -269,6 +270,7 @@ let tests: [Target] = [
             product("Logging", "swift-log"),
             product("NIOConcurrencyHelpers", "swift-nio"), product("NIOCore", "swift-nio"),
             product("NIOHTTP1", "swift-nio"), product("NIOPosix", "swift-nio"),
+            product("SwiftASN1", "swift-asn1"), product("X509", "swift-certificates"),
         ], exclude: ["Snapshots"]),
 ]
 
@@ -295,6 +297,8 @@ if let library = prebuilt.first {
 
 let packages: [Package.Dependency] = [
     .package(url: "https://github.com/apple/swift-argument-parser", exact: "1.8.2"),
+    .package(url: "https://github.com/apple/swift-asn1", exact: "1.7.4"),
+    .package(url: "https://github.com/apple/swift-certificates", exact: "1.21.1"),
     .package(url: "https://github.com/apple/swift-collections", exact: "1.6.0"),
     .package(url: "https://github.com/apple/swift-crypto", exact: "4.5.2"),
     .package(url: "https://github.com/apple/swift-log", exact: "1.16.2"),

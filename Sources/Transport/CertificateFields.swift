@@ -1,8 +1,12 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import NIOSSL
+import SwiftASN1
 
 /// The fields of a certificate (RFC 5280) that NIOSSL does not expose.
+///
+/// `X509.Certificate` would refuse certificates that TLS accepts, such as those with a short RSA key, and it sorts the
+/// attributes of a name. So this reads only the two fields, and leaves the rest to TLS.
 struct CertificateFields: Hashable {
     enum Use: String {
         case serverAuthentication = "1.3.6.1.5.5.7.3.1"
@@ -24,27 +28,23 @@ struct CertificateFields: Hashable {
     }
 
     init?(der bytes: [UInt8]) {
-        guard let certificate = DERElement.all(in: bytes[...])?.first, let body = certificate.elements?.first,
-            var fields = body.elements
-        else { return nil }
+        // BoringSSL also accepts lengths that are not in their shortest form, which only BER allows.
+        guard var fields = (try? BER.parse(bytes))?.children.first?.children else { return nil }
         // The version is left out in certificates of version 1.
-        if fields.first?.tag == DERElement.context(0) { fields.removeFirst() }
+        if fields.first?.hasTag(0) == true { fields.removeFirst() }
         // Serial number, signature algorithm, issuer, validity, subject.
-        guard fields.count > 4, let names = fields[4].elements else { return nil }
-        for name in names {
-            for attribute in name.elements ?? [] {
-                guard let type = attribute.elements?.first?.objectIdentifier else { return nil }
-                subjectTypes.append(type)
-            }
+        guard fields.count > 4 else { return nil }
+        for attribute in fields[4].children.flatMap(\.children) {
+            guard let type = attribute.children.first?.objectIdentifier else { return nil }
+            subjectTypes.append(type)
         }
-        let extensions = fields.first { $0.tag == DERElement.context(3) }?.elements?.first?.elements ?? []
-        for entry in extensions {
-            // The type, whether it is critical, and the value as an octet string.
-            guard let parts = entry.elements, parts.first?.objectIdentifier == Self.extendedKeyUsage,
-                let value = parts.last?.contents
-            else { continue }
-            guard let list = DERElement.all(in: value)?.first?.elements else { return nil }
-            uses = list.compactMap(\.objectIdentifier)
+        let extensions = fields.first { $0.hasTag(3) }?.children.first?.children ?? []
+        // Each has its type, whether it is critical, and its value as an octet string.
+        for parts in extensions.map(\.children) where parts.first?.objectIdentifier == Self.extendedKeyUsage {
+            guard let value = parts.last, let list = try? BER.parse(ASN1OctetString(berEncoded: value).bytes) else {
+                return nil
+            }
+            uses = list.children.compactMap(\.objectIdentifier)
         }
     }
 
@@ -53,54 +53,16 @@ struct CertificateFields: Hashable {
     }
 }
 
-/// One value in the distinguished encoding rules of ASN.1 (X.690).
-private struct DERElement {
-    var tag: UInt8
-    var contents: ArraySlice<UInt8>
-
-    /// The tag of a constructed, context-specific value.
-    static func context(_ number: UInt8) -> UInt8 { 0xa0 | number }
-
-    /// Parses consecutive values. Nil if the last one is incomplete.
-    static func all(in bytes: ArraySlice<UInt8>) -> [DERElement]? {
-        var rest = bytes
-        var elements: [DERElement] = []
-        while let tag = rest.popFirst() {
-            guard let first = rest.popFirst() else { return nil }
-            var length = Int(first)
-            if first & 0x80 != 0 {
-                let size = Int(first & 0x7f)
-                // No certificate needs a length of more than four bytes.
-                guard (1...4).contains(size), rest.count >= size else { return nil }
-                length = rest.prefix(size).reduce(0) { $0 << 8 | Int($1) }
-                rest = rest.dropFirst(size)
-            }
-            guard rest.count >= length else { return nil }
-            elements.append(DERElement(tag: tag, contents: rest.prefix(length)))
-            rest = rest.dropFirst(length)
-        }
-        return elements
+extension ASN1Node {
+    /// Empty for a primitive value.
+    fileprivate var children: [ASN1Node] {
+        if case .constructed(let nodes) = content { Array(nodes) } else { [] }
     }
 
-    /// The children of a constructed value; nil for a primitive one.
-    var elements: [DERElement]? { tag & 0x20 == 0 ? nil : Self.all(in: contents) }
-
     /// The value in dotted decimal, if it is an object identifier.
-    var objectIdentifier: String? {
-        guard tag == 0x06, !contents.isEmpty else { return nil }
-        var numbers: [UInt64] = []
-        var number: UInt64 = 0
-        for byte in contents {
-            guard number < 1 << 56 else { return nil }
-            number = number << 7 | UInt64(byte & 0x7f)
-            if byte & 0x80 == 0 {
-                numbers.append(number)
-                number = 0
-            }
-        }
-        guard let first = numbers.first else { return nil }
-        // The first number encodes two components.
-        let top = min(first / 40, 2)
-        return ([top, first - 40 * top] + numbers.dropFirst()).map { String($0) }.joined(separator: ".")
+    fileprivate var objectIdentifier: String? { (try? ASN1ObjectIdentifier(derEncoded: self))?.description }
+
+    fileprivate func hasTag(_ number: UInt) -> Bool {
+        identifier == ASN1Identifier(tagWithNumber: number, tagClass: .contextSpecific)
     }
 }

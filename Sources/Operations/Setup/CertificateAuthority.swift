@@ -1,14 +1,20 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Crypto
 import FoundationEssentials
 import POSIX
+import X509
 
-/// A group's own certificate authority, kept in a folder: `ca.pem`, its key `ca.key`, and an openssl configuration for
+/// A group's own certificate authority, kept in a folder: `ca.pem`, its key `ca.key`, and a `CertificateProfile` for
 /// each peer.
 public struct CertificateAuthority: Sendable {
     static let days = 3650
     /// The longest validity that browsers and libraries accept.
     public static let defaultPeerDays = 825
+
+    /// A certificate is valid from so many seconds before it is made, because the machines' clocks may be behind, and the
+    /// library rounds to the nearest second.
+    private static let backdating: TimeInterval = 3600
 
     let folder: String
 
@@ -24,58 +30,29 @@ public struct CertificateAuthority: Sendable {
 
     /// Creates the authority itself.
     func create() throws(CommandError) {
-        let settings = """
-            [req]
-            distinguished_name = subject
-            prompt = no
-            [subject]
-            CN = prodha authority
-            [certificate]
-            basicConstraints = critical, CA:TRUE
-            keyUsage = critical, keyCertSign, cRLSign
-            subjectKeyIdentifier = hash
-
-            """
-        try NewFile.write(file("ca.cnf"), Array(settings.utf8))
-        try openssl(
-            ["req", "-x509", "-new"] + Self.newKey + [
-                "-config", file("ca.cnf"), "-extensions", "certificate", "-days", "\(Self.days)", "-keyout",
-                file("ca.key"),
-                "-out", file("ca.pem"),
-            ])
+        let key = Certificate.PrivateKey(P256.Signing.PrivateKey())
+        let (keyText, certificate) = try making("the authority's certificate") {
+            let name = try DistinguishedName { CommonName("prodha authority") }
+            return (try key.serializeAsPEM().pemString, try Self.root(named: name, key: key, id: nil))
+        }
+        try NewFile.write(file("ca.key"), Self.lines(keyText))
+        try NewFile.write(file("ca.pem"), certificate)
     }
 
     /// Gives the authority a new certificate for the same key and name, so the peers' certificates stay valid, and the
     /// machines can get it one by one.
     func renew() throws(CommandError) {
-        let new = ".new.pem"
-        defer { unlink(file(new)) }
-        try openssl([
-            "req", "-x509", "-new", "-key", file("ca.key"), "-config", file("ca.cnf"), "-extensions", "certificate",
-            "-days", "\(Self.days)", "-out", file(new),
-        ])
-        try NewFile.replace(file("ca.pem"), try read(new))
+        let (old, key) = try signer()
+        let new = try making("the authority's certificate") {
+            try Self.root(named: old.subject, key: key, id: old.extensions.subjectKeyIdentifier)
+        }
+        try NewFile.replace(file("ca.pem"), new)
     }
 
-    /// Writes the openssl configuration of a peer.
+    /// Writes the profile of a peer.
     func enroll(_ machine: GroupPlan.Machine) throws(CommandError) {
-        let host = machine.address.host
-        let isAddress = host.contains(":") || host.allSatisfy { $0.isNumber || $0 == "." }
-        let settings = """
-            # `prodha certificate \(machine.name)` makes certificates with this.
-            [req]
-            distinguished_name = subject
-            prompt = no
-            [subject]
-            CN = \(machine.name)
-            [certificate]
-            basicConstraints = critical, CA:FALSE
-            keyUsage = critical, digitalSignature
-            extendedKeyUsage = serverAuth, clientAuth
-            subjectAltName = \(isAddress ? "IP" : "DNS"):\(host), DNS:localhost, IP:127.0.0.1, IP:::1
-
-            """
-        try NewFile.replace(file("\(machine.name).cnf"), Array(settings.utf8))
+        let profile = CertificateProfile.text(name: machine.name, host: machine.address.host)
+        try NewFile.replace(file("\(machine.name).cnf"), Array(profile.utf8))
     }
 
     /// Creates a key and a certificate for a peer, and returns them as files for its archive.
@@ -85,20 +62,19 @@ public struct CertificateAuthority: Sendable {
                 "\(folder) has no peer \(name); it has \(try enrolledPeers().joined(separator: ", ")). For a new machine, "
                     + "run prodha setup --add-peer HOST")
         }
-        let parts = ["key", "csr", "pem"].map { file(".new.\($0)") }
-        defer { for part in parts { unlink(part) } }
-        var random = SystemRandomNumberGenerator()
-        let serial = "0x" + String(random.next() >> 1, radix: 16) + String(random.next() | 1 << 63, radix: 16)
-        let settings = file("\(name).cnf")
-        try openssl(["req", "-new"] + Self.newKey + ["-config", settings, "-keyout", parts[0], "-out", parts[1]])
-        try openssl([
-            "x509", "-req", "-in", parts[1], "-CA", file("ca.pem"), "-CAkey", file("ca.key"), "-set_serial", serial,
-            "-days", "\(days)", "-extfile", settings, "-extensions", "certificate", "-out", parts[2],
-        ])
-        return [
-            Tar.Entry(name: "tls/peer.pem", bytes: try read(".new.pem"), access: .everybody),
-            Tar.Entry(name: "tls/peer.key", bytes: try read(".new.key"), access: .daemon),
-        ]
+        let profile = try profile(of: name)
+        let (root, rootKey) = try signer()
+        let key = Certificate.PrivateKey(P256.Signing.PrivateKey())
+        return try making("a certificate for \(name)") {
+            let certificate = try Self.certificate(
+                of: profile.subject, key: key.publicKey, days: days,
+                extensions: try profile.extensions(key: key.publicKey, issuer: root), issuer: root.subject,
+                issuerKey: rootKey)
+            return [
+                Tar.Entry(name: "tls/peer.pem", bytes: certificate, access: .everybody),
+                Tar.Entry(name: "tls/peer.key", bytes: Self.lines(try key.serializeAsPEM().pemString), access: .daemon),
+            ]
+        }
     }
 
     func enrolledPeers() throws(CommandError) -> [String] {
@@ -110,24 +86,68 @@ public struct CertificateAuthority: Sendable {
         return peers
     }
 
-    private static let newKey = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes"]
+    // MARK: - Reading the folder
 
-    private func openssl(_ arguments: [String]) throws(CommandError) {
-        let output = file(".openssl.log")
-        defer { unlink(output) }
-        let pid: pid_t
-        do {
-            pid = try spawn(
-                ["openssl"] + arguments, environment: Invocation.current.environment, isolation: .none,
-                output: .file(output, flags: O_WRONLY | O_CREAT | O_TRUNC, mode: 0o600))
-        } catch {
-            throw .cannotWrite("prodha needs openssl for certificates, and it cannot be run (\(error)); install it")
-        }
-        var status: Int32 = 0
-        while waitpid(pid, &status, 0) < 0, errno == EINTR {}
-        guard status == 0 else {
-            let log = (try? read(".openssl.log")).map { String(decoding: $0.prefix(2000), as: UTF8.self) } ?? ""
-            throw .cannotWrite("openssl \(arguments[0]) failed: \(log)")
+    private func text(_ name: String) throws(CommandError) -> String { String(decoding: try read(name), as: UTF8.self) }
+
+    private func profile(of name: String) throws(CommandError) -> CertificateProfile {
+        let text = try text("\(name).cnf")
+        do { return try CertificateProfile(parsing: text) } catch {
+            throw .cannotWrite("\(file("\(name).cnf"))\(error.line.map { ":\($0)" } ?? ""): \(error.reason)")
         }
     }
+
+    private func signer() throws(CommandError) -> (certificate: Certificate, key: Certificate.PrivateKey) {
+        let remedy = "restore the setup folder from its backup"
+        let (certificateText, keyText) = (try text("ca.pem"), try text("ca.key"))
+        guard let certificate = try? Certificate(pemEncoded: certificateText) else {
+            throw .cannotWrite("\(file("ca.pem")) is not one certificate in PEM format: \(remedy)")
+        }
+        // The library's error is left out, because it could quote the key.
+        guard let key = try? Certificate.PrivateKey(pemEncoded: keyText) else {
+            throw .cannotWrite(
+                "\(file("ca.key")) is not a private key in PEM format without a passphrase: decrypt it, or \(remedy)")
+        }
+        guard key.publicKey == certificate.publicKey else {
+            throw .cannotWrite("\(file("ca.key")) is not the key of \(file("ca.pem")): \(remedy)")
+        }
+        return (certificate, key)
+    }
+
+    // MARK: - Making certificates
+
+    private func making<Result>(_ what: String, _ work: () throws -> Result) throws(CommandError) -> Result {
+        do { return try work() } catch { throw .cannotWrite("cannot make \(what): \(error)") }
+    }
+
+    /// - Parameter id: by which the peers' certificates name the authority's key; nil for a new key.
+    private static func root(named name: DistinguishedName, key: Certificate.PrivateKey, id: SubjectKeyIdentifier?)
+        throws -> [UInt8]
+    {
+        let extensions = try Certificate.Extensions {
+            Critical(BasicConstraints.isCertificateAuthority(maxPathLength: nil))
+            Critical(KeyUsage(keyCertSign: true, cRLSign: true))
+            id ?? SubjectKeyIdentifier(hash: key.publicKey)
+        }
+        return try certificate(
+            of: name, key: key.publicKey, days: days, extensions: extensions, issuer: name, issuerKey: key)
+    }
+
+    /// Returns it in PEM format.
+    private static func certificate(
+        of subject: DistinguishedName, key: Certificate.PublicKey, days: Int, extensions: Certificate.Extensions,
+        issuer: DistinguishedName, issuerKey: Certificate.PrivateKey
+    ) throws -> [UInt8] {
+        let now = Date()
+        // The library's own serial numbers can be a byte longer than the 20 that RFC 5280 allows.
+        let serial = Certificate.SerialNumber(bytes: (0..<16).map { _ in UInt8.random(in: .min ... .max) })
+        let certificate = try Certificate(
+            version: .v3, serialNumber: serial, publicKey: key, notValidBefore: now - backdating,
+            notValidAfter: now + TimeInterval(days) * 86_400, issuer: issuer, subject: subject, extensions: extensions,
+            issuerPrivateKey: issuerKey)
+        return lines(try certificate.serializeAsPEM().pemString)
+    }
+
+    /// With the last line's end, so that files can be joined.
+    private static func lines(_ pem: String) -> [UInt8] { Array("\(pem)\n".utf8) }
 }

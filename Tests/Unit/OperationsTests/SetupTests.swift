@@ -208,6 +208,27 @@ import Testing
         }
     }
 
+    /// Version 0.1.0 made the authority with openssl.
+    @Test func anAuthorityThatOpensslMadeGoesOnIssuing() throws {
+        try withFolder { folder in
+            let path = folder.appending(path: "group").path
+            try SetupFolder(path).create(Setup(GroupPlan(["east=10.0.0.1,10.0.0.2,10.0.0.3"]), nodeosFiles: []))
+            let newKey =
+                "openssl req -x509 -new -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=authority -addext keyUsage=keyCertSign"
+            try run("sh", "-c", "cd '\(path)' && \(newKey) -keyout ca.key -out ca.pem && cp ca.pem first.pem")
+            try SetupFolder(path).renewAuthority()
+            try run("tar", "-xf", try SetupFolder(path).renew("east-2", days: 30), "-C", folder.path)
+            for authority in ["first.pem", "ca.pem"] {
+                try run(
+                    "openssl", "verify", "-x509_strict", "-CAfile", "\(path)/\(authority)",
+                    "\(folder.path)/tls/peer.pem")
+            }
+            // A key that does not belong to the authority would sign certificates that no peer accepts.
+            try run("sh", "-c", "cd '\(path)' && \(newKey) -keyout ca.key -out other.pem")
+            #expect(throws: CommandError.self) { try SetupFolder(path).renew("east-2", days: 30) }
+        }
+    }
+
     /// The daemon reads its certificate there, however strict root's umask is.
     @Test func theDaemonMayEnterTheFolderOfCertificates() throws {
         try withFolder { folder in
