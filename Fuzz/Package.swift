@@ -3,9 +3,21 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import PackageDescription
 
-// The packages that ours depend on are those that the build of the tests has compiled. `Tests/prebuilt.py` names a library of them,
-// then flags that find their modules, one a line.
+// Where `Tests/prebuilt.py` has the packages that ours depend on from the build of the tests: a library of them, then flags
+// that find their modules, one a line.
 let prebuilt = (Context.environment["PRODHA_PREBUILT"] ?? "").split(separator: "\n").map(String.init)
+
+// Without it, they are compiled here. The versions are those of the project's Package.swift.
+let packages: [(name: String, version: Version, products: [String])] = [
+    ("swift-asn1", "1.7.4", ["SwiftASN1"]), ("swift-certificates", "1.21.1", ["X509"]),
+    ("swift-collections", "1.6.0", ["DequeModule", "HeapModule"]), ("swift-crypto", "4.5.2", ["Crypto"]),
+    ("swift-log", "1.16.2", ["Logging"]), ("swift-nio-ssl", "2.37.6", ["NIOSSL"]),
+    ("swift-nio", "2.101.2", ["NIOConcurrencyHelpers", "NIOCore", "NIOEmbedded", "NIOHTTP1", "NIOPosix", "NIOTLS"]),
+]
+let compiled = prebuilt.isEmpty ? packages : []
+let products = compiled.flatMap { package in
+    package.products.map { Target.Dependency.product(name: $0, package: package.name) }
+}
 
 // Coverage and address checks on our own layers alone; assertions on, and internals open to the targets.
 let checked: [SwiftSetting] = [
@@ -19,11 +31,14 @@ let linked: [LinkerSetting] = [
 
 /// A layer of ours. `Layers` is a link to the project's `Sources`, which `Fuzz/run` makes.
 func layer(_ name: String, _ dependencies: [Target.Dependency], without: [String] = []) -> Target {
-    .target(name: name, dependencies: dependencies, path: "Layers/\(name)", exclude: without, swiftSettings: checked)
+    .target(
+        name: name, dependencies: dependencies + products, path: "Layers/\(name)", exclude: without,
+        swiftSettings: checked)
 }
 
 let package = Package(
     name: "prodha-fuzz",
+    dependencies: compiled.map { .package(url: "https://github.com/apple/\($0.name)", exact: $0.version) },
     targets: [
         layer("POSIX", []),
         layer("Vocabulary", []),

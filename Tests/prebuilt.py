@@ -3,6 +3,9 @@
 """Runs a build that takes the packages ours depends on as the build of the tests has left them, and compiles our own layers alone:
 the simulator, the planted bugs, the fuzz targets. Package.swift and Fuzz/Package.swift read PRODHA_PREBUILT.
 
+This only saves time, and relies on where SwiftPM keeps its object files. With PRODHA_PLAIN_BUILDS=1, or if those files are not
+found, the build is an ordinary one.
+
 usage: prebuilt.py SWIFT build ARGUMENT...
 """
 import hashlib
@@ -18,6 +21,8 @@ BUILD = ROOT / ".build"
 
 def environment(swift):
     """The environment of such a build. Where the tests have never been built, that is done first."""
+    if os.environ.get("PRODHA_PLAIN_BUILDS") == "1":
+        return os.environ
     debug = BUILD / "debug"
     if not (debug / "soak").exists():
         done = subprocess.run([swift, "build", "--build-tests"], cwd=ROOT, env=dict(os.environ, PRODHA_STRICT="1"),
@@ -28,6 +33,9 @@ def environment(swift):
     sources = {path.name: path for path in BUILD.glob("checkouts/*/Sources/*")}
     objects = {name: sorted(str(path) for path in (debug / f"{name}.build").rglob("*.o")) for name in sorted(sources)}
     objects = {name: paths for name, paths in objects.items() if paths}
+    if "NIOCore" not in objects or not (debug / "Modules/NIOCore.swiftmodule").exists():
+        print(f"prebuilt.py: {debug} has another layout than expected, so the packages are compiled again", file=sys.stderr)
+        return os.environ
     every = [path for paths in objects.values() for path in paths]
     # Named by what is in it, so that other packages lead to another build.
     state = hashlib.sha256("".join(f"{path} {os.stat(path).st_mtime_ns}\n" for path in every).encode())
