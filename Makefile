@@ -22,6 +22,7 @@ CODE := Sources Tests Fuzz/Targets Fuzz/Package.swift Package.swift
 SOAK := .build-soak/release/soak
 
 export PRODHA_ROUNDS = $(ROUNDS)
+export PRODHA_SYSTEM_TESTS = 1
 
 .PHONY: demo demo-sites demo-nodeos test check test-all sanitize-thread sanitize-address simulate soak replay bugs bugs-units fuzz lint lint-python format man release static bench bench-nodeos clean packages test-packages
 

@@ -139,7 +139,8 @@ let layers: [Target] = [
 
 let tests: [Target] = [
     .target(name: "Repository", path: "Tests/Support/Repository"),
-    .testTarget(name: "LayersTests", dependencies: ["Repository"]),
+    .target(name: "CSerialTests", path: "Tests/Support/CSerialTests"),
+    .testTarget(name: "LayersTests", dependencies: ["CSerialTests", "Repository"]),
     .testTarget(name: "ConfigurationTests", dependencies: ["Configuration", "Repository"]),
     .testTarget(name: "AntelopeTests", dependencies: ["Antelope", "Raft"], resources: [.copy("Fixtures")]),
     .target(name: "KeyRecovery", dependencies: ["Antelope", "CSecp256k1", "Keys"], path: "Tests/Support/KeyRecovery"),

@@ -157,7 +157,7 @@ def build(swift, tree, arguments, environment={}):
 
 
 def run(program, number, arguments):
-    environment = dict(os.environ, PRODHA_BUG=str(number), SWIFT_BACKTRACE="enable=no")
+    environment = dict(os.environ, PRODHA_BUG=str(number), PRODHA_SYSTEM_TESTS="1", SWIFT_BACKTRACE="enable=no")
     done = subprocess.run([program] + arguments, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
                           errors="replace", env=environment, timeout=LONGEST,
                           stdin=subprocess.DEVNULL)

@@ -134,6 +134,7 @@ package final class Nodeos: Sendable {
 
     /// Tests with a nodeos are skipped where there is none, but not in CI.
     package static func isWanted() async -> Bool {
+        guard SystemTests.areWanted else { return false }
         if ProcessInfo.processInfo.environment["CI"] == "true" { return true }
         do {
             _ = try await path()

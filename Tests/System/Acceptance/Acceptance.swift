@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Harness
 import Testing
 
 // Black-box tests of prodha's guarantees, with real processes, sockets and disks.
@@ -12,4 +13,5 @@ import Testing
 //     PRODHA_ROUNDS   how often the tests that kill peers do so, 2 by default
 
 /// Only one group runs at a time, because two groups on two cores would disturb each other's elections.
-@Suite(.serialized, .timeLimit(.minutes(5))) enum Acceptance {}
+@Suite(.serialized, .timeLimit(.minutes(5)), .enabled(if: SystemTests.areWanted, "PRODHA_SYSTEM_TESTS=1 is not set"))
+enum Acceptance {}

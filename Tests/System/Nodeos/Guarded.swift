@@ -21,5 +21,5 @@ import Testing
 /// One chain at a time: each is eight processes.
 @Suite(
     .serialized, .timeLimit(.minutes(30)),
-    .enabled("there is no nodeos: see Tests/System/Nodeos/README.md") { await Nodeos.isWanted() })
+    .enabled("needs PRODHA_SYSTEM_TESTS=1 and a nodeos: see Tests/README.md") { await Nodeos.isWanted() })
 enum Guarded {}

@@ -29,7 +29,8 @@ private struct Dice {
 }
 
 /// Not below `Guarded`, whose time limit a long run would exceed.
-@Suite(.serialized, .enabled("there is no nodeos: see Tests/System/Nodeos/README.md") { await Nodeos.isWanted() })
+@Suite(
+    .serialized, .enabled("needs PRODHA_SYSTEM_TESTS=1 and a nodeos: see Tests/README.md") { await Nodeos.isWanted() })
 struct ReadinessProofTests {
     /// Each round injects one or two faults. Either `status` names each cause, or it is green and the group survives
     /// the loss of a machine.

@@ -26,7 +26,8 @@ private func files(under folder: URL) throws -> Set<String> {
 }
 
 /// `make install` and the systemd unit, without the release build: any program stands in for it.
-@Suite struct InstallTests {
+@Suite(.enabled(if: SystemTests.areWanted, "PRODHA_SYSTEM_TESTS=1 is not set"))
+struct InstallTests {
     /// Where each file of the project belongs, by what kind of file it is.
     private func place(of file: String) throws -> String {
         let name = file.split(separator: "/").last.map(String.init) ?? file

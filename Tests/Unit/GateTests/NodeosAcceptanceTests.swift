@@ -92,7 +92,8 @@ final class Guarded: NodeosDriverOwner, @unchecked Sendable {
     func stop() async { try? await nodeos.loop.submit { self.driver?.stop() }.get() }
 }
 
-@Suite(.serialized, .enabled("there is no nodeos: see Tests/System/Nodeos/README.md") { await Nodeos.isWanted() })
+@Suite(
+    .serialized, .enabled("needs PRODHA_SYSTEM_TESTS=1 and a nodeos: see Tests/README.md") { await Nodeos.isWanted() })
 struct NodeosAcceptanceTests {
     /// Two fresh nodeos of one chain, or of two. Cleans up whatever happens.
     private func withNodes(

@@ -7,7 +7,7 @@ import Testing
 @testable import Gate
 
 /// Two real nodeos, joined through two gates: the second one's gate dials the first one's.
-@Suite(.enabled("there is no nodeos: see Tests/System/Nodeos/README.md") { await Nodeos.isWanted() })
+@Suite(.enabled("needs PRODHA_SYSTEM_TESTS=1 and a nodeos: see Tests/README.md") { await Nodeos.isWanted() })
 struct P2PNodeosTests {
     @Test func aHeldBlockReachesTheOtherNodeOnlyWhenReleasedAndLinksComeBack() async throws {
         let (maker, other) = (try Nodeos(.itself), try Nodeos(.itself))

@@ -110,7 +110,8 @@ private final class XMLReader: NSObject {
 }
 
 /// Runs the program with small workloads. The tests check that each figure exists, not its value.
-@Suite(.serialized, .timeLimit(.minutes(3))) struct BenchRunTests {
+@Suite(.serialized, .timeLimit(.minutes(3)), .enabled(if: SystemTests.areWanted, "PRODHA_SYSTEM_TESTS=1 is not set"))
+struct BenchRunTests {
     private let directory = FileManager.default.temporaryDirectory.appending(path: "bench-\(UUID().uuidString)")
 
     init() throws { try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true) }

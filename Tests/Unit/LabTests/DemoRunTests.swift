@@ -5,7 +5,7 @@ import Testing
 @testable import Harness
 @testable import Lab
 
-@Suite(.serialized, .timeLimit(.minutes(2)))
+@Suite(.serialized, .timeLimit(.minutes(2)), .enabled(if: SystemTests.areWanted, "PRODHA_SYSTEM_TESTS=1 is not set"))
 struct DemoRunTests {
     let directory: String
 
@@ -92,7 +92,7 @@ struct DemoRunTests {
         clean()
     }
 
-    @Test(.enabled("there is no nodeos: see Tests/System/Nodeos/README.md") { await Nodeos.isWanted() })
+    @Test(.enabled("needs PRODHA_SYSTEM_TESTS=1 and a nodeos: see Tests/README.md") { await Nodeos.isWanted() })
     func aLeaderDiesWithItsNodeosAndTheWorldSeesOneChain() async throws {
         let nodeos = try await Nodeos.path()
         let work = directory + "/work"
@@ -110,7 +110,7 @@ struct DemoRunTests {
         clean()
     }
 
-    @Test(.enabled("there is no nodeos: see Tests/System/Nodeos/README.md") { await Nodeos.isWanted() })
+    @Test(.enabled("needs PRODHA_SYSTEM_TESTS=1 and a nodeos: see Tests/README.md") { await Nodeos.isWanted() })
     func amongOtherProducersALeaderDiesInTheMiddleOfATurn() async throws {
         let demo = try await start(["--nodeos", try await Nodeos.path(), "--once", "--directory", directory + "/work"])
         let ending = try await demo.end(within: .seconds(110))
@@ -125,7 +125,7 @@ struct DemoRunTests {
         clean()
     }
 
-    @Test(.enabled("there is no nodeos: see Tests/System/Nodeos/README.md") { await Nodeos.isWanted() })
+    @Test(.enabled("needs PRODHA_SYSTEM_TESTS=1 and a nodeos: see Tests/README.md") { await Nodeos.isWanted() })
     func noNodeosOutlivesADemonstrationThatIsKilled() async throws {
         let nodeos = try await Nodeos.path()
         let demo = try await start(["--no-kill", "--nodeos", nodeos, "--directory", directory + "/work"])
