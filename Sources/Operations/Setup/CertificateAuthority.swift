@@ -3,6 +3,7 @@
 import Crypto
 import FoundationEssentials
 import POSIX
+import SwiftASN1
 import X509
 
 /// A group's own certificate authority, kept in a folder: `ca.pem`, its key `ca.key`, and a `CertificateProfile` for
@@ -90,6 +91,12 @@ public struct CertificateAuthority: Sendable {
 
     private func text(_ name: String) throws(CommandError) -> String { String(decoding: try read(name), as: UTF8.self) }
 
+    /// Empty if the file is not in PEM format. The library's error is left out, because it could quote a key.
+    private func documents(in name: String) throws(CommandError) -> [PEMDocument] {
+        let text = try text(name)
+        return (try? PEMDocument.parseMultiple(pemString: text)) ?? []
+    }
+
     private func profile(of name: String) throws(CommandError) -> CertificateProfile {
         let text = try text("\(name).cnf")
         do { return try CertificateProfile(parsing: text) } catch {
@@ -99,16 +106,17 @@ public struct CertificateAuthority: Sendable {
 
     private func signer() throws(CommandError) -> (certificate: Certificate, key: Certificate.PrivateKey) {
         let remedy = "restore the setup folder from its backup"
-        let (certificateText, keyText) = (try text("ca.pem"), try text("ca.key"))
-        guard let certificate = try? Certificate(pemEncoded: certificateText) else {
-            throw .cannotWrite("\(file("ca.pem")) is not one certificate in PEM format: \(remedy)")
+        // ca.pem may also hold other authorities, and ca.key the parameters of its curve.
+        let certificates = try documents(in: "ca.pem").compactMap { try? Certificate(pemDocument: $0) }
+        let keys = try documents(in: "ca.key").compactMap { try? Certificate.PrivateKey(pemDocument: $0) }
+        guard !certificates.isEmpty else {
+            throw .cannotWrite("\(file("ca.pem")) has no certificate in PEM format: \(remedy)")
         }
-        // The library's error is left out, because it could quote the key.
-        guard let key = try? Certificate.PrivateKey(pemEncoded: keyText) else {
+        guard let key = keys.first else {
             throw .cannotWrite(
                 "\(file("ca.key")) is not a private key in PEM format without a passphrase: decrypt it, or \(remedy)")
         }
-        guard key.publicKey == certificate.publicKey else {
+        guard let certificate = certificates.first(where: { $0.publicKey == key.publicKey }) else {
             throw .cannotWrite("\(file("ca.key")) is not the key of \(file("ca.pem")): \(remedy)")
         }
         return (certificate, key)

@@ -7,7 +7,7 @@ import Vocabulary
 import X509
 
 /// What a peer's certificates say. It is kept in the setup folder as `REGION-ID.cnf`, in the format of openssl(1), and
-/// operators may add names to it. A line that would have no effect is refused.
+/// operators may add names to it. A line that this reader would ignore, or read otherwise than openssl, is refused.
 struct CertificateProfile {
     struct Invalid: Error, Equatable {
         /// Nil if something is missing.
@@ -49,19 +49,24 @@ struct CertificateProfile {
 
     init(parsing text: String) throws(Invalid) {
         let settings = try Self.settings(in: text)
+        let subjectSection =
+            settings.first { $0.section == "req" && $0.key == "distinguished_name" }?.value ?? "subject"
+        let namesSetting = settings.first { $0.section == "certificate" && $0.key == "subjectAltName" }
+        let listsOfNames = Self.list(namesSetting?.value ?? "")
         var attributes: [RelativeDistinguishedName] = []
-        var names: [GeneralName] = []
-        for setting in settings {
-            switch setting.section {
-            case "subject": attributes.append(RelativeDistinguishedName(try Self.attribute(setting)))
-            // As in openssl, the last one counts.
-            case "certificate" where setting.key == "subjectAltName": names = try Self.names(setting, among: settings)
-            case "certificate" where !Self.isFixed(setting):
+        for setting in settings where setting.line != namesSetting?.line {
+            if setting.section == subjectSection {
+                attributes.append(RelativeDistinguishedName(try Self.attribute(setting)))
+            } else if setting.section == "certificate", !Self.isFixed(setting) {
                 throw Invalid(line: setting.line, reason: "in [certificate], only subjectAltName can be changed")
-            default: break
+            } else if !["req", "certificate"].contains(setting.section), !listsOfNames.contains("@\(setting.section)") {
+                throw Invalid(line: setting.line, reason: "nothing refers to this line's section")
+            } else if setting.section == "req", !["distinguished_name", "prompt"].contains(setting.key) {
+                throw Invalid(line: setting.line, reason: "[req] takes only distinguished_name and prompt")
             }
         }
-        guard !attributes.isEmpty else { throw Invalid(reason: "[subject] needs a line such as CN = NAME") }
+        let names = try namesSetting.map { setting throws(Invalid) in try Self.names(setting, among: settings) } ?? []
+        guard !attributes.isEmpty else { throw Invalid(reason: "the subject needs a line such as CN = NAME") }
         guard !names.isEmpty else { throw Invalid(reason: "[certificate] needs a subjectAltName") }
         (subject, self.names) = (DistinguishedName(attributes), names)
     }
@@ -89,7 +94,10 @@ struct CertificateProfile {
             if line.hasPrefix("["), line.hasSuffix("]") {
                 section = trimmed(line.dropFirst().dropLast())
             } else if let (key, value) = split(line, at: "=") {
-                settings.append(Setting(line: number, section: section, key: key, value: value))
+                // As in openssl, the last line with a key counts.
+                settings.removeAll { $0.section == section && $0.key == key }
+                settings.append(
+                    Setting(line: number, section: section, key: key, value: try plain(value, line: number)))
             } else if !line.isEmpty {
                 throw Invalid(line: number, reason: "expected [SECTION] or KEY = VALUE")
             }
@@ -97,23 +105,42 @@ struct CertificateProfile {
         return settings
     }
 
+    /// Removes the quotes around a whole value.
+    private static func plain(_ value: String, line: Int) throws(Invalid) -> String {
+        let isQuoted = value.count > 1 && value.first == value.last && ["\"", "'"].contains(value.first)
+        let text = isQuoted ? String(value.dropFirst().dropLast()) : value
+        guard !text.contains(where: #"\$"'"#.contains) else {
+            throw Invalid(line: line, reason: "write the value on one line, without variables, escapes or inner quotes")
+        }
+        return text
+    }
+
     private static func isFixed(_ setting: Setting) -> Bool {
-        fixed.contains { $0 == setting.key && Set(list($1)) == Set(list(setting.value)) }
+        // Each certificate gets the two identifiers anyway.
+        ["subjectKeyIdentifier", "authorityKeyIdentifier"].contains(setting.key)
+            || fixed.contains { $0 == setting.key && Set(list($1)) == Set(list(setting.value)) }
     }
 
     private static func attribute(_ setting: Setting) throws(Invalid) -> RelativeDistinguishedName.Attribute {
-        let types: [String: ASN1ObjectIdentifier] = [
-            "CN": .RDNAttributeType.commonName, "O": .RDNAttributeType.organizationName,
-            "OU": .RDNAttributeType.organizationalUnitName, "L": .RDNAttributeType.localityName,
-            "ST": .RDNAttributeType.stateOrProvinceName,
-        ]
-        if let type = types[setting.key], !setting.value.isEmpty { return .init(type: type, utf8String: setting.value) }
-        // RFC 5280 prescribes another kind of string for the country.
-        guard setting.key == "C", setting.value.count == 2,
-            let country = try? RelativeDistinguishedName.Attribute(
-                type: .RDNAttributeType.countryName, printableString: setting.value)
-        else { throw Invalid(line: setting.line, reason: "[subject] takes CN, O, OU, L, ST, and C with two letters") }
-        return country
+        typealias Kind = ASN1ObjectIdentifier.RDNAttributeType
+        let value = setting.value
+        // RFC 5280 prescribes other kinds of strings for the country and the mail address.
+        let attribute: RelativeDistinguishedName.Attribute? =
+            switch setting.key {
+            case "CN", "commonName": .init(type: Kind.commonName, utf8String: value)
+            case "O", "organizationName": .init(type: Kind.organizationName, utf8String: value)
+            case "OU", "organizationalUnitName": .init(type: Kind.organizationalUnitName, utf8String: value)
+            case "L", "localityName": .init(type: Kind.localityName, utf8String: value)
+            case "ST", "stateOrProvinceName": .init(type: Kind.stateOrProvinceName, utf8String: value)
+            case "C", "countryName": value.count == 2 ? try? .init(type: Kind.countryName, printableString: value) : nil
+            case "emailAddress": try? .init(type: Kind.emailAddress, ia5String: value)
+            default: nil
+            }
+        guard let attribute, !value.isEmpty else {
+            throw Invalid(
+                line: setting.line, reason: "a subject takes CN, O, OU, L, ST, emailAddress, and C of two letters")
+        }
+        return attribute
     }
 
     /// Each item is `KIND:NAME`, or `@SECTION` for a section with lines such as `DNS.1 = NAME`.

@@ -24,6 +24,7 @@ import X509
     @Test(arguments: [
         "subjectAltName=DNS:bp.example.org ,IP: 10.0.0.9  # the load balancer",
         "subjectAltName = @names\n\n[ names ]\nDNS.1 = bp.example.org\n\tIP.1 = 10.0.0.9",
+        "subjectAltName = \"DNS:bp.example.org, IP:10.0.0.9\"\nsubjectKeyIdentifier = hash",
         "subjectAltName = DNS:old.example.org\nsubjectAltName = DNS:bp.example.org, IP:10.0.0.9",
     ])
     func addedNamesAreReadAsOpensslReadsThem(lines: String) throws {
@@ -39,11 +40,33 @@ import X509
         ("subjectAltName = DNS:a DNS:b", "a name has ASCII characters only, and commas separate the names"),
         ("subjectAltName = dns:a", "the kinds of names are DNS, IP, URI and email"),
         ("basicConstraints = CA:TRUE", "in [certificate], only subjectAltName can be changed"),
+        ("subjectAltName = DNS:$host", "write the value on one line, without variables, escapes or inner quotes"),
         ("DNS:bp.example.org", "expected [SECTION] or KEY = VALUE"),
     ])
     func aLineThatWouldHaveNoEffectIsRefused(line: String, reason: String) {
         #expect(throws: CertificateProfile.Invalid(line: 11, reason: reason)) {
             try CertificateProfile(parsing: Self.written.replacing(Self.namesLine, with: line))
+        }
+    }
+
+    /// The other peers accept a certificate by its name.
+    @Test(arguments: [
+        ("CN = east-2", #"CN = "east-2""#), ("CN = east-2", "commonName = other\ncommonName = east-2"),
+        ("subject\nprompt = no\n[subject]", "dn\nprompt = no\n[dn]"),
+    ])
+    func theSubjectIsReadAsOpensslReadsIt(old: String, new: String) throws {
+        try #require(Self.written.contains(old))
+        let profile = try CertificateProfile(parsing: Self.written.replacing(old, with: new))
+        #expect(profile.subject.description == "CN=east-2")
+    }
+
+    @Test(arguments: [
+        ("[alt]\nDNS.1 = a", "nothing refers to this line's section"),
+        ("[req]\nsubjectAltName = DNS:a", "[req] takes only distinguished_name and prompt"),
+    ])
+    func aNameInTheWrongSectionIsRefused(lines: String, reason: String) {
+        #expect(throws: CertificateProfile.Invalid(line: 13, reason: reason)) {
+            try CertificateProfile(parsing: Self.written + lines)
         }
     }
 }

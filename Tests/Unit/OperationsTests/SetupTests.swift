@@ -217,6 +217,12 @@ import Testing
                 "openssl req -x509 -new -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=authority -addext keyUsage=keyCertSign"
             try run("sh", "-c", "cd '\(path)' && \(newKey) -keyout ca.key -out ca.pem && cp ca.pem first.pem")
             try SetupFolder(path).renewAuthority()
+            // Operators also keep an earlier authority in ca.pem, and openssl can write the curve before a key.
+            let joining = """
+                \(newKey) -keyout other.key -out other.pem -subj /CN=earlier && cat other.pem >> ca.pem && \
+                openssl ecparam -name prime256v1 | cat - ca.key > joined && mv joined ca.key
+                """
+            try run("sh", "-c", "cd '\(path)' && \(joining)")
             try run("tar", "-xf", try SetupFolder(path).renew("east-2", days: 30), "-C", folder.path)
             for authority in ["first.pem", "ca.pem"] {
                 try run(
