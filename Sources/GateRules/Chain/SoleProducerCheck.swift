@@ -83,6 +83,7 @@ extension NodeosGuard {
 
     /// Before Savanna, nodeos reports a new schedule while it still makes the block that activates it. Only the old
     /// schedule's producer can sign that block, so the whole chain would stand still if the group stopped now.
+    /// That block's header still has the old version, so the group may also make the next one, in a slot of its own.
     private func mustActivate(_ schedule: ActiveSchedule) -> Bool {
         guard foreignHead == nil, let bytes = groupState.head?.bytes,
             let head = try? BlockHeader(parsingPrefixOf: bytes)

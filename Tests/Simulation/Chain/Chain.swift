@@ -30,7 +30,7 @@ final class Chain {
         random = SplitMix64(seed: plan.seed ^ 0x6A09_E667_F3BC_C908)
         let builder = BlockBuilder(
             previous: BlockID(number: 999, digest: .zero), timestamp: BlockTimestamp(at: 0),
-            producer: plan.otherProducers.first ?? ChainPlan.ownProducer)
+            producer: plan.expectsAllBlocks ? ChainPlan.ownProducer : plan.otherProducers[0])
         // The first block is irreversible from the start. Only the second can be shown without a block log.
         first = Block(serial: 0, builder, parent: nil, transactions: [], finality: .init())
         (blocks, blocksByID) = ([first], [first.id: first])
@@ -131,6 +131,8 @@ final class Chain {
     var keptBlocks: [Block] {
         sequence(first: network.head) { $0.parent }.filter { $0.header.producer == ChainPlan.ownProducer }
     }
+
+    var committedBlocks: [Block] { blocks.filter(\.isCommitted) }
 
     /// Whether the producer had signed another block for the same slot before. A plain Spring does so when it changes
     /// to another branch at the end of its turn.

@@ -59,6 +59,16 @@ final class ChainCheckers {
             "peer \(host + 1) says that the group did not commit block \(id.blockNumber)")
     }
 
+    /// Call this at the end of the run. A group that expects to make all blocks must have stopped, and must know why.
+    func checkUnexpectedProducers(in chain: Chain, peers: [Peer]) {
+        guard plan.othersAreVotedIn != nil else { return }
+        count("others voted in")
+        let forked = chain.committedBlocks.first { !chain.network.head.descends(from: $0) }
+        check(forked == nil, "no fork of other producers", "the chain has left \(forked?.description ?? "")")
+        let silent = peers.filter { $0.unexpectedProducersText == nil }.map { $0.host + 1 }
+        check(silent.isEmpty, "other producers are reported", "peers \(silent) do not say which line to write")
+    }
+
     // MARK: - Transactions
 
     func answered(_ transaction: Transaction, _ answer: TransactionTracker.Answer) {
@@ -97,7 +107,7 @@ final class ChainCheckers {
     /// In each turn the group keeps as many blocks as a plain producer, less one for each change of leader.
     /// - Parameters:
     ///   - disturbed: when the group may have lacked a quorum or a healthy nodeos.
-    ///   - faults: for the message, and for `KnownShortfall`.
+    ///   - faults: for the message, and for `blocksBehindLateFork`.
     func compare(guarded: [Block], plain: [Block], disturbed: Range<Time>?, faults: [PlannedFault]) {
         for turn in plan.ownTurns {
             // A turn is still open to a fork during the next one.
@@ -113,18 +123,27 @@ final class ChainCheckers {
             count("changes of leader in turns", changes)
             let recent = faults.filter { (turn.start - 2 * Turn.length..<turn.end).contains($0.at) }
             guard kept + changes < expected else { continue }
-            let known = KnownShortfall.allCases.first {
-                $0.explains(turn, faults: recent, changesOfLeader: changes, hasSavanna: plan.hasSavanna)
-            }
-            if let known {
-                count("short turns after \(known.rawValue)")
-                count("blocks lost to known shortfalls", expected - kept)
+            let excused = changes > 0 ? blocksBehindLateFork(in: turn, after: recent) : 0
+            if excused > 0 {
+                count("short turns after a change of leader during a fork")
+                count("blocks lost to those forks", expected - kept)
             }
             check(
-                known != nil && !plan.isStrict, "as many blocks as a plain producer",
+                !plan.isStrict && kept + changes + excused >= expected, "as many blocks as a plain producer",
                 "the turn at \(turn.start.inSeconds) s has \(kept) blocks instead of \(expected), with \(changes) changes of"
                     + " leader, after \(recent)")
         }
+    }
+
+    /// The one case in which a change of leader may cost more than a block. Before Savanna, the previous producer's late
+    /// blocks are the longer branch until the turn has as many. A producing nodeos ignores them, but a paused one follows
+    /// them, and cannot be made to go back. Documentation/other-producers.md states this limit.
+    private func blocksBehindLateFork(in turn: Turn, after faults: [PlannedFault]) -> Int {
+        guard !plan.hasSavanna else { return 0 }
+        for fault in faults {
+            if case .chain(.lateBlocks(turn + -1, let count)) = fault.kind { return count }
+        }
+        return 0
     }
 
     /// Otherwise a group could buy itself lost blocks with changes of leader.

@@ -27,7 +27,7 @@ public struct ChainPlan: Sendable {
     static let firstSlot: UInt32 = 1000
 
     public let seed: UInt64
-    /// A `KnownShortfall` is a broken promise, too.
+    /// The checkers make no exception for a change of leader during a fork.
     public var isStrict = false
     var group: Plan
     let software: Software
@@ -50,6 +50,10 @@ public struct ChainPlan: Sendable {
     var schedules: [(from: Turn, producers: [Name])]
     /// The own producer needs its first key before this turn, both keys in it, and the second one after it.
     var keyChange: Turn?
+    /// The group has no `nodeos.producers`, and is alone in the schedule until this turn.
+    var othersAreVotedIn: Turn?
+    /// The other producers have the same key, so only their blocks show that they are others.
+    var othersShareKey = false
     var faults: [PlannedFault] = []
     /// All faults of a `World` hit the group during this time.
     var badTimes: Range<Time>?
@@ -91,7 +95,8 @@ public struct ChainPlan: Sendable {
     }
 
     var isSole: Bool { otherProducers.isEmpty }
-    var guarded: GuardedProducers { isSole ? .all : .only([Self.ownProducer]) }
+    var expectsAllBlocks: Bool { isSole || othersAreVotedIn != nil }
+    var guarded: GuardedProducers { expectsAllBlocks ? .all : .only([Self.ownProducer]) }
 
     func schedule(in turn: Turn) -> [Name] { (schedules.last { $0.from <= turn } ?? schedules[0]).producers }
 
@@ -99,6 +104,9 @@ public struct ChainPlan: Sendable {
         let producers = schedule(in: turn)
         return producers[turn.number % producers.count]
     }
+
+    /// As the schedule shows it.
+    func keyName(of producer: Name) -> String { othersShareKey ? "shared key" : "key of \(producer.rawValue)" }
 
     /// The numbers of the keys that sign a block of the own producer.
     func keys(in turn: Turn) -> [Int] {
@@ -123,9 +131,11 @@ public struct ChainPlan: Sendable {
 extension ChainPlan: CustomStringConvertible {
     public var description: String {
         let chain = "\(software)\(hasSavanna ? " with Savanna" : "")\(hasBlockLog ? "" : " without a block log")"
+        let votedIn = othersAreVotedIn.map { "; others are voted in at \($0.start.inSeconds) s" } ?? ""
         let bad = badTimes.map { "; bad times from \($0.lowerBound.inSeconds) to \($0.upperBound.inSeconds) s" } ?? ""
         return
-            "\(chain), \(otherProducers.count) other producers, \(group.peers) peers (\(group.witnesses) witnesses)\(bad)"
+            "\(chain), \(otherProducers.count) other producers, \(group.peers) peers (\(group.witnesses) witnesses)"
+            + votedIn + bad
     }
 }
 

@@ -32,7 +32,7 @@ public struct ChainReport: Sendable {
             [
                 "lateBlocks", "absentProducer", "backlog", "cutOff", "allLag", "allNodeosRestart", "strangers",
                 "nodeosLags", "nodeosHangs", "nodeosRestarts", "peerKilled", "peerRestarts", "peerCutOff", "transfer",
-                "rollingRestart", "slowCommit", "turnByHand", "alarms",
+                "rollingRestart", "slowCommit", "turnByHand", "alarms", "others voted in",
             ], 0.02
         ),
     ]
@@ -74,6 +74,7 @@ extension ChainPlan {
         run.run()
         if run.broken == nil {
             run.checkers.checkAnswers(against: run.chain)
+            run.checkers.checkUnexpectedProducers(in: run.chain, peers: run.machines.compactMap { $0?.peer })
             run.checkers.compare(
                 guarded: run.chain.keptBlocks, plain: blocksOfPlainProducer(isPrinted: isPrinted),
                 disturbed: run.disturbed, faults: run.injected)

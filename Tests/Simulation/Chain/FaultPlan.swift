@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Antelope
 import Raft
 import Simulation
 
@@ -80,6 +81,7 @@ struct PlannedFault: Sendable, CustomStringConvertible {
 
 extension ChainPlan {
     mutating func drawFaults(_ random: inout SplitMix64) {
+        if !isSole, random.chance(1, in: 20) { return voteOthersIn(&random) }
         if !isSole, random.chance(1, in: 3) { drawScheduleChange(&random) }
         if random.chance(1, in: 4) { keyChange = random.pick(ownTurns) }
         if random.chance(1, in: 3) {
@@ -98,6 +100,14 @@ extension ChainPlan {
             default: faults += drawGroupFault(around: turn, &random)
             }
         }
+    }
+
+    /// There is no other fault, so that the chain has no reason to drop a block of the group.
+    private mutating func voteOthersIn(_ random: inout SplitMix64) {
+        let turn = Turn(containing: BlockTimestamp(at: random.milliseconds(24_000...48_000)))
+        schedules = [(Turn(number: 0), [Self.ownProducer]), (turn, schedules[0].producers)]
+        (othersAreVotedIn, othersShareKey) = (turn, random.chance(1, in: 2))
+        group.producers = .sole
     }
 
     /// The order changes, or the producer is voted out and later in again.

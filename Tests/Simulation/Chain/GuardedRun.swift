@@ -54,6 +54,8 @@ final class GuardedRun: PeerProgram {
         spare?.stop()
         group.begin()
         scheduleFaults()
+        // The group must stop when nodeos announces the other producers, or has their blocks.
+        if let turn = plan.othersAreVotedIn { disturbed = turn.start..<Time.max }
         timeline.after(milliseconds(3000)) { [self] in nextClient() }
         while broken == nil, timeline.step(until: ChainPlan.duration) {}
     }

@@ -56,7 +56,7 @@ extension Nodeos {
     var schedule: ActiveSchedule {
         let turn = Turn(containing: head.slot)
         let (active, next) = (chain.plan.schedule(in: turn), chain.plan.schedule(in: turn + 1))
-        let keys = Dictionary((active + next).map { ($0, Set(["key of \($0.rawValue)"])) }) { $1 }
+        let keys = Dictionary((active + next).map { ($0, Set([chain.plan.keyName(of: $0)])) }) { $1 }
         var schedule = ActiveSchedule(turns: ProducerSchedule(active), keys: keys)
         schedule.isAboutToChange = active != next
         return schedule

@@ -49,7 +49,7 @@ final class Peer: NodeosGuard {
     var overdue: OverdueBlockWatch
     var publicBlocks = PublicBlockSearch()
     var signedElsewhere = SignedElsewhereWatch()
-    var soleCheck = SoleProducerCheck(ownKeys: [])
+    var soleCheck: SoleProducerCheck
     var stampedAhead: BlockID?
     var turns = OwnTurns()
     var votes = VoteWatch()
@@ -60,7 +60,8 @@ final class Peer: NodeosGuard {
         producers = run.plan.guarded
         control = NodeosControl(producers: producers, at: run.group.now(on: host))
         overdue = OverdueBlockWatch(producers: producers)
-        transactions = Tracking(isSole: run.plan.isSole)
+        transactions = Tracking(isSole: run.plan.expectsAllBlocks)
+        soleCheck = SoleProducerCheck(ownKeys: [run.plan.keyName(of: ChainPlan.ownProducer)])
         prepareCommittedIDs()
         for entry in log {
             guard let id = entry.blockID, process.replica?.blocks.index(ofHeight: id.blockNumber) == entry.index

@@ -98,6 +98,20 @@ import Vocabulary
         #expect(!transfers.isHandingOver)
     }
 
+    /// The group's head has the schedule version 0.
+    @Test func otherProducersStopASoleGroupOnlyAfterItHasActivatedTheirSchedule() throws {
+        let rig = try Rig()
+        let other = Name(rawValue: 9 << 59)
+        rig.attachment.soleCheck.ownKeys = ["ours"]
+        var schedule = ActiveSchedule(
+            turns: ProducerSchedule([rig.head.producer, other]), keys: [rig.head.producer: ["ours"], other: ["theirs"]])
+        _ = rig.attachment.scheduleWasRead(schedule)
+        #expect(rig.attachment.unexpectedProducers == [other])
+        schedule.version = 1
+        _ = rig.attachment.scheduleWasRead(schedule)
+        #expect(rig.attachment.unexpectedProducers == [])
+    }
+
     @Test func aNewStatusIsRecordedAndPassedOn() throws {
         let rig = try Rig()
         var status = NodeosStatus(condition: .well)
