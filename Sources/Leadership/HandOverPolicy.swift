@@ -6,7 +6,7 @@ import Raft
 /// Decides when a leader gives up leadership of its own accord, and to whom. A value without clock or I/O.
 ///
 /// A hand-over can fail, and the successor can have the same fault and hand back. So attempts for the same reason are
-/// spaced out, also across terms. Another reason need not wait.
+/// spaced out, also across terms. A more urgent reason need not wait.
 public struct HandOverPolicy: Sendable {
     /// In the order of urgency.
     public enum Reason: Hashable, Sendable, CaseIterable {
@@ -88,8 +88,8 @@ public struct HandOverPolicy: Sendable {
                 among: replica.raft.progress.keys, hasNodeos: facts.hasNodeos, at: now)
             return Option(reason, successor: successor)
         case .preferredSite:
-            let isBetweenTurns = replica.state.region.activity == .active && !facts.isInTurn
-            guard let preferredSite, !settledInPreferredSite.isEmpty, isBetweenTurns,
+            let isGoodMoment = replica.state.region.activity == .active && !facts.isInTurn
+            guard let preferredSite, !settledInPreferredSite.isEmpty, isGoodMoment,
                 preferredSite.mayReturn(after: replica.state.history, at: facts.wallClock)
             else { return nil }
             let successor = replica.readySuccessor(among: settledInPreferredSite, hasNodeos: facts.hasNodeos, at: now)

@@ -180,9 +180,9 @@ extension Replica {
     public func changeByFiles(at now: Instant) -> RegionChange? {
         let region = state.region
         // Without the lease, an earlier leader may still produce.
-        guard raft.role == .leader, region.epoch > 0, !isShuttingDown, case .held = raft.lease(at: now) else {
-            return nil
-        }
+        let isSoleLeader = raft.role == .leader && raft.lease(at: now).isHeld
+        let hasBegun = region.epoch > 0
+        guard isSoleLeader, hasBegun, !isShuttingDown else { return nil }
         for activity in [RegionActivity.active, .standby] where region.activity != activity {
             let editors = editors(to: activity == .active)
             guard editors.count >= raft.members.quorum else { continue }
