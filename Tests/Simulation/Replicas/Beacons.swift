@@ -37,7 +37,8 @@ extension TwoRegions {
                 let to = Asker(
                     region: region, host: peer, life: world.hosts[peer].life, asks: host, patience: .max)
                 agenda.add(
-                    .hearsay(report, to: to), at: time + Int64.random(in: world.plan.network.delay, using: &random))
+                    .secondHandReport(report, to: to),
+                    at: time + Int64.random(in: world.plan.network.delay, using: &random))
             }
         }
     }
@@ -61,7 +62,7 @@ extension TwoRegions {
         if host.isStopped {
             // The answer waits until the stopped process resumes.
             return agenda.add(
-                asker.patience == .max ? .hearsay(report, to: asker) : .report(report, to: asker),
+                asker.patience == .max ? .secondHandReport(report, to: asker) : .report(report, to: asker),
                 at: time + 20_000_000)
         }
         if report.isCurrent, asker.patience != .max { checkers.isAnswered(asker.region, asker.host, at: time) }
@@ -69,7 +70,7 @@ extension TwoRegions {
         if known != report.epoch {
             world.trace.add(time, asker.host) {
                 "hears that \(report.name) is \(report.activity) at \(report.epoch), active since"
-                    + " \(report.activatedEpoch)\(report.isCurrent ? "" : ", as hearsay")"
+                    + " \(report.activatedEpoch)\(report.isCurrent ? "" : ", at second hand")"
             }
         }
         let sourcePeer = PeerID(asker.asks + 1)

@@ -80,7 +80,7 @@ public final class TwoRegions {
         case ask(region: Int, host: Int)
         case question(by: Asker)
         case report(RegionReport, to: Asker)
-        case hearsay(RegionReport, to: Asker)
+        case secondHandReport(RegionReport, to: Asker)
         // Injected faults.
         case fault
         case heal(from: Int, to: Int)
@@ -209,7 +209,7 @@ public final class TwoRegions {
         case .ask(let region, let host): ask(region, host)
         case .question(let asker): question(asker)
         case .report(let report, let asker): hear(report, asker)
-        case .hearsay(let report, let asker): hear(report.asSecondHand, asker)
+        case .secondHandReport(let report, let asker): hear(report.asSecondHand, asker)
         case .fault: nextFault()
         case .heal(let from, let to): heal(from, to)
         case .crashLeader(let region): crashLeader(region)

@@ -58,15 +58,15 @@ struct PeerFixture {
 
     /// The leader of a producing region.
     static func leader(_ id: Int = 2, change: (inout PeerFixture) -> Void = { _ in }) -> PeerFixture {
-        var said = PeerFixture(id: id, role: .leader, leader: id, can: true, reason: nil)
-        change(&said)
-        return said
+        var fixture = PeerFixture(id: id, role: .leader, leader: id, can: true, reason: nil)
+        change(&fixture)
+        return fixture
     }
 
     static func follower(_ id: Int, change: (inout PeerFixture) -> Void = { _ in }) -> PeerFixture {
-        var said = PeerFixture(id: id)
-        change(&said)
-        return said
+        var fixture = PeerFixture(id: id)
+        change(&fixture)
+        return fixture
     }
 
     var status: StatusDocument {
@@ -129,7 +129,7 @@ func standby(_ region: String) -> [PeerReport] {
     }
 }
 
-func view(_ said: PeerFixture...) -> ClusterView { ClusterView(Inspection(reports: said.map(\.report))) }
+func view(_ fixtures: PeerFixture...) -> ClusterView { ClusterView(Inspection(reports: fixtures.map(\.report))) }
 func view(_ reports: [PeerReport], quorumInFile: [String: Int] = [:]) -> ClusterView {
     ClusterView(Inspection(reports: reports, quorumInFile: quorumInFile))
 }

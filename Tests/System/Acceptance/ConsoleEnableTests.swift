@@ -77,8 +77,8 @@ extension Acceptance {
                     #expect(try await isPaused(leader) == false, "after \(no)")
                 }
                 for key in [PseudoTerminal.Key.interrupt, .endOfInput] {
-                    let said = try await answer(session, "pause", "[y/N]", key.rawValue)
-                    #expect(said.joined().contains("nothing was done"), "\(said)")
+                    let printed = try await answer(session, "pause", "[y/N]", key.rawValue)
+                    #expect(printed.joined().contains("nothing was done"), "\(printed)")
                     #expect(try await isPaused(leader) == false)
                 }
                 let paused = try await answer(session, "pause --reason 'disk  swap'", "[y/N]", "y\r")
@@ -169,9 +169,10 @@ extension Acceptance {
                 try await session.run("enable")
                 try await session.prompt { $0.isEnabled }
                 for wrong in ["y\r", "yes\r", "west\r", "\r", "eas\r", PseudoTerminal.Key.interrupt.rawValue] {
-                    let said = try await answer(session, "confirm", "east", wrong)
+                    let printed = try await answer(session, "confirm", "east", wrong)
                     #expect(
-                        said.joined(separator: " ").contains("nothing was done"), "\(wrong.debugDescription): \(said)")
+                        printed.joined(separator: " ").contains("nothing was done"),
+                        "\(wrong.debugDescription): \(printed)")
                 }
                 let row = try await session.run("confirm", asking: "east")
                 try await session.terminal.paste("east")

@@ -189,11 +189,11 @@ extension Acceptance {
                             try await session.asks("accept loss")
                             try await session.terminal.type("\(words)\r")
                         }
-                        let said = try await session.ended(command, from: row, within: .seconds(60))
+                        let printed = try await session.ended(command, from: row, within: .seconds(60))
                         let isBegun = words == "accept loss"
                         // The last message may be folded.
-                        let end = said.filter { !$0.isEmpty && !$0.hasPrefix("-- ") }.suffix(2).joined()
-                        #expect(end.contains(isBegun ? "west is active" : "nothing was done"), "\(said)")
+                        let end = printed.filter { !$0.isEmpty && !$0.hasPrefix("-- ") }.suffix(2).joined()
+                        #expect(end.contains(isBegun ? "west is active" : "nothing was done"), "\(printed)")
                         #expect(try await standing(regions.west) == (isBegun ? "active" : "standby"))
                     }
                     try await load.advances(by: 2)

@@ -27,8 +27,8 @@ extension Acceptance {
                     let row = try await session.begin(command)
                     try await waits(session, command, from: row)
                     try await session.terminal.press(.interrupt)
-                    let said = try await session.ended(command, from: row)
-                    #expect(said.contains { $0.contains("stopped waiting") }, "\(said)")
+                    let printed = try await session.ended(command, from: row)
+                    #expect(printed.contains { $0.contains("stopped waiting") }, "\(printed)")
                 }
                 // A second ^C finds nothing to interrupt, and discards the empty line.
                 try await session.terminal.press(.interrupt, .interrupt)
@@ -45,8 +45,10 @@ extension Acceptance {
                     ["127.0.0.1:\(silent.port)", "--timeout", "300ms"], in: directory)
                 try await session.prompt()
                 for command in ["status", "history", "log", "peers"] {
-                    let said = try await session.run(command, within: .seconds(15))
-                    #expect(!said.contains { $0.contains("stopped waiting") } && !said.isEmpty, "\(command): \(said)")
+                    let printed = try await session.run(command, within: .seconds(15))
+                    #expect(
+                        !printed.contains { $0.contains("stopped waiting") } && !printed.isEmpty,
+                        "\(command): \(printed)")
                 }
             }
         }
@@ -80,10 +82,10 @@ extension Acceptance {
                 try await session.terminal.type("y\r")
                 try await eventually("the request is on its way") { taken.withLock { $0 } > 0 }
                 try await session.terminal.press(.interrupt)
-                let said = try await session.ended("pause --reason haste", from: row)
-                let words = said.joined(separator: " ")
-                #expect(words.contains("stopped waiting") && words.contains("history"), "\(said)")
-                #expect(!words.contains("nothing was done"), "\(said)")
+                let printed = try await session.ended("pause --reason haste", from: row)
+                let words = printed.joined(separator: " ")
+                #expect(words.contains("stopped waiting") && words.contains("history"), "\(printed)")
+                #expect(!words.contains("nothing was done"), "\(printed)")
                 try await session.prompt("the session goes on") { $0.isEnabled && $0.state == "ok" }
                 try await session.run("history")
                 // If no peer could name the leader, nothing was sent, and the message says so.
@@ -111,8 +113,8 @@ extension Acceptance {
                     try await waits(session, command, from: row)
                     try await victim.kill()
                     // The command ends long before its timeout.
-                    let said = try await session.ended(command, from: row)
-                    #expect(!said.isEmpty)
+                    let printed = try await session.ended(command, from: row)
+                    #expect(!printed.isEmpty)
                     try await victim.startAndServe()
                     try await session.prompt("it is there again") { $0.age == nil }
                 }
@@ -127,8 +129,8 @@ extension Acceptance {
                 hanging.send(SIGSTOP)
                 defer { hanging.send(SIGCONT) }
                 for command in ["status", "history", "log", "peers", "failover --region east --dry-run"] {
-                    let said = try await session.run(command, within: .seconds(15))
-                    #expect(!said.isEmpty, "\(command)")
+                    let printed = try await session.run(command, within: .seconds(15))
+                    #expect(!printed.isEmpty, "\(command)")
                 }
                 // Commands also work when the hanging peer is the connected one.
                 try await session.run("connect \(hanging.id)", within: .seconds(15))

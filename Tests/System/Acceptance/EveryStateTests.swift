@@ -108,9 +108,10 @@ extension Acceptance {
                     try #require(peer["answered"]?.bool == false && peer["error.name"]?.string != nil, "\(peer)")
                     continue
                 }
-                let said = try #require(peer["status"])
-                for fact in Self.facts { try #require(said[fact] == truth[fact], "peer \(id), \(fact): \(peer)") }
-                try #require(said["raft.commit_index"]?.int ?? -1 >= truth["raft.commit_index"]?.int ?? 0, "\(peer)")
+                let ownStatus = try #require(peer["status"])
+                for fact in Self.facts { try #require(ownStatus[fact] == truth[fact], "peer \(id), \(fact): \(peer)") }
+                try #require(
+                    ownStatus["raft.commit_index"]?.int ?? -1 >= truth["raft.commit_index"]?.int ?? 0, "\(peer)")
             }
             // The leader shown must be the peer that claims to lead in the latest term.
             let leads = truth.values.filter { $0["raft.role"]?.string == "leader" }

@@ -229,8 +229,8 @@ extension Acceptance {
                         try #require(!part.isEmpty)
                         interim += part
                     }
-                    let said = String(decoding: interim, as: UTF8.self)
-                    try #require(said.hasPrefix("HTTP/1.1 100 "), "\(said)")
+                    let interimText = String(decoding: interim, as: UTF8.self)
+                    try #require(interimText.hasPrefix("HTTP/1.1 100 "), "\(interimText)")
                     try socket.send(block.packed, deadline: deadline)
                     let answer = try HTTP.answer(from: socket, deadline: deadline)
                     try #require(answer.json?["block_id"]?.string == block.id, "\(answer)")

@@ -51,12 +51,12 @@ extension Acceptance {
                                     try network.join()
                                     try await eventually("it follows") { try await old.leaderID() == new.id }
                                     try await rest.advances()
-                                    let said = questions.yeses(since: led)
+                                    let yeses = questions.yeses(since: led)
                                     for peer in cluster.peers {
                                         try #require(try await peer.index("raft.term") == term, "another election")
                                     }
-                                    if let yes = said.first {
-                                        throw Violation(description: "it hung, and says: \(yes); in all \(said.count)")
+                                    if let yes = yeses.first {
+                                        throw Violation(description: "it hung, and says: \(yes); in all \(yeses.count)")
                                     }
                                 }
                             }

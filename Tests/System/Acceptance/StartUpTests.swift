@@ -39,9 +39,9 @@ extension Acceptance {
                 let finished = try await refusal(of: peer)
                 try #require(finished.ending == .exit(78), "\(finished)")
                 let line = finished.errors.split(separator: "\n").first { $0.contains("snapshot_distence") }
-                let said = try #require(line, "\(finished)")
-                try #require(said.contains("\(peer.configurationFile.path):\(number):"), "\(finished)")
-                try #require(said.contains("snapshot_distance"), "\(finished)")
+                let message = try #require(line, "\(finished)")
+                try #require(message.contains("\(peer.configurationFile.path):\(number):"), "\(finished)")
+                try #require(message.contains("snapshot_distance"), "\(finished)")
                 try #require(finished.output.isEmpty, "\(finished)")
             }
         }

@@ -95,8 +95,8 @@ extension Acceptance {
                 let socket = try NotifySocket(in: peer.directory)
                 try await peer.start(environment: ["NOTIFY_SOCKET": socket.path])
                 try #require(try await peer.end() == .exit(75))
-                let said = socket.rest()
-                try #require(said.isEmpty, "\(said)")
+                let notifications = socket.rest()
+                try #require(notifications.isEmpty, "\(notifications)")
             }
         }
 

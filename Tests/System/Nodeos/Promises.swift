@@ -150,9 +150,9 @@ final class Promises: Sendable {
     private func tell(_ id: String, isInChain: Bool, _ chain: GuardedChain) async throws {
         for machine in chain.machines where machine.peer.runs {
             let document = try await machine.peer.get("/v1/prodha/transaction?id=\(id)").document()
-            let said = document["state"]?.string
+            let reportedState = document["state"]?.string
             let allowed = isInChain ? ["committed"] : ["expired", "unknown"]
-            guard let said, allowed.contains(said) else {
+            guard let reportedState, allowed.contains(reportedState) else {
                 throw Violation(description: "peer \(machine.peer.id), in the chain \(isInChain): \(document)")
             }
             if !isInChain {

@@ -29,13 +29,13 @@ private let grammar = Grammar(
             arguments: [.init(name: "FILE", help: "Files.", value: .file, isRepeating: true)]),
     ] + Builtin.commands)
 
-private func completer(_ reports: [PeerReport] = said(.follower(1), .leader(), .follower(3)) + standby("west"))
+private func completer(_ reports: [PeerReport] = reports(of: .follower(1), .leader(), .follower(3)) + standby("west"))
     -> Completer
 {
     Completer(grammar: grammar, view: ClusterView(Inspection(reports: reports)), region: "east")
 }
 
-private func said(_ said: PeerFixture...) -> [PeerReport] { said.map(\.report) }
+private func reports(of fixtures: PeerFixture...) -> [PeerReport] { fixtures.map(\.report) }
 
 @Suite struct CompleterTests {
     private func words(_ line: String, _ completer: Completer = completer()) -> [String] {
@@ -102,7 +102,7 @@ private func said(_ said: PeerFixture...) -> [PeerReport] { said.map(\.report) }
     }
 
     @Test func aPeerThatIsDeadIsOfferedAndSaysSo() {
-        let dead = completer([missing(1)] + said(.leader(), .follower(3)))
+        let dead = completer([missing(1)] + reports(of: .leader(), .follower(3)))
         let help = dead.help("transfer --to ", width: 80)
         #expect(help.contains("1  10.0.0.1:9988, does not answer") && help.contains("2  10.0.0.2:9988, leads"))
         #expect(words("transfer --to ", Completer(grammar: grammar)) == [])

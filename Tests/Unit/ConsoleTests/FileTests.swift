@@ -104,10 +104,10 @@ private func folder() throws -> String {
     }
 
     @Test func aFullDiskIsReportedOnceAndStopsNothing() throws {
-        let said = Counter()
-        let transcript = try Transcript("/dev/full", secrets: []) { _ in said.count() }
+        let warnings = Counter()
+        let transcript = try Transcript("/dev/full", secrets: []) { _ in warnings.count() }
         for _ in 0..<3 { transcript.note(.output, "x\n") }
-        #expect(said.value == 1)
+        #expect(warnings.value == 1)
     }
 }
 

@@ -7,11 +7,13 @@ import Testing
 @testable import StatusFixtures
 
 @Suite struct PromptTests {
-    private func prompt(_ said: PeerFixture?, age: Duration = .zero, isEnabled: Bool = false) -> String {
+    private func prompt(_ fixture: PeerFixture?, age: Duration = .zero, isEnabled: Bool = false) -> String {
         let now = ContinuousClock.now
         let target = PeerTarget(region: nil, id: nil, api: url("east", 2), origin: .given)
-        return Prompt(target, said.map { LastStatus(status: $0.status, at: now - age) }, now: now, isEnabled: isEnabled)
-            .text { text, _ in text }
+        return Prompt(
+            target, fixture.map { LastStatus(status: $0.status, at: now - age) }, now: now, isEnabled: isEnabled
+        )
+        .text { text, _ in text }
     }
 
     @Test func thePromptShowsWhetherThePeerMayProduce() {

@@ -169,7 +169,9 @@ struct World {
         case .rolledBack: outcome = .rolledBack
         case .refused, .halfway, .overtaken: return
         }
-        if let said = ends[record.id], said != outcome { breaks("\(name) says \(outcome), and the logs \(said)") }
+        if let recorded = ends[record.id], recorded != outcome {
+            breaks("\(name) says \(outcome), and the logs \(recorded)")
+        }
         if !engine.fromIsLost, !hasOldReadings, east.openSwitch?.id == record.id || west.openSwitch?.id == record.id {
             breaks("\(name) says \(outcome), and the switch is open")
         }

@@ -173,10 +173,10 @@ import Testing
 
     @Test func twoActiveRegionsAreAnAlarm() {
         let east = [PeerFixture.follower(1), .leader(), .follower(3)]
-        let west = east.map { said in
-            var said = said
-            said.region = "west"
-            return said
+        let west = east.map { fixture in
+            var fixture = fixture
+            fixture.region = "west"
+            return fixture
         }
         let view = view((east + west).map(\.report))
         #expect(view.verdict == .degraded)
@@ -245,7 +245,7 @@ import Testing
         // A last known status is never used to find the leader or the producer.
         #expect(seen.regions[0].leader?.id == 2 && seen.regions[0].producers == [2] && seen.alarms.isEmpty)
         #expect(peers[1].lastKnown == nil && peers[2].lastKnown == nil, "who answers speaks for itself")
-        #expect(view([missing(1)] + said(.leader(), .follower(3))).regions[0].peers[0].lastKnown == nil)
+        #expect(view([missing(1)] + reports(of: .leader(), .follower(3))).regions[0].peers[0].lastKnown == nil)
     }
 
     @Test func extremeNumbersFromAPeerDoNotTrap() {

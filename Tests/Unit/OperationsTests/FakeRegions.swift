@@ -358,7 +358,7 @@ final class FakeRegions: Sendable {
         guard let state = world.regions[region] else { return PeerFixture(id: id).status }
         let leads = id == state.leader
         let isActive = state.standing == .active
-        var said = PeerFixture(
+        var fixture = PeerFixture(
             id: id, region: region, role: leads ? .leader : .follower, leader: state.leader, active: isActive,
             epoch: state.epoch, can: leads && isActive,
             reason: leads ? (isActive ? nil : .regionStandby) : .notLeader, lease: leads, head: state.head.number,
@@ -367,7 +367,7 @@ final class FakeRegions: Sendable {
         let name = region == "east" ? "west" : "east"
         if let other = world.regions[name] {
             let head = BlockReference(blockNum: other.head.number, blockID: other.head.id)
-            said.hears = [
+            fixture.hears = [
                 .init(
                     name: name, ageMS: other.isSilent ? 7000 : 300, report: report(name, 2, other),
                     held: isActive || state.nodeosHead != nil ? nil : head,
@@ -378,8 +378,8 @@ final class FakeRegions: Sendable {
             var nodeos = StatusDocument.Nodeos(http: "http://127.0.0.1:8888", reachable: true)
             let block = world.regions.values.flatMap(\.blocks).first { $0.number == number }
             nodeos.head = block.map { BlockReference(blockNum: $0.number, blockID: $0.id) }
-            said.nodeos = nodeos
+            fixture.nodeos = nodeos
         }
-        return said.status
+        return fixture.status
     }
 }

@@ -275,9 +275,9 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
                 try await net.serve { path, token in
                     let ports = shared.ports
                     if token == "Bearer secret", id != 1 { return Array("the token was told to a stranger".utf8) }
-                    var said = id == 1 ? PeerFixture.leader(1) : .follower(id) { $0.leader = 1 }
-                    said.members = [1, 2, 3]
-                    var status = said.status
+                    var fixture = id == 1 ? PeerFixture.leader(1) : .follower(id) { $0.leader = 1 }
+                    fixture.members = [1, 2, 3]
+                    var status = fixture.status
                     status.peer.address = "127.0.0.1:\(30000 + id - 1)"
                     status.peer.api = "http://127.0.0.1:\(ports[id - 1])"
                     for index in status.peers.indices {

@@ -68,12 +68,12 @@ import Testing
 
     @Test func clocksAreComparedAsFarAsTheyCanBe() throws {
         func clocks(_ offsets: Int64?...) throws -> LiveCheck {
-            let said = [PeerFixture.follower(1), PeerFixture.leader(), PeerFixture.follower(3)]
+            let fixture = [PeerFixture.follower(1), PeerFixture.leader(), PeerFixture.follower(3)]
             return try check(
-                zip(said, offsets).map { said, offset in
-                    var said = said
-                    said.clock = offset
-                    return said.report
+                zip(fixture, offsets).map { fixture, offset in
+                    var fixture = fixture
+                    fixture.clock = offset
+                    return fixture.report
                 })
         }
         #expect(try clocks(nil, nil, nil).findings == [])
@@ -86,9 +86,9 @@ import Testing
     /// The file is only out of date, and nothing is wrong with the running group.
     @Test func aFileFromBeforeTheMembersChangedGetsItsNewLines() throws {
         let reports = [2, 3, 4].map { id -> PeerReport in
-            var said = id == 2 ? PeerFixture.leader() : PeerFixture.follower(id)
-            (said.members, said.membersIndex) = ([2, 3, 4], 93)
-            return said.report
+            var fixture = id == 2 ? PeerFixture.leader() : PeerFixture.follower(id)
+            (fixture.members, fixture.membersIndex) = ([2, 3, 4], 93)
+            return fixture.report
         }
         var check = try check([missing(1)] + reports)
         #expect(check.findings == [] && check.exitCode == 0, "\(check.findings)")
@@ -118,10 +118,12 @@ import Testing
             operation: "p", who: "alice@bp1", from: "10.0.0.1", reason: "disk\u{1b}[2J swap",
             at: PeerFixture.now)
         let reports = [1, 2, 3].map { id -> PeerReport in
-            var said = id == 2 ? PeerFixture.leader() : PeerFixture.follower(id)
-            (said.can, said.paused, said.pause, said.reason) = (false, true, act, id == 2 ? .regionPaused : .notLeader)
-            said.maintenance = [.init(peer: 3, act: act)]
-            return said.report
+            var fixture = id == 2 ? PeerFixture.leader() : PeerFixture.follower(id)
+            (fixture.can, fixture.paused, fixture.pause, fixture.reason) = (
+                false, true, act, id == 2 ? .regionPaused : .notLeader
+            )
+            fixture.maintenance = [.init(peer: 3, act: act)]
+            return fixture.report
         }
         let view = view(reports)
         #expect(view.headline.hasPrefix("east is paused by alice@bp1 at 2026-"))

@@ -83,11 +83,12 @@ private final class FakeGroup: Sendable {
     }
 
     private func status(_ id: Int, _ state: State) -> StatusDocument {
-        var said = id == state.leader ? PeerFixture.leader(id) : PeerFixture.follower(id) { $0.leader = state.leader }
-        (said.members, said.membersIndex) = (state.members, state.index)
-        said.quorum = (state.members.count - (state.joining == nil ? 0 : 1)) / 2 + 1
-        if let new = state.joining { said.joining = [new] }
-        var status = said.status
+        var fixture =
+            id == state.leader ? PeerFixture.leader(id) : PeerFixture.follower(id) { $0.leader = state.leader }
+        (fixture.members, fixture.membersIndex) = (state.members, state.index)
+        fixture.quorum = (state.members.count - (state.joining == nil ? 0 : 1)) / 2 + 1
+        if let new = state.joining { fixture.joining = [new] }
+        var status = fixture.status
         for index in status.peers.indices {
             status.peers[index].api = "http://127.0.0.1:\(ports.ports[status.peers[index].id - 1])"
         }
@@ -187,10 +188,10 @@ private final class FakeGroup: Sendable {
     /// Peer 1 was removed and peer 4 joins, as the others say. The file still lists 1 to 3.
     private func reports(_ change: (inout PeerFixture) -> Void = { _ in }) -> [PeerReport] {
         [2, 3, 4].map { id -> PeerReport in
-            var said = id == 2 ? PeerFixture.leader() : PeerFixture.follower(id)
-            (said.members, said.membersIndex, said.joining) = ([2, 3, 4], 93, [4])
-            change(&said)
-            var report = said.report
+            var fixture = id == 2 ? PeerFixture.leader() : PeerFixture.follower(id)
+            (fixture.members, fixture.membersIndex, fixture.joining) = ([2, 3, 4], 93, [4])
+            change(&fixture)
+            var report = fixture.report
             if id == 4 { report.target.origin = .derived }
             return report
         }

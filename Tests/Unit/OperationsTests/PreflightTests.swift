@@ -17,12 +17,12 @@ struct TwoRegions {
 
     init() {
         east = (1...3).map { id in
-            var said = id == 2 ? PeerFixture.leader() : PeerFixture.follower(id)
-            said.state = .active
-            said.activatedEpoch = 3
-            said.clock = 0
-            said.hears = [.init(name: "west", ageMS: 300, report: report("west", epoch: 2))]
-            return said
+            var fixture = id == 2 ? PeerFixture.leader() : PeerFixture.follower(id)
+            fixture.state = .active
+            fixture.activatedEpoch = 3
+            fixture.clock = 0
+            fixture.hears = [.init(name: "west", ageMS: 300, report: report("west", epoch: 2))]
+            return fixture
         }
         west = (1...3).map { id in
             PeerFixture(
@@ -41,9 +41,9 @@ struct TwoRegions {
     }
 
     var reports: [PeerReport] {
-        (east + west).map { said in
-            guard let failure = silent[said.region]?[said.id] else { return said.report }
-            return missing(said.id, failure, region: said.region)
+        (east + west).map { fixture in
+            guard let failure = silent[fixture.region]?[fixture.id] else { return fixture.report }
+            return missing(fixture.id, failure, region: fixture.region)
         }
     }
 
@@ -340,7 +340,7 @@ let flaws: [Flaw] = [
     @Test func anUnknownRegionIsRefusedWithTheListOfRegions() {
         let preflight = Preflight(TwoRegions().view.regions, to: "south", kind: .planned)
         #expect(preflight.to == nil && preflight.refusals[0].what == "there is no region south; there is east and west")
-        let one = view(said(.follower(1), .leader(), .follower(3)))
+        let one = view(reports(of: .follower(1), .leader(), .follower(3)))
         let alone = Preflight(one.regions, to: "east", kind: .forced)
         #expect(alone.isActiveAlready)
     }

@@ -24,11 +24,11 @@ private enum Scene: String, CaseIterable {
     case well, degraded, twoLeaders, fiveByTwo, halfway, overtaken, nodeos
 
     /// Numbers the size of a large chain's, with nine-digit block numbers.
-    private func big(_ said: inout PeerFixture) {
-        said.commit = 4_318_204
-        said.head = 412_345_678
-        said.term = 112
-        said.uptime = 1_209_600_000
+    private func big(_ fixture: inout PeerFixture) {
+        fixture.commit = 4_318_204
+        fixture.head = 412_345_678
+        fixture.term = 112
+        fixture.uptime = 1_209_600_000
     }
 
     var view: ClusterView {
@@ -220,14 +220,14 @@ private enum Scene: String, CaseIterable {
     }
 
     @Test func wholeStatusDocumentsAreInTheJSON() throws {
-        let said = PeerFixture.leader()
-        let view = ClusterView(Inspection(reports: [said.report]))
+        let fixture = PeerFixture.leader()
+        let view = ClusterView(Inspection(reports: [fixture.report]))
         let data = Data(view.document.json().utf8)
         let root = try #require(try JSONSerialization.jsonObject(with: data) as? [String: Any])
         let regions = try #require(root["regions"] as? [[String: Any]])
         let peers = try #require(regions[0]["peers"] as? [[String: Any]])
         let status = try JSONSerialization.data(withJSONObject: try #require(peers[0]["status"]))
-        #expect(try StatusDocument(json: status) == said.status)
+        #expect(try StatusDocument(json: status) == fixture.status)
     }
 
     @Test func yamlQuotesWhatAReaderCouldMistake() {

@@ -133,7 +133,7 @@ private func decodeAll(_ bytes: ByteBuffer, limit: Int = 24 << 20) throws(FrameE
         #expect(try frames.flatMap { try decodeAll($0) } == expected)
     }
 
-    @Test func aGreetingOfTheLargestGroupFitsBeforeTheLinkStands() {
+    @Test func aGreetingOfTheLargestGroupFitsTheLimitOfAnUnverifiedLink() {
         let peers = (0..<LinkLimits.maxPeers).map { (PeerID(.max - $0), HostPort(host: "::1", port: 1)) }
         let settings = LinkSettings(
             id: peers[0].0, region: String(repeating: "r", count: 255), peers: Dictionary(uniqueKeysWithValues: peers),
@@ -164,7 +164,7 @@ private func decodeAll(_ bytes: ByteBuffer, limit: Int = 24 << 20) throws(FrameE
         #expect(reader.pending.readableBytes == 0)
     }
 
-    /// A body that is cut anywhere is refused, with its length as sent (nothing comes of it) or adjusted.
+    /// A body that is cut anywhere is refused, whether its length field is left as sent or adjusted.
     @Test(arguments: 1...5)
     func everyTruncationIsRefused(seed: Int) throws {
         var generator = SplitMix64(seed: UInt64(seed))

@@ -74,7 +74,7 @@ private func attempts(_ peer: PeerHandle) async throws -> Int { try await peer.o
             greetsFirst: { $0.with { $0.group = groups[0] } }, greetsSecond: { $0.with { $0.group = groups[1] } })
     }
 
-    @Test func bothSidesKnowOfAnotherGroupForAsLongAsItsPeerRuns() async throws {
+    @Test func bothSidesReportAPeerOfAnotherGroupUntilThatPeerStops() async throws {
         let groups = [1, 2].map { GroupID(bytes: Array(repeating: $0, count: 16)) }
         let one = try await PeerHandle.make(settings(1)) { $0.with { $0.group = groups[0] } }
         let port = try await one.start()

@@ -114,7 +114,7 @@ private func stop(_ peers: PeerHandle...) async throws { for peer in peers { try
         let theirs = try Certificates.files(
             certificate: Certificates.bp02, key: Certificates.bp02Key, allowed: ["bp01"])
         let client = try await RawClient(port: port, tls: try TLSIdentity(theirs))
-        // Its greeting would be taken, so the handshake is done and the old list is passed.
+        // It has finished the TLS handshake under the old list of names, and only its greeting is missing.
         let other = try await RawClient(port: port, tls: try TLSIdentity(theirs))
         let greeting = Greeting(
             to: PeerID(1), settings: settings(2), softwareVersion: "raw", group: nil, emptyDisk: true, lastIndex: 0,
