@@ -23,11 +23,12 @@ UNIT = 'lib/systemd/system/' + NAME
 DONE = set('''Type ExecStart ExecReload WatchdogSec Restart RestartSec RestartPreventExitStatus TimeoutStopSec KillMode User Group
     UMask StateDirectory StateDirectoryMode RuntimeDirectory RuntimeDirectoryPreserve LimitNOFILE LimitCORE CapabilityBoundingSet NoNewPrivileges ProtectSystem
     ProtectHome ProtectProc PrivateDevices PrivateTmp LockPersonality MemoryDenyWriteExecute RestrictAddressFamilies
-    RestrictNamespaces RestrictSUIDSGID SystemCallArchitectures SystemCallFilter SystemCallErrorNumber'''.split())
+    RestrictNamespaces RestrictSUIDSGID SystemCallArchitectures SystemCallFilter SystemCallErrorNumber
+    Environment Nice'''.split())
 # Without capabilities a process can do none of what the first lines forbid. The rest is bookkeeping.
 LEFT_OUT = set('''ProtectClock ProtectHostname ProtectKernelLogs ProtectKernelModules ProtectKernelTunables
     ProtectControlGroups RestrictRealtime
-    Description Documentation After Wants StartLimitIntervalSec OOMPolicy RemoveIPC KeyringMode WantedBy'''.split())
+    Description Documentation After Wants StartLimitIntervalSec OOMPolicy RemoveIPC KeyringMode WantedBy CPUWeight'''.split())
 SYSTEMCTL = '''#!/bin/sh
 # Asks the stand-in for systemd; one at a time.
 exec 9>/run/stand-in/lock
@@ -192,6 +193,7 @@ def become(root, instance, action):
     resource.setrlimit(resource.RLIMIT_NOFILE, (int(unit['LimitNOFILE']),) * 2)
     resource.setrlimit(resource.RLIMIT_CORE, (int(unit['LimitCORE']),) * 2)
     os.umask(int(unit['UMask'], 8))
+    os.setpriority(os.PRIO_PROCESS, 0, int(unit['Nice']))
     assert unit['CapabilityBoundingSet'] == ''
     with open('/proc/sys/kernel/cap_last_cap') as file:
         for capability in range(int(file.read()) + 1):
@@ -205,6 +207,7 @@ def become(root, instance, action):
         'PATH': '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin', 'LANG': 'C.UTF-8', 'USER': user[0], 'HOME': user[5],
         'STATE_DIRECTORY': '/var/lib/' + unit['StateDirectory'], 'NOTIFY_SOCKET': '/run/systemd/notify',
         'WATCHDOG_PID': str(os.getpid()), 'WATCHDOG_USEC': str(int(unit['WatchdogSec']) * 1_000_000),
+        **dict(setting.split('=', 1) for setting in unit.settings.get('Environment', [])),
     }
     command = unit['ExecStart'].split()
     for each in filters:
