@@ -241,7 +241,15 @@ extension RaftCore {
         var response = PreVoteResponse(term: granted ? request.term : term, granted: granted)
         response.committed = commitHint(through: request.lastIndex)
         send(.preVoteResponse(response), to: peer)
+        if granted { withdraw(for: peer, request) }
         campaignInstead(of: request, at: now)
+    }
+
+    /// Two peers with equal logs whose timers end together grant each other the pre-vote. Both would then vote for
+    /// themselves, and the next attempt would cost a producer another block. So the one with the higher id withdraws.
+    private mutating func withdraw(for rival: PeerID, _ request: VoteRequest) {
+        let isTie = role == .preCandidate && (request.lastTerm, request.lastIndex) == (lastTerm, lastIndex)
+        if isTie, rival < settings.id { stopCampaign() }
     }
 
     /// The candidate lacks entries that this peer has, and they may be committed: so this peer stands for election
