@@ -108,7 +108,8 @@ final class ChainCheckers {
     /// - Parameters:
     ///   - disturbed: when the group may have lacked a quorum or a healthy nodeos.
     ///   - faults: for the message, and for `blocksBehindLateFork`.
-    func compare(guarded: [Block], plain: [Block], disturbed: Range<Time>?, faults: [PlannedFault]) {
+    func compare(_ chain: Chain, plain: [Block], disturbed: Range<Time>?, faults: [PlannedFault]) {
+        let guarded = chain.keptBlocks
         for turn in plan.ownTurns {
             // A turn is still open to a fork during the next one.
             if disturbed?.overlaps(turn.start..<turn.end + Turn.length) == true { continue }
@@ -123,7 +124,7 @@ final class ChainCheckers {
             count("changes of leader in turns", changes)
             let recent = faults.filter { (turn.start - 2 * Turn.length..<turn.end).contains($0.at) }
             guard kept + changes < expected else { continue }
-            let excused = changes > 0 ? blocksBehindLateFork(in: turn, after: recent) : 0
+            let excused = changes > 0 ? blocksBehindLateFork(in: turn, of: chain, after: recent) : 0
             if excused > 0 {
                 count("short turns after a change of leader during a fork")
                 count("blocks lost to those forks", expected - kept)
@@ -135,15 +136,16 @@ final class ChainCheckers {
         }
     }
 
-    /// The one case in which a change of leader may cost more than a block. Before Savanna, the previous producer's late
-    /// blocks are the longer branch until the turn has as many. A producing nodeos ignores them, but a paused one follows
-    /// them, and cannot be made to go back. Documentation/other-producers.md states this limit.
-    private func blocksBehindLateFork(in turn: Turn, after faults: [PlannedFault]) -> Int {
-        guard !plan.hasSavanna else { return 0 }
-        for fault in faults {
-            if case .chain(.lateBlocks(turn + -1, let count)) = fault.kind { return count }
-        }
-        return 0
+    /// The one case in which a change of leader may cost more than a block: the previous producer's last blocks came late,
+    /// and the turn began without them. They are the better branch until the turn has as many. A producing nodeos ignores
+    /// them, but a paused one follows them, and cannot be made to go back. Documentation/other-producers.md states this.
+    /// - Returns: how many blocks the turn has left out.
+    private func blocksBehindLateFork(in turn: Turn, of chain: Chain, after faults: [PlannedFault]) -> Int {
+        guard faults.contains(where: \.delaysOthersBlocks),
+            let first = chain.committedBlocks.first(where: { Turn(containing: $0.slot) == turn }),
+            let before = sequence(first: chain.network.head, next: \.parent).first(where: { $0.slot < first.slot })
+        else { return 0 }
+        return max(0, Int(before.number) - Int(first.number) + 1)
     }
 
     /// Otherwise a group could buy itself lost blocks with changes of leader.

@@ -76,7 +76,7 @@ extension ChainPlan {
             run.checkers.checkAnswers(against: run.chain)
             run.checkers.checkUnexpectedProducers(in: run.chain, peers: run.machines.compactMap { $0?.peer })
             run.checkers.compare(
-                guarded: run.chain.keptBlocks, plain: blocksOfPlainProducer(isPrinted: isPrinted),
+                run.chain, plain: blocksOfPlainProducer(isPrinted: isPrinted),
                 disturbed: run.disturbed, faults: run.injected)
             run.checkers.checkElections(disturbed: run.disturbed, faults: run.injected)
         }

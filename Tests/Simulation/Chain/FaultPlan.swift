@@ -70,6 +70,14 @@ struct PlannedFault: Sendable, CustomStringConvertible {
         return "\(text.replacing("ChainSimulation.", with: ""))\(victim) at \(at.inSeconds) s"
     }
 
+    /// Whether other producers' blocks reach all of the group's nodeos late.
+    var delaysOthersBlocks: Bool {
+        switch kind {
+        case .chain(.lateBlocks), .chain(.allLag), .chain(.cutOff): true
+        case .chain, .machine, .group: false
+        }
+    }
+
     /// Whether the fault can give a leader a reason to hand over, or end its leadership.
     var mayMoveLeadership: Bool {
         switch kind {
