@@ -33,6 +33,8 @@ extension TransactionTracker {
     /// Missing blocks may contain any of the transactions.
     private mutating func noteMissedBlocks() {
         for key in entries.keys { entries[key]?.wasNew = false }
+        guard source == .irreversibleBlocks else { return }
+        for key in entries.keys { entries[key]?.mayBeInMissedBlock = true }
     }
 
     func isPast(_ expiration: UInt32) -> Bool { index.last?.isAfter(expiration) ?? false }

@@ -6,6 +6,12 @@ import Testing
 
 /// Whole peers on a chain; how many seeds, and which, as for `RandomRuns`.
 @Suite(.serialized) struct ChainRuns {
+    /// A peer misses the block with a transaction, and a restarted nodeos that lacks that block takes it as new.
+    @Test func aTransactionInAMissedBlockIsNotReportedAsExpired() {
+        let (_, violation) = ChainPlan(seed: 7556).run()
+        #expect(violation?.checker == nil)
+    }
+
     @Test func allPromisesHoldOnAChain() {
         let runner = Runner.fromEnvironment(seeds: 6)
         let (report, violation) = runner.runChains()
