@@ -90,9 +90,9 @@ struct CertificateProfile {
         var (section, settings) = ("", [Setting]())
         let lines = text.trimmingPrefix("\u{feff}").split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
         for (number, whole) in zip(1..., lines) {
-            let line = trimmed(whole.prefix { $0 != "#" })
+            let line = whole.prefix { $0 != "#" }.trimmed
             if line.hasPrefix("["), line.hasSuffix("]") {
-                section = trimmed(line.dropFirst().dropLast())
+                section = line.dropFirst().dropLast().trimmed
             } else if let (key, value) = split(line, at: "=") {
                 // As in openssl, the last line with a key counts.
                 settings.removeAll { $0.section == section && $0.key == key }
@@ -182,13 +182,9 @@ struct CertificateProfile {
         .ipAddress(ASN1OctetString(contentBytes: ArraySlice(bytes)))
     }
 
-    private static func list(_ text: String) -> [String] { text.split(separator: ",").map(trimmed) }
+    private static func list(_ text: String) -> [String] { text.split(separator: ",").map(\.trimmed) }
 
     private static func split(_ text: String, at separator: Character) -> (String, String)? {
-        text.firstIndex(of: separator).map { (trimmed(text[..<$0]), trimmed(text[$0...].dropFirst())) }
-    }
-
-    private static func trimmed(_ text: Substring) -> String {
-        String(text.drop(while: \.isWhitespace).reversed().drop(while: \.isWhitespace).reversed())
+        text.firstIndex(of: separator).map { (text[..<$0].trimmed, text[$0...].dropFirst().trimmed) }
     }
 }

@@ -8,7 +8,7 @@ struct SystemdUnit {
     init?(lines: [Substring]) {
         var pending = ""
         // Unlike a shell, systemd skips a comment inside a continued line.
-        for line in lines.map(Self.trimmed) + [""] where !line.hasPrefix("#") && !line.hasPrefix(";") {
+        for line in lines.map(\.trimmed) + [""] where !line.hasPrefix("#") && !line.hasPrefix(";") {
             pending += line
             guard !line.hasSuffix("\\") else {
                 pending.removeLast()
@@ -16,7 +16,7 @@ struct SystemdUnit {
                 continue
             }
             if let equals = pending.firstIndex(of: "=") {
-                settings.append((Self.trimmed(pending[..<equals]), Self.trimmed(pending[equals...].dropFirst())))
+                settings.append((pending[..<equals].trimmed, pending[equals...].dropFirst().trimmed))
             }
             pending = ""
         }
@@ -33,10 +33,5 @@ struct SystemdUnit {
     /// An empty value discards the earlier ones.
     private func values(of name: String) -> [String] {
         settings.filter { $0.name == name }.map(\.value).reversed().prefix { !$0.isEmpty }.reversed()
-    }
-
-    private static func trimmed(_ text: Substring) -> String {
-        let start = text.drop(while: \.isWhitespace)
-        return start.lastIndex { !$0.isWhitespace }.map { String(start[...$0]) } ?? ""
     }
 }
