@@ -85,11 +85,17 @@ extension NodeosReply {
 
     /// The slot of the block into which nodeos executed the transaction. Nil if the response has no trace.
     public var slot: BlockTimestamp? {
-        // The member precedes the actions, so a long trace need not be read.
+        traceMember(after: #""block_time":""#, until: "\"").flatMap { BlockTimestamp($0) }
+    }
+
+    /// The height of that block.
+    var blockNumber: UInt32? { traceMember(after: #""block_num":"#, until: ",").flatMap { UInt32($0) } }
+
+    /// These members precede the actions, so a long trace need not be read.
+    private func traceMember(after name: String, until end: Unicode.Scalar) -> String? {
         let start = body.prefix(512)
-        guard let name = start.firstRange(of: #""block_time":""#.utf8) else { return nil }
-        let time = start[name.upperBound...].prefix { $0 != UInt8(ascii: "\"") }
-        return BlockTimestamp(String(decoding: time, as: UTF8.self))
+        guard let name = start.firstRange(of: name.utf8) else { return nil }
+        return String(decoding: start[name.upperBound...].prefix { $0 != UInt8(ascii: end) }, as: UTF8.self)
     }
 
     /// False if the trace comes from another block than this one, which the chain does not contain.

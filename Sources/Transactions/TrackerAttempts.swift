@@ -109,7 +109,7 @@ extension TransactionTracker {
             if entry.id != id { setID(id, of: key) }
             keep(reply, for: key)
             entries[key]?.mayBeHandedIn = true
-            if entries[key]?.mayBeInMissedBlock == false { entries[key]?.wasNew = true }
+            if hasBlocksBeforeIndex(nodeosOf: reply) { entries[key]?.wasNew = true }
             keep(nil, for: key, as: \.refusal)
             answerClients(of: key, .nodeos(reply), waitingFor: .executed)
             if let place = index[id] { return finish(key, in: place, now) }

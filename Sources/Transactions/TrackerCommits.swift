@@ -33,8 +33,16 @@ extension TransactionTracker {
     /// Missing blocks may contain any of the transactions.
     private mutating func noteMissedBlocks() {
         for key in entries.keys { entries[key]?.wasNew = false }
-        guard source == .irreversibleBlocks else { return }
-        for key in entries.keys { entries[key]?.mayBeInMissedBlock = true }
+    }
+
+    /// Whether the nodeos that executed a transaction would have refused it if a block before the index contained it.
+    ///
+    /// A sole producer's nodeos executes only on the group's head. Among other producers it may lag, and may have added
+    /// a turn of its own to an old block.
+    func hasBlocksBeforeIndex(nodeosOf reply: NodeosReply) -> Bool {
+        guard source == .irreversibleBlocks else { return true }
+        guard let first = index.first, let pending = reply.blockNumber else { return false }
+        return pending > first.number && pending - first.number >= ProducerSchedule.turn
     }
 
     func isPast(_ expiration: UInt32) -> Bool { index.last?.isAfter(expiration) ?? false }

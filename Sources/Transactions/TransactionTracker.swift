@@ -40,11 +40,8 @@ public struct TransactionTracker: Sendable {
         var phase = Phase.queued
         var resendDelay: Duration
         var mayBeHandedIn = false
-        /// A nodeos at the group's head did not have it before, and no block was missed since.
+        /// A nodeos that had all blocks before the index did not have it, and no block was missed since.
         var wasNew = false
-        /// Among other producers, blocks were missed while it waited. A nodeos that lags behind those blocks would take it
-        /// as new although one of them contains it.
-        var mayBeInMissedBlock = false
         var reply: NodeosReply?
         /// nodeos's latest error, as long as it is not final.
         var refusal: NodeosReply?

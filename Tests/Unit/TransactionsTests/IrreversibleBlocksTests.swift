@@ -111,15 +111,30 @@ private final class FollowedNodeos {
         #expect(nodeos.sequence == [nil] + chain.map { $0 })
     }
 
+    /// The peer knows the blocks from 1000 on. A client sends a transaction again that may be in an earlier one.
+    @Test(arguments: [(990, false), (1000, false), (1011, false), (1012, true), (nil, false)] as [(UInt32?, Bool)])
+    func onlyANodeosBeyondTheMissedBlocksShowsThatATransactionIsNew(height: UInt32?, expires: Bool) {
+        for isMissedFirst in [true, false] {
+            let stage = Stage(leader: 2, source: .irreversibleBlocks)
+            if !isMissedFirst { stage.handIn(1, trx(1, expires: stage.time(1020))) }
+            stage.step(.gap)
+            stage.commit(1000, [])
+            if isMissedFirst { stage.handIn(1, trx(1, expires: stage.time(1020))) }
+            stage.step(.outcome(1, height.map { executed(1, into: $0) } ?? executed(1)))
+            stage.commit(1022, [])
+            #expect(stage.tracker.lookUp(id(1)).state == (expires ? .expired : .waiting))
+        }
+    }
+
     @Test func aProducerOutsideTheScheduleDoesNotFillUp() {
         var bounds = TransactionTracker.Bounds()
         bounds.waiting = 4
         let stage = Stage(leader: 2, source: .irreversibleBlocks, bounds: bounds)
-        stage.commit(1000, [])
+        stage.commit(980, [])
         for number: UInt64 in 1...100 {
             let height = 1000 + 4 * UInt32(number)
             stage.handIn(number, trx(number, expires: stage.time(height - 2)))
-            stage.step(.outcome(number, executed(number)))
+            stage.step(.outcome(number, executed(number, into: height - 3)))
             stage.commit(height - 2, number % 2 == 0 ? [number] : [])
             stage.commit(height, [])
             #expect(stage.tracker.lookUp(id(number)).state == (number % 2 == 0 ? .committed : .expired))

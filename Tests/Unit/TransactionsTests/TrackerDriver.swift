@@ -109,6 +109,13 @@ func executedReply(_ number: UInt64) -> NodeosReply {
 
 func executed(_ number: UInt64) -> TransactionTracker.Outcome { .answered(executedReply(number)) }
 
+/// The trace names the block that nodeos was making.
+func executed(_ number: UInt64, into height: UInt32) -> TransactionTracker.Outcome {
+    let trace = #"{"id":"\#(id(number))","block_num":\#(height),"except":null}"#
+    return .answered(
+        NodeosReply(status: 202, body: Array(#"{"transaction_id":"\#(id(number))","processed":\#(trace)}"#.utf8)))
+}
+
 /// 202: with a trace.
 func refusal(_ status: Int) -> NodeosReply {
     let text =
