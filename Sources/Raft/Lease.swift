@@ -70,7 +70,18 @@ extension RaftCore {
         if let shortest = settings.shortestLease {
             leaseLength = min(leaseLength, max(shortest, electionTook * Self.answersInALease))
         }
-        shorterLease = nil
+        (shorterLease, lastSlowAnswer) = (nil, now)
+    }
+
+    /// After so long with quick answers, a slow election was an exception.
+    private static let quickAnswersPeriod = Duration.seconds(5)
+
+    /// A term can last for months, and one slow election must not lengthen the lease for all that time.
+    private mutating func shortenLeaseOfSlowElection(at now: Instant) {
+        guard let shortest = settings.shortestLease, leaseLength > shortest, shorterLease == nil else { return }
+        let areAnswersQuick = quorumRound().map { now - $0 <= shortest / 2 } ?? false
+        if !areAnswersQuick { lastSlowAnswer = now }
+        if let lastSlowAnswer, now - lastSlowAnswer >= Self.quickAnswersPeriod { leaseLength = shortest }
     }
 
     var leaseGrant: Duration { leaseLength.stretched(byDrift: settings.maxClockDrift) }
@@ -80,6 +91,7 @@ extension RaftCore {
 
     /// Switches to the long lease when answers are too slow for the short one, and back after `longLeasePeriod`.
     mutating func fitLease(at now: Instant) {
+        shortenLeaseOfSlowElection(at: now)
         if let shorter = shorterLease, now - shorter.until > Self.longLeasePeriod {
             (leaseLength, shorterLease) = (shorter.length, nil)
         }

@@ -73,6 +73,8 @@ public struct RaftCore: Sendable {
     public internal(set) var leaseLength: Duration
     /// The lease's length before it was extended in this term, and when the last message with that length was sent.
     var shorterLease: (length: Duration, until: Instant)?
+    /// When this leader was elected, or its quorum last answered too slowly for the shortest lease.
+    var lastSlowAnswer: Instant?
     var leaseReleased = false
     var leaseAnnounced = false
     /// The leader's own lease grant is part of this write.

@@ -167,6 +167,9 @@ public struct Script {
     mutating func change(_ id: Int, _ given: Words) throws(Problem) {
         var words = given
         if let lease = words.option("lease") { peers[id]?.settings.leaseLength = try Words.duration(lease, "lease") }
+        if let lease = words.option("shortest-lease") {
+            peers[id]?.settings.shortestLease = try Words.duration(lease, "shortest lease")
+        }
         if let drift = words.option("drift") {
             guard drift.hasSuffix("%"), let percent = Double(drift.dropLast()) else {
                 throw Problem(description: "\(drift) is no percentage")
