@@ -10,7 +10,7 @@ from pathlib import Path
 from .chain import Chain
 from .p2p import Peer, kept_alive
 from .report import Row, blocks_row
-from .schedule import GUARDED, PLAIN, SLOT_SECONDS, TURN, time_in, time_of
+from .schedule import GUARDED, PLAIN, SLOT_SECONDS, TURN, slot_at, time_in
 from .traffic import traffic
 
 # nodeos logs this line when it has applied a block.
@@ -42,19 +42,29 @@ LARGE_BLOCKS = Load('blocks of 1 MB', rate=40, padding=50_000, most_added_ms=25)
 class Arrivals:
     """A producer's blocks at the next producer. The delay counts from the slot, before which nodeos sends a block."""
 
-    median_ms: float
+    # By the number of the turn in the measurement, and the place in that turn.
+    delays_ms: dict[tuple[int, int], float]
     transactions_a_second: float
 
+    @property
+    def median_ms(self) -> float:
+        return statistics.median(self.delays_ms.values())
 
-def arrivals(chain: Chain, producer: str, since: float) -> Arrivals:
-    delays, counts = [], []
+    def later_than(self, other: 'Arrivals') -> list[float]:
+        """Spring sends each block of a turn 37 ms earlier than the one before, so only blocks of one place compare."""
+        return [delay - other.delays_ms[place] for place, delay in self.delays_ms.items() if place in other.delays_ms]
+
+
+def arrivals(chain: Chain, producer: str, turns: list[int]) -> Arrivals:
+    places = {turn + place: (number, place) for number, turn in enumerate(turns) for place in range(TURN)}
+    delays, counts = {}, []
     for logged, slot, signer, count in RECEIVED.findall(chain.after.log.read_text(errors='replace')):
-        if signer == producer and time_in(slot) >= since:
-            delays.append(1000 * (time_in(logged) - time_in(slot)))
+        if signer == producer and (place := places.get(slot_at(time_in(slot)))):
+            delays[place] = 1000 * (time_in(logged) - time_in(slot))
             counts.append(int(count))
     if not delays:
         raise RuntimeError(f'{chain.after.log} has no block of {producer}')
-    return Arrivals(statistics.median(delays), statistics.mean(counts) / SLOT_SECONDS)
+    return Arrivals(delays, statistics.mean(counts) / SLOT_SECONDS)
 
 
 def delay(load: Load, chain: Chain, rounds: int) -> list[Row]:
@@ -63,13 +73,15 @@ def delay(load: Load, chain: Chain, rounds: int) -> list[Row]:
     with traffic(chain.outside, load.rate, load.padding):
         turns = chain.next_turns(rounds)
         blocks = chain.kept_by_both(turns)
-    guarded, plain = (arrivals(chain, producer, time_of(turns[0])) for producer in (GUARDED, PLAIN))
-    added = guarded.median_ms - plain.median_ms
+    guarded = arrivals(chain, GUARDED, turns)
+    plain = arrivals(chain, PLAIN, [chain.schedule.turn_after(turn, PLAIN) for turn in turns])
+    low, added, high = statistics.quantiles(guarded.later_than(plain), n=4)
     bound = load.most_added_ms + 1000 * chain.layout.peer_round_trip
     rates = guarded.transactions_a_second, plain.transactions_a_second
     return [
         Row(f'{load.title}: median ms from the slot to the next producer; at most {bound:.0f} more',
             f'{guarded.median_ms:.0f} (**{added:+.0f}**)', f'{plain.median_ms:.0f}', round(added) <= bound),
+        Row('ms more for the middle half of the blocks', f'{low:+.0f} to {high:+.0f}', '', holds=True),
         Row(f'transactions a second in those blocks, of {load.rate}', f'{rates[0]:.0f}', f'{rates[1]:.0f}',
             min(rates) >= LEAST_SHARE_OF_LOAD * load.rate),
         blocks_row('blocks a turn', *blocks)]
