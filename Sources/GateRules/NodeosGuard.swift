@@ -126,6 +126,6 @@ extension NodeosGuard {
 
     /// nodeos is ready and waits for its turn, so it can confirm its head before a signing request needs that.
     package func isIdle(_ status: NodeosStatus) -> Bool {
-        status.isReadyToProduce && status.headProducer.map(producers.contains) == false
+        status.isReadyToProduce && status.hasHead(ofOtherThan: producers)
     }
 }

@@ -43,10 +43,19 @@ extension NodeosGuard {
         !hasClockTrouble && !isSignerFailing && !isOrphaned && !lacksVotes && lag == nil && isNodeosSteady
     }
 
+    /// What the other peers are told. A short outage is no reason to hand over, but no successor should have one.
+    package var couldTakeOver: Bool { isHealthy && nodeosStatus.isReachable }
+
     /// nodeos may produce, and has not made the block that is due.
     package var isBlockOverdue: Bool {
         guard !isCommitting, groupObstacle == nil, let own = groupState.head?.block.slot else { return false }
         let head = producers == .all ? own : max(own, nodeosStatus.headTime ?? own)
-        return overdue.isOverdue(after: head, schedule: turns.schedule, at: now, wallClock: wallClock)
+        let (now, wallClock) = (now, wallClock)
+        let isOverdue = { [self] (schedule: ProducerSchedule?) in
+            overdue.isOverdue(
+                after: head, schedule: schedule, isSignatureOutstanding: outstandingDigest != nil, at: now,
+                wallClock: wallClock)
+        }
+        return isOverdue(turns.schedule) || turns.schedulesThatMayHaveBegun(at: now).contains(where: isOverdue)
     }
 }

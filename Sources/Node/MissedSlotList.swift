@@ -173,7 +173,7 @@ final class SlotCounter {
     func verifyBlocks() {
         guard let attachment else { return }
         let status = attachment.driver.status
-        guard !isVerifying, status.headProducer.map(attachment.settings.producers.contains) == false,
+        guard !isVerifying, status.hasHead(ofOtherThan: attachment.settings.producers),
             let own = list.ledger.unverified, status.head?.blockNumber ?? 0 > own.blockNumber + 1
         else { return }
         isVerifying = true

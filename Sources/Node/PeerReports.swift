@@ -18,6 +18,7 @@ final class PeerReports {
     /// When the last Raft message of each peer arrived.
     private(set) var lastContact: [PeerID: Instant] = [:]
     private var reportedHead: BlockID?
+    private var reportedAsHealthy = false
 
     init(_ group: any Group, attachment: NodeosAttachment?, beacon: RegionBeacon?, leaders: LeaderHistory) {
         self.group = group
@@ -54,8 +55,14 @@ final class PeerReports {
     }
 
     func sendReport() {
+        reportedAsHealthy = attachment?.couldTakeOver ?? false
         let report = ownReport().encoded()
         for peer in group.others { group.links?.send(report: report, to: peer) }
+    }
+
+    /// Otherwise, for up to a second, leadership could go to a peer whose nodeos has just ended.
+    func reportChangeOfHealth() {
+        if let attachment, attachment.couldTakeOver != reportedAsHealthy { sendReport() }
     }
 
     /// Tells the leader of a new head at once where it cannot wait: before a turn, and in a standby region. An activation

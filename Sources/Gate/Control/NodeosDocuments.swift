@@ -82,10 +82,9 @@ package enum NodeosDocuments {
     /// The active schedule in `get_producer_schedule`.
     static func activeSchedule(_ json: [UInt8]) throws(InvalidJSON) -> ActiveSchedule {
         var scanner = JSONScanner(json)
-        var producers: [Name] = []
+        var orders: [String: [Name]] = [:]
         var keys: [Name: Set<String>] = [:]
         var version: UInt32 = 0
-        var isAboutToChange = false
         try scanner.object { scanner, stage throws(InvalidJSON) in
             guard ["active", "pending", "proposed"].contains(stage) else { return try scanner.skip() }
             guard !scanner.null() else { return }
@@ -95,7 +94,7 @@ package enum NodeosDocuments {
                 case "producers":
                     try scanner.visit(["*"]) { scanner throws(InvalidJSON) in
                         let producer = try scheduledProducer(&scanner)
-                        if stage == "active" { producers.append(producer.name) } else { isAboutToChange = true }
+                        orders[stage, default: []].append(producer.name)
                         keys[producer.name, default: []].formUnion(producer.keys)
                     }
                 default: try scanner.skip()
@@ -103,10 +102,10 @@ package enum NodeosDocuments {
             }
         }
         try scanner.end()
-        guard !producers.isEmpty else { throw scanner.invalid("an active schedule") }
+        guard let producers = orders["active"] else { throw scanner.invalid("an active schedule") }
         var schedule = ActiveSchedule(turns: ProducerSchedule(producers), keys: keys)
         schedule.version = version
-        schedule.isAboutToChange = isAboutToChange
+        schedule.upcoming = ["pending", "proposed"].compactMap { orders[$0] }.map { ProducerSchedule($0) }
         return schedule
     }
 

@@ -23,21 +23,40 @@ package struct ChainHead: Hashable, Sendable {
 package enum HeadLag {
     /// Two seconds: more than a block usually takes to reach and be applied by all nodeos of a group.
     static let toleratedSlots: UInt32 = 3
+    /// Just before a turn the heads are reported at once, a hand-over is still free, and a lag would fork the chain.
+    static let toleratedSlotsBeforeTurn: UInt32 = 2
     /// A nodeos that produces on a dead branch has a recent head, but a low one. Forks at a hand-over are shorter.
     static let toleratedBlocks = ProducerSchedule.turn
+    /// Each block brings votes, so they are at most a slot apart while the chain grows.
+    static let toleratedVoteAge = Duration.milliseconds(750)
 
     /// - Parameters:
     ///   - peers: the heads of the peers that could lead instead.
     ///   - clock: the current slot. Blocks can be early, and those do not count before their time.
+    ///   - isTurnNear: the own producer's turn is about to begin.
     /// - Returns: how many blocks `own` lacks; nil if it does not lag.
-    package static func blocks(own: ChainHead, peers: some Sequence<ChainHead>, clock: BlockTimestamp) -> UInt32? {
+    package static func blocks(
+        own: ChainHead, peers: some Sequence<ChainHead>, clock: BlockTimestamp, isTurnNear: Bool = false
+    ) -> UInt32? {
         peers.compactMap { peer in
             // The heads are read at different moments. After a gap or a fork, one new block is seconds further.
             guard peer.number > own.number, peer.number - own.number > 1 else { return nil }
-            let isOlder = Int64(min(peer.slot, clock).slot) - Int64(own.slot.slot) > toleratedSlots
+            // Early blocks come several at once, and another peer may just have read them sooner.
+            let tolerated = isTurnNear && peer.slot <= clock ? toleratedSlotsBeforeTurn : toleratedSlots
+            let isOlder = Int64(min(peer.slot, clock).slot) - Int64(own.slot.slot) > tolerated
             let missing = peer.number - own.number
             return isOlder || missing > toleratedBlocks ? missing : nil
         }.max()
+    }
+
+    /// With Savanna, one missing block can cost the whole turn if the votes are missing, too: the turn's blocks then
+    /// claim an older certificate than that block does, and the chain prefers the newer one.
+    /// - Parameter voteAge: the time since the local nodeos last got a vote of another producer.
+    package static func blocksMissed(
+        by own: ChainHead, peers: some Sequence<ChainHead>, clock: BlockTimestamp, voteAge: Duration
+    ) -> UInt32? {
+        guard voteAge > toleratedVoteAge else { return nil }
+        return peers.filter { $0.number > own.number && $0.slot <= clock }.map { $0.number - own.number }.max()
     }
 
     /// A lag that begins just before the turn is too short for `blocks`, but with Savanna it costs the whole turn: the
@@ -69,15 +88,22 @@ extension NodeosGuard {
         else { return nil }
         let able = peersWithHealthyNodeos.subtracting(groupState.maintenance.keys)
         let heads = able.compactMap(reportedHead)
-        if let missing = HeadLag.blocks(own: own, peers: heads, clock: clock) { return missing }
+        if let missing = HeadLag.blocks(own: own, peers: heads, clock: clock, isTurnNear: isHeadUrgent) {
+            return missing
+        }
         // Before Savanna the longer branch wins, and that is soon the group's.
-        let hasSavanna = latestVotes.ofOthers != nil
+        guard let lastVote = latestVotes.ofOthers else { return nil }
+        if isHeadUrgent,
+            let missing = HeadLag.blocksMissed(by: own, peers: heads, clock: clock, voteAge: now - lastVote)
+        {
+            return missing
+        }
         let isProducing = nodeosStatus.production == .resumed && own.slot == groupState.head?.block.slot
-        return hasSavanna && isProducing ? HeadLag.blocksLeftOut(by: own, peers: heads) : nil
+        return isProducing ? HeadLag.blocksLeftOut(by: own, peers: heads) : nil
     }
 
     /// The leader needs this peer's head at once, not with the next second's report: its turn is about to begin.
     package var isHeadUrgent: Bool {
-        isScheduled == true && !isBetweenTurns && nodeosStatus.headProducer.map(producers.contains) == false
+        isScheduled == true && !isBetweenTurns && nodeosStatus.hasHead(ofOtherThan: producers)
     }
 }

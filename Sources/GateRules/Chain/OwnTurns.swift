@@ -17,10 +17,17 @@ package struct OwnTurns {
     /// When a guarded producer entered the schedule; nil unless this peer saw it outside before.
     package fileprivate(set) var enteredAt: Instant?
     fileprivate var askedAt: Instant?
+    fileprivate var answeredAt: Instant?
 
     package init() {}
 
     package var schedule: ProducerSchedule? { active?.turns }
+
+    /// A nodeos that has stopped answering cannot say that an announced schedule has taken effect.
+    func schedulesThatMayHaveBegun(at now: Instant) -> [ProducerSchedule] {
+        guard let active, let answeredAt else { return [] }
+        return now - answeredAt > Self.validityBeforeChange + OverdueBlockWatch.longestDelay ? active.upcoming : []
+    }
 }
 
 extension NodeosGuard {
@@ -46,7 +53,7 @@ extension NodeosGuard {
         return timeUntilGap.map { .milliseconds($0) }
     }
 
-    /// Whether the cached schedule is so old that nodeos is asked now. Report the answer with `scheduleWasRead`.
+    /// Whether the cached schedule is so old that nodeos is asked now. Report each answer with `scheduleWasRead`.
     package func asksForSchedule() -> Bool {
         let now = now
         let validity = turns.active?.isAboutToChange == true ? OwnTurns.validityBeforeChange : OwnTurns.validity
@@ -58,7 +65,7 @@ extension NodeosGuard {
     /// - Returns: whether the producer has entered or left the schedule.
     package func scheduleWasRead(_ schedule: ActiveSchedule) -> Bool {
         let wasScheduled = isScheduled
-        turns.active = schedule
+        (turns.active, turns.answeredAt) = (schedule, now)
         guard let isScheduled, isScheduled != wasScheduled ?? true else { return false }
         turns.enteredAt = isScheduled ? now : nil
         return true

@@ -99,8 +99,10 @@ public struct ActiveSchedule: Hashable, Sendable {
     public var keys: [Name: Set<String>]
     /// Before Savanna, each block's header has the version of the schedule that was active before that block.
     public var version: UInt32 = 0
-    /// Another schedule is proposed or pending.
-    public var isAboutToChange = false
+    /// The pending and the proposed schedule, as far as there are any.
+    public var upcoming: [ProducerSchedule] = []
+
+    public var isAboutToChange: Bool { !upcoming.isEmpty }
 
     public init(turns: ProducerSchedule, keys: [Name: Set<String>]) {
         self.turns = turns

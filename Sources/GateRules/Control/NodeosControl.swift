@@ -94,6 +94,7 @@ public struct NodeosControl: Sendable {
     var info: NodeosInfo?
     var head: BlockID?
     var headAskedAt: Instant
+    var headReadAt: Instant
     /// This machine's time when the report arrived, in milliseconds since 1970.
     var wallClock: Int64 = 0
     var knownBy: CallID = 0
@@ -153,6 +154,7 @@ public struct NodeosControl: Sendable {
         self.producers = producers
         nextWake = now
         headAskedAt = now
+        headReadAt = now
         nextCallDue = now
         lastFailure = now
         checkDue = now
@@ -228,7 +230,7 @@ public struct NodeosControl: Sendable {
         guard let committed = orders.committed, head != committed else { return .well }
         // Another region produces the chain.
         if orders.isStandby, head.blockNumber >= committed.blockNumber { return .well }
-        if production == .resumed, let stuckSince, now - stuckSince < NodeosTiming.stuckTime { return .well }
+        if production == .resumed, stuckSince != nil, stuckAt.map({ now < $0 }) ?? true { return .well }
         switch standing {
         case .atGroupHead, .followsChain: return .well
         case .behind where !isForked:

@@ -61,7 +61,7 @@ extension NodeosControl {
         if production == .resumed {
             guard orders.mayProduce else { return .call(.pause) }
             if let own = fetchOwnBlock(now) { return own }
-            guard let stuckSince, isDue(stuckSince + NodeosTiming.stuckTime, now) else { return checkProduction(now) }
+            guard let stuckAt, isDue(stuckAt, now) else { return checkProduction(now) }
             becomeUnknown()
         }
         if orders.mayProduce, unreachable == nil, clock.offset == nil {

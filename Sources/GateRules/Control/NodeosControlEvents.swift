@@ -96,6 +96,10 @@ extension NodeosControl {
             infoFailures += 1
             let isDead = if case .unreachable = failure { true } else { false }
             silentSince = (silentSince?.at ?? sentAt, isDead)
+            if isShortStall(failure, now) {
+                infoDue = now
+                return
+            }
             infoDue = now + max(NodeosTiming.backoff(infoFailures), infoInterval(now))
             unreachable = failure.description + restartHint(failure)
             lostContact()
@@ -104,6 +108,13 @@ extension NodeosControl {
         guard let pendingCall, pendingCall.id == id, case .call(let request) = pendingCall.what else { return }
         self.pendingCall = nil
         callFailed(request, failure, sentAt: pendingCall.since, now)
+    }
+
+    /// A producing nodeos that goes on after a stall asks for a signature before it answers a call. Pausing it would
+    /// cost the blocks that it can still make. If it stays silent, the overdue block moves leadership.
+    private func isShortStall(_ failure: NodeosFailure, _ now: Instant) -> Bool {
+        guard case .late = failure, production == .resumed, orders.mayProduce, let silentSince else { return false }
+        return now - silentSince.at < NodeosTiming.unhealthyTime
     }
 
     /// A nodeos that was killed refuses to start again, and only its log says why.
@@ -205,7 +216,7 @@ extension NodeosControl {
             wallClock: wallClock, at: now)
         self.wallClock = wallClock
         knownBy = id
-        headAskedAt = sentAt
+        (headAskedAt, headReadAt) = (sentAt, now)
         info = new
         let changed = head != new.head
         head = new.head
@@ -219,7 +230,7 @@ extension NodeosControl {
         isForked = false
         feedProblem = nil
         guard id > knownBy, let head, position.blockNumber >= head.blockNumber else { return }
-        (self.head, knownBy, headAskedAt) = (position, id, sentAt)
+        (self.head, knownBy, headAskedAt, headReadAt) = (position, id, sentAt, now)
         headIsOurs = true
         noteProgress(headChanged: true, now)
     }
@@ -232,6 +243,9 @@ extension NodeosControl {
             stuckSince = now
         }
     }
+
+    /// When a producing nodeos counts as stuck. Nil while it is in step, or has not reported its head since it left step.
+    var stuckAt: Instant? { stuckSince.flatMap { headReadAt >= $0 ? $0 + NodeosTiming.stuckTime : nil } }
 
     /// A call failed, so nodeos may have been restarted and its production state is in doubt.
     private mutating func lostContact() {

@@ -42,6 +42,11 @@ public struct NodeosStatus: Hashable, Sendable {
 
     public var isReachable: Bool { if case .unreachable = condition { false } else { true } }
 
+    /// False if the head's producer is unknown.
+    public func hasHead(ofOtherThan producers: GuardedProducers) -> Bool {
+        headProducer.map { !producers.contains($0) } ?? false
+    }
+
     /// Whether nodeos's block of this height is irreversible and belongs to the chain. If nodeos has diverged from the
     /// group, even an irreversible block may be one that another region abandoned.
     public func hasMadeIrreversible(_ number: UInt32) -> Bool {

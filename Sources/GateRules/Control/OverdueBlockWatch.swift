@@ -9,14 +9,16 @@ public struct OverdueBlockWatch: Sendable {
     static let longestDelay = Duration.milliseconds(300)
     /// A nodeos that asked for a signature within this time is alive, even if the request was refused.
     static let longestSilence = Duration.milliseconds(BlockTimestamp.slotMilliseconds) + longestDelay
+    /// The same while the block that was signed last has not arrived. That takes milliseconds, and not a slot.
+    static let longestDelivery = Duration.milliseconds(400)
 
     private let producers: GuardedProducers
     private var readySince: Instant?
-    private var lastRequestAt: Instant?
+    private var lastRequest: (at: Instant, wasSigned: Bool)?
 
     public init(producers: GuardedProducers) { self.producers = producers }
 
-    public mutating func sawSigningRequest(at now: Instant) { lastRequestAt = now }
+    public mutating func sawSigningRequest(wasSigned: Bool, at now: Instant) { lastRequest = (now, wasSigned) }
 
     /// nodeos was resumed. It owes blocks from now on, even if it stops answering.
     public mutating func start(at now: Instant) { readySince = readySince ?? now }
@@ -26,11 +28,15 @@ public struct OverdueBlockWatch: Sendable {
 
     /// - Parameters:
     ///   - head: the slot of the latest block of any producer.
+    ///   - isSignatureOutstanding: the gate has signed a block that is not committed.
     ///   - wallClock: `now` in milliseconds since 1970.
     public func isOverdue(
-        after head: BlockTimestamp, schedule: ProducerSchedule?, at now: Instant, wallClock: Int64
+        after head: BlockTimestamp, schedule: ProducerSchedule?, isSignatureOutstanding: Bool, at now: Instant,
+        wallClock: Int64
     ) -> Bool {
-        guard let readySince, now - (lastRequestAt ?? readySince) > Self.longestSilence else { return false }
+        let owesSignedBlock = isSignatureOutstanding && lastRequest?.wasSigned == true
+        let tolerated = owesSignedBlock ? Self.longestDelivery : Self.longestSilence
+        guard let readySince, now - (lastRequest?.at ?? readySince) > tolerated else { return false }
         let due =
             producers == .all
             ? head.unixMilliseconds + BlockTimestamp.slotMilliseconds

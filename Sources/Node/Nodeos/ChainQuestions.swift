@@ -12,8 +12,10 @@ extension NodeosAttachment {
     func readSchedule() {
         guard asksForSchedule() else { return }
         client.schedule().assumeIsolated().whenSuccess { [weak self] schedule in
-            guard let self, schedule != turns.active else { return }
+            guard let self else { return }
+            let isNew = schedule != turns.active
             let hasEnteredOrLeft = scheduleWasRead(schedule)
+            guard isNew else { return }
             if settings.producers != .all {
                 observer?.scheduleChanged(ownTurns: schedule.turns.producers.map(settings.producers.contains))
             }

@@ -19,7 +19,7 @@ extension NodeosAttachment {
         let (status, state) = (driver.status, group.replica.state)
         guard settings.producers != .all, let own = state.head?.block.id, own != state.region.base else { return }
         let haveOthersPassed =
-            status.headProducer.map(settings.producers.contains) == false
+            status.hasHead(ofOtherThan: settings.producers)
             && status.head?.blockNumber ?? 0 > own.blockNumber + 1
         guard haveOthersPassed, own != droppedBlocks.askedAbout else { return }
         droppedBlocks.askedAbout = own

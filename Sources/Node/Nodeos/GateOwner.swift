@@ -16,7 +16,7 @@ extension NodeosAttachment: SignatureGateOwner {
     func sawRequest(isRefused: Bool) {
         driver.handle(.signing(isRefused ? .refused : .signed))
         let now = Clock.now()
-        overdue.sawSigningRequest(at: now)
+        overdue.sawSigningRequest(wasSigned: !isRefused, at: now)
         if !isRefused { lastSignedAt = Clock.unixMilliseconds() }
         if signatures?.trouble == nil { troubleSeen = nil } else { troubleSeen = (troubleSeen?.first ?? now, now) }
         if isRefused { observer?.queue?.signatureRefused() } else { halt?.at(.signed) }

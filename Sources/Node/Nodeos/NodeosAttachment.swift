@@ -139,6 +139,7 @@ final class NodeosAttachment: NodeosDriverOwner {
             driver.handle(.orders(new))
         }
         searchPublicBlocks()
+        if orders.mayProduce { readSchedule() }
         checkWhenLeaseEnds(now)
         finalizerActivation?.follow()
     }

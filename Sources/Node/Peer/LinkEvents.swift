@@ -47,18 +47,18 @@ extension RunningPeer: PeerLinksOwner {
     func received(report: [UInt8], from peer: PeerID) {
         if let news = MemberNews(encoded: report) { return membership.heard(news, from: peer) }
         guard let report = PeerReport(encoded: report) else { return }
+        keepNodeos(report.nodeos, of: peer)
+        attachment?.peerChains[peer] = report.chain
+        for departure in report.departures { leaders.add(departure) }
+        // The end of this step considers a hand-over, with the facts above.
         node.perform { replica, _ in
             replica.hear(report.edit, from: peer)
             return []
         }
-        keepNodeos(report.nodeos, of: peer)
-        for departure in report.departures { leaders.add(departure) }
-        attachment?.peerChains[peer] = report.chain
         for heard in report.regions {
             regions.hear(heard.report, from: heard.sourcePeer, age: .milliseconds(heard.ageMS))
         }
         bootstrap?.follow(Clock.now())
-        handOvers.consider(at: Clock.now())
     }
 
     func statusForInquiry() -> [UInt8]? { readiness.admitsInquiry() ? snapshot().status.json() : nil }

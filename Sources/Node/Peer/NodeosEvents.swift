@@ -15,6 +15,7 @@ extension RunningPeer: NodeosObserver {
 
     func nodeosChanged(to status: NodeosStatus) {
         transactions.follow()
+        reports.reportChangeOfHealth()
         reports.reportNewHeadIfUrgent()
         bootstrap?.follow(Clock.now())
         problems.nodeosChanged(to: status)

@@ -157,7 +157,7 @@ extension PeerReport.Nodeos {
         guard let chainID = status.chainID else { return nil }
         self.init(
             // A peer with `is_active_raft_cluster: false` must not be chosen as a successor.
-            isHealthy: attachment.isHealthy && status.isReachable && !attachment.group.replica.isForbidden(),
+            isHealthy: attachment.couldTakeOver && !attachment.group.replica.isForbidden(),
             chainID: chainID,
             irreversible: status.irreversible?.blockNumber ?? 0, recentBlocks: attachment.recentBlocks.latestFirst)
     }

@@ -124,16 +124,30 @@ final class ChainCheckers {
             count("changes of leader in turns", changes)
             let recent = faults.filter { (turn.start - 2 * Turn.length..<turn.end).contains($0.at) }
             guard kept + changes < expected else { continue }
-            let excused = changes > 0 ? blocksBehindLateFork(in: turn, of: chain, after: recent) : 0
-            if excused > 0 {
+            let excused =
+                changes > 0
+                ? blocksBehindLateFork(in: turn, of: chain, after: recent) : lateLastBlocks(of: turn, after: recent)
+            if excused > 0, changes > 0 {
                 count("short turns after a change of leader during a fork")
                 count("blocks lost to those forks", expected - kept)
             }
+            if excused > 0, changes == 0 { count("last blocks that a short hang made late") }
             check(
                 !plan.isStrict && kept + changes + excused >= expected, "as many blocks as a plain producer",
                 "the turn at \(turn.start.inSeconds) s has \(kept) blocks instead of \(expected), with \(changes) changes of"
                     + " leader, after \(recent)")
         }
+    }
+
+    /// A hang of the leader's nodeos that ends before the turn's last block is overdue moves no leadership. That block
+    /// comes too late for the next producer, as it would from a plain nodeos. A hand-over would have lost it, too.
+    private func lateLastBlocks(of turn: Turn, after faults: [PlannedFault]) -> Int {
+        let lateButNotOverdue = turn.end - milliseconds(100)..<turn.end + milliseconds(350)
+        let isLate = faults.contains { fault in
+            guard case .machine(.nodeosHangs(let length, _), hitsLeader: true) = fault.kind else { return false }
+            return lateButNotOverdue.contains(fault.at + length)
+        }
+        return isLate ? 1 : 0
     }
 
     /// The one case in which a change of leader may cost more than a block: the previous producer's last blocks came late,

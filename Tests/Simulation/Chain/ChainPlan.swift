@@ -27,7 +27,7 @@ public struct ChainPlan: Sendable {
     static let firstSlot: UInt32 = 1000
 
     public let seed: UInt64
-    /// The checkers make no exception for a change of leader during a fork.
+    /// The comparison with a plain producer makes no exception.
     public var isStrict = false
     var group: Plan
     let software: Software

@@ -132,6 +132,7 @@ final class GuardedRun: PeerProgram {
             peer?.applied(entry, block: block)
         case .restored: peer?.restored()
         case .notice(.becameLeader): checkers.noteElection()
+        case .notice(.lostLeadership): peer?.after(0) { $0.sendReport() }
         case .notice(.transferEnded(_, let outcome)): peer?.transferEnded(outcome)
         default: break
         }

@@ -58,7 +58,7 @@ extension Nodeos {
         let (active, next) = (chain.plan.schedule(in: turn), chain.plan.schedule(in: turn + 1))
         let keys = Dictionary((active + next).map { ($0, Set([chain.plan.keyName(of: $0)])) }) { $1 }
         var schedule = ActiveSchedule(turns: ProducerSchedule(active), keys: keys)
-        schedule.isAboutToChange = active != next
+        if next != active { schedule.upcoming = [ProducerSchedule(next)] }
         return schedule
     }
 
@@ -74,6 +74,8 @@ extension Nodeos {
         }
         if transaction.isMarginal, chain.random.chance(1, in: 2) { return error(3_050_003) }
         keep(transaction, from: nil)
-        reply(NodeosReply(status: 202, body: Array(#"{"transaction_id":"\#(transaction.id)"}"#.utf8)))
+        let trace = #"{"block_num":\#(head.number + 1),"except":null}"#
+        let text = #"{"transaction_id":"\#(transaction.id)","processed":\#(trace)}"#
+        reply(NodeosReply(status: 202, body: Array(text.utf8)))
     }
 }

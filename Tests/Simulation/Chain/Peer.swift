@@ -38,6 +38,7 @@ final class Peer: NodeosGuard {
     private var steppedAt: Time = 0
     private var reports: [PeerID: Report] = [:]
     private var lastUrgentHead: BlockID?
+    private var reportedAsHealthy = false
 
     var signer = Signer()
     var gate = Gate()
@@ -158,6 +159,7 @@ final class Peer: NodeosGuard {
             handle(.orders(new))
         }
         searchPublicBlocks()
+        if orders.mayProduce { readSchedule() }
         guard !isLeaseCheckSet, isLeader, case .held(let rest) = process.replica?.raft.lease(at: now) else { return }
         isLeaseCheckSet = true
         at(now + rest + .milliseconds(1)) { peer in
@@ -202,9 +204,10 @@ final class Peer: NodeosGuard {
         if report != nil { considerHandOver() }
     }
 
-    private func sendReport() {
+    func sendReport() {
         let status = nodeosStatus
-        var report = Report(isHealthy: isHealthy && status.isReachable, finalizerKeys: [])
+        var report = Report(isHealthy: couldTakeOver, finalizerKeys: [])
+        reportedAsHealthy = report.isHealthy
         if status.isReachable {
             (report.head, report.finalizerKeys) = (chainHead, gate.votes.own.map(\.key.fingerprint))
         }
@@ -310,6 +313,7 @@ final class Peer: NodeosGuard {
         followWithPermit(status)
         searchPublicBlocks()
         readSchedule()
+        if reportedAsHealthy != couldTakeOver { sendReport() }
         if !isLeader, isHeadUrgent, status.head != lastUrgentHead {
             lastUrgentHead = status.head
             sendReport()
@@ -324,9 +328,10 @@ final class Peer: NodeosGuard {
         machine.call { [nodeos] respond in
             respond(.success(nodeos.schedule))
         } then: { (peer, result: Result<ActiveSchedule, NodeosFailure>) in
-            guard case .success(let schedule) = result, schedule != peer.turns.active else { return }
+            guard case .success(let schedule) = result else { return }
+            let isNew = schedule != peer.turns.active
             _ = peer.scheduleWasRead(schedule)
-            peer.follow()
+            if isNew { peer.follow() }
         }
     }
 

@@ -97,7 +97,7 @@ extension Peer {
         if signature != nil { signer.permit.closedConnection() }
         signer.permit.ended(pending.call)
         handle(.signing(signature == nil ? .refused : .signed))
-        overdue.sawSigningRequest(at: now)
+        overdue.sawSigningRequest(wasSigned: signature != nil, at: now)
         pending.request.respond(signature, closesConnection)
     }
 

@@ -148,7 +148,7 @@ package final class SimulatedGroup {
             guard let raft = world.hosts[host].replica?.raft, !world.hosts[host].isStopped else { return false }
             return raft.isVoter && raft.settings.leaseLength == world.plan.leaseLength
                 && raft.hardState.grant <= world.plan.leaseLength * 2
-                && voters.allSatisfy { $0 == host || isLinked(host, to: $0) }
+                && voters.allSatisfy { $0 == host || isLinked(host, to: $0) && world.network[host, $0].cuts == 0 }
         }
         let withNodeos = voters.filter { !isWitness($0) }
         let hasSpare = voters.count > members.quorum && withNodeos.count > 1

@@ -12,6 +12,18 @@ import Testing
         #expect(violation?.checker == nil)
     }
 
+    @Test(
+        arguments: [
+            (1825, "nodeos hangs as a new schedule begins"), (5630, "nodeos hangs right after a signature"),
+            (6976, "nodeos stalls for a second"), (2343, "the leader's nodeos lacks three blocks before its turn"),
+            (6662, "the former leader's nodeos has ended"), (7507, "the leader is cut off long after a slow election"),
+            (227, "a follower reads early blocks before the leader"),
+            (4399, "the leader's nodeos misses one block and its votes"),
+        ] as [(UInt64, String)])
+    func aRareMomentCostsNoMoreThanAnyOther(seed: UInt64, moment: String) {
+        #expect(ChainPlan(seed: seed).run().1 == nil, "\(moment)")
+    }
+
     @Test func allPromisesHoldOnAChain() {
         let runner = Runner.fromEnvironment(seeds: 6)
         let (report, violation) = runner.runChains()

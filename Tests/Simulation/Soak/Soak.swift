@@ -30,7 +30,7 @@ struct Run: ParsableCommand {
 
     @Flag(help: "A group loses its quorum, one peer goes on alone, and the others return.") var survivor = false
     @Flag(help: "Whole peers on a chain, compared with a plain producer.") var chain = false
-    @Flag(help: "With --chain: make no exception for a change of leader during a fork.") var strict = false
+    @Flag(help: "With --chain: make no exception in the comparison with a plain producer.") var strict = false
     @Flag(help: "Go on after a broken promise, and print one line for each.") var keepGoing = false
 
     private static let batch = 250

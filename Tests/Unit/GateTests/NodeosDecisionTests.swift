@@ -62,6 +62,11 @@ private struct ManualDriver {
         step(.answered(id, answer, wallClock: info.headTime.unixMilliseconds))
     }
 
+    mutating func fail(_ request: NodeosRequest, _ failure: NodeosFailure) throws {
+        let at = try #require(calls.firstIndex { $0.request == request }, "\(request) was not asked, but \(calls)")
+        step(.failed(calls.remove(at: at).id, failure))
+    }
+
     mutating func answerInfo() throws { try answer(.info, .info(info)) }
 
     /// Answers calls until nodeos has confirmed that it is paused. The head has not been read since the pause.
@@ -101,6 +106,24 @@ private struct ManualDriver {
             try driver.answerInfo()
             #expect(driver.control.isHealthy(at: driver.now) == isHealthy)
         }
+    }
+
+    @Test func aProducingNodeosIsNotPausedForAShortStall() throws {
+        var driver = ManualDriver(head: five, committed: five)
+        try driver.pause()
+        try driver.answerInfo()
+        driver.order { $0.mayProduce = true }
+        try driver.answer(.resume, .done)
+        // It stalls right after its block, which the group commits.
+        driver.wait(.milliseconds(250))
+        driver.order { $0.committed = six }
+        driver.wait(.milliseconds(1100))
+        try driver.fail(.info, .late("no answer"))
+        #expect(driver.control.status.isReadyToProduce && !driver.isAsked(.pause), "\(driver.control.status)")
+        driver.wait(.milliseconds(1100))
+        try driver.fail(.info, .late("no answer"))
+        #expect(driver.control.status.condition == .unreachable("no answer"))
+        #expect(!driver.control.isHealthy(at: driver.now))
     }
 
     @Test func anOutdatedAnswerIsIgnored() throws {

@@ -10,17 +10,18 @@ import Testing
     /// The first moment at which the block after `head` is overdue.
     private func alarm(
         after head: UInt32, isSole: Bool = false, schedule: [String]? = ["a", "own", "c"], readyAt: Int64? = 0,
-        requestAt: Int64? = nil
+        requestAt: Int64? = nil, wasSigned: Bool = true, isOutstanding: Bool = false
     ) throws -> Int64? {
         func instant(_ time: Int64) -> Instant { Instant(nanoseconds: time * 1_000_000) }
         var watch = OverdueBlockWatch(producers: isSole ? .all : .only([try Name("own")]))
         watch.start(at: instant(readyAt ?? 0))
         if readyAt == nil { watch.stop() }
-        if let requestAt { watch.sawSigningRequest(at: instant(requestAt)) }
+        if let requestAt { watch.sawSigningRequest(wasSigned: wasSigned, at: instant(requestAt)) }
         let schedule = try schedule.map { ProducerSchedule(try $0.map { try Name($0) }) }
         return stride(from: readyAt ?? 0, to: 60_000, by: 10).first { time in
             watch.isOverdue(
-                after: BlockTimestamp(slot: head), schedule: schedule, at: instant(time),
+                after: BlockTimestamp(slot: head), schedule: schedule, isSignatureOutstanding: isOutstanding,
+                at: instant(time),
                 wallClock: BlockTimestamp.epochUnixMilliseconds + time)
         }
     }
@@ -38,7 +39,13 @@ import Testing
     }
 
     @Test func aRefusedRequestShowsThatNodeosIsAlive() throws {
-        #expect(try alarm(after: 14, requestAt: 7_500) == 8_310)
+        #expect(try alarm(after: 14, requestAt: 7_500, wasSigned: false) == 8_310)
+        #expect(try alarm(after: 14, requestAt: 7_500, wasSigned: false, isOutstanding: true) == 8_310)
+    }
+
+    @Test func aSignedBlockThatDoesNotArriveIsOverdueLikeAnyOther() throws {
+        #expect(try alarm(after: 14, requestAt: 7_300, isOutstanding: true) == 7_810)
+        #expect(try alarm(after: 14, requestAt: 7_700, isOutstanding: true) == 8_110)
     }
 
     @Test(arguments: [true, false]) func nodeosOwesNoSlotFromBeforeItWasReady(isSole: Bool) throws {

@@ -20,6 +20,7 @@ import Testing
         #expect(schedule.turns.producers == [try Name("bpa"), try Name("eosio")])
         #expect(try schedule.keys.count == 3 && schedule.keys[Name("other")] == ["EOS6MR"])
         #expect(schedule.isAboutToChange && schedule.version == 1)
+        #expect(schedule.upcoming == [ProducerSchedule([try Name("other")])])
     }
 
     @Test func theActiveFinalizerKeyIsReadFromTheProducersRowOnly() throws {

@@ -16,14 +16,37 @@ private func id(_ number: UInt32, _ branch: UInt8 = 1) -> BlockID {
 private func at(_ seconds: Int) -> Instant { Instant(nanoseconds: 0) + .seconds(seconds) }
 
 @Suite struct HeadLagTests {
-    private func lag(own: (UInt32, UInt32), peers: (UInt32, UInt32)..., clock: UInt32) -> UInt32? {
+    private func lag(own: (UInt32, UInt32), peers: (UInt32, UInt32)..., clock: UInt32, isTurnNear: Bool = false)
+        -> UInt32?
+    {
         let head = { (head: (UInt32, UInt32)) in ChainHead(number: head.0, slot: BlockTimestamp(slot: head.1)) }
-        return HeadLag.blocks(own: head(own), peers: peers.map(head), clock: BlockTimestamp(slot: clock))
+        return HeadLag.blocks(
+            own: head(own), peers: peers.map(head), clock: BlockTimestamp(slot: clock), isTurnNear: isTurnNear)
+    }
+
+    @Test func justBeforeATurnThreeMissingBlocksAreALagOnceTheirTimeHasCome() {
+        #expect(lag(own: (100, 500), peers: (103, 503), clock: 503, isTurnNear: true) == 3)
+        #expect(lag(own: (100, 500), peers: (102, 502), clock: 503, isTurnNear: true) == nil)
+        #expect(lag(own: (100, 500), peers: (104, 504), clock: 503, isTurnNear: true) == nil)
     }
 
     @Test func aNodeosLagsWhenAnotherIsTwoSecondsFurther() {
         #expect(lag(own: (100, 500), peers: (103, 503), clock: 503) == nil)
         #expect(lag(own: (100, 500), peers: (100, 500), (104, 504), clock: 504) == 4)
+    }
+
+    @Test func withoutVotesOneMissingBlockIsALag() {
+        func missed(peer number: UInt32, slot: UInt32, voteAge: Int) -> UInt32? {
+            HeadLag.blocksMissed(
+                by: ChainHead(number: 100, slot: BlockTimestamp(slot: 502)),
+                peers: [ChainHead(number: number, slot: BlockTimestamp(slot: slot))], clock: BlockTimestamp(slot: 503),
+                voteAge: .milliseconds(voteAge))
+        }
+        #expect(missed(peer: 101, slot: 503, voteAge: 800) == 1)
+        #expect(missed(peer: 101, slot: 503, voteAge: 700) == nil)
+        // The previous producer has stopped, or its block is early.
+        #expect(missed(peer: 100, slot: 502, voteAge: 800) == nil)
+        #expect(missed(peer: 101, slot: 504, voteAge: 800) == nil)
     }
 
     @Test func aTurnThatLeavesOutTwoBlocksShowsInItsFirstBlock() {
