@@ -3,8 +3,8 @@
 """A group as one producer of a chain with the system contract, beside a plain nodeos as the control.
 
 Prints a Markdown table, and its progress on standard error. Beside Spring, the chain runs Savanna. Everything listens on
-loopback, at 127.0.0.1 and 127.0.0.11 to 127.0.0.13, and writes below TMPDIR. prodha runs with a niceness of -10 where
-that is permitted.
+loopback, at 127.0.0.1 and 127.0.0.11 to 127.0.0.13, and writes below TMPDIR. Where that is permitted, prodha runs
+with a niceness of -10, and the next producer's nodeos with -20.
 
 PRODHA_CONTRACTS names a folder with eosio.system/eosio.system.wasm and eosio.token/eosio.token.wasm, such as
 unittests/contracts in Spring's sources.

@@ -16,7 +16,7 @@ from .network import Network
 from .nodeos import Nodeos
 from .schedule import GUARDED, PLAIN, TURN, Schedule, sleep_until
 from .waiting import say, until
-from .workspace import Workspace, written
+from .workspace import Workspace, with_niceness, written
 
 # A turn is counted when the next producer's turn is half over, so that a fork at the hand-over has been decided.
 SETTLING_SLOTS = TURN // 2
@@ -46,6 +46,9 @@ class Chain:
         self.first_snapshot = genesis.first_snapshot(workspace, self.schedule.producers, finalizers)
         self.outside, self.after, self.before, self.plain = (
             Nodeos(workspace, title) for title in ('outside', 'after', 'before', 'plain'))
+        # Delays are measured at this node, which would have its own machine. Otherwise they would mostly show how many of
+        # the other nodeos check the same block at that moment: two more after a block of the group.
+        self.after.launcher = with_niceness(-20)
         self.start_other_nodes()
         self.first_height = self.outside.head() + 1
         self.before.call('producer/resume')

@@ -1,9 +1,11 @@
 # Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 """What the gates cost while nothing fails: the delay of blocks, and the leader's memory and CPU."""
+import contextlib
 import os
 import re
 import statistics
 import time
+from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -92,6 +94,16 @@ def cpu_seconds(pid: int) -> float:
     return (int(user) + int(system)) / os.sysconf('SC_CLK_TCK')
 
 
+@contextlib.contextmanager
+def cpu_percentages(pids: tuple[int, ...]) -> Iterator[list[float]]:
+    """The list is filled at the end."""
+    percentages: list[float] = []
+    start, used = time.monotonic(), [cpu_seconds(pid) for pid in pids]
+    yield percentages
+    seconds = time.monotonic() - start
+    percentages += [100 * (cpu_seconds(pid) - before) / seconds for pid, before in zip(pids, used, strict=True)]
+
+
 def peak_megabytes(pid: int) -> float:
     return int(Path(f'/proc/{pid}/status').read_text().partition('VmHWM:')[2].split()[0]) / 1024
 
@@ -104,10 +116,11 @@ def crowd(chain: Chain, rounds: int) -> list[Row]:
     crowds = [
         [Peer(target, chain.outside.info(), number) for number in range(CROWD)]
         for target in (chain.group.gates[leader], chain.plain.p2p)]
-    with kept_alive(crowds[0] + crowds[1]), traffic(chain.outside, CROWD_RATE):
-        start, used = time.monotonic(), [cpu_seconds(pid) for pid in pids]
-        blocks = chain.kept_by_both(chain.next_turns(rounds))
-        cpu = [100 * (cpu_seconds(pid) - before) / (time.monotonic() - start) for pid, before in zip(pids, used, strict=True)]
+    with kept_alive(crowds[0] + crowds[1]):
+        with cpu_percentages(pids) as quiet_cpu:
+            chain.kept_by_both(chain.next_turns(1))
+        with traffic(chain.outside, CROWD_RATE), cpu_percentages(pids) as cpu:
+            blocks = chain.kept_by_both(chain.next_turns(rounds))
         linked = [sum(peer.is_linked() for peer in peers) for peers in crowds]
     still_leads = chain.group.leader() == leader
     memory = [peak_megabytes(pid) for pid in pids]
@@ -117,5 +130,7 @@ def crowd(chain: Chain, rounds: int) -> list[Row]:
         Row(f'peak MB of the leading prodha, at most {MOST_MEGABYTES}, and of the plain nodeos',
             f'{memory[0]:.0f}', f'{memory[1]:.0f}', memory[0] <= MOST_MEGABYTES),
         Row(f'% of a core for the leading prodha, at most {MOST_CPU_PERCENT}, and for the plain nodeos',
+            f'{quiet_cpu[0]:.1f}', f'{quiet_cpu[1]:.1f}', quiet_cpu[0] <= MOST_CPU_PERCENT),
+        Row(f'the same while every p2p peer gets {CROWD_RATE} transactions a second',
             f'{cpu[0]:.1f}', f'{cpu[1]:.1f}', cpu[0] <= MOST_CPU_PERCENT),
         blocks_row('blocks a turn', *blocks)]

@@ -1,6 +1,5 @@
 # Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 """The guarded producer: three machines, each with a prodha and a nodeos, from the files of `prodha setup`."""
-import os
 import re
 import signal
 import subprocess
@@ -13,11 +12,11 @@ from .network import Network
 from .nodeos import Nodeos
 from .schedule import GUARDED
 from .waiting import until
-from .workspace import API_OFFSET, LOOPBACK, Address, Workspace, stop, written
+from .workspace import API_OFFSET, LOOPBACK, Address, Workspace, stop, with_niceness, written
 
 REGION = 'east'
 HOSTS = {1: '127.0.0.11', 2: '127.0.0.12', 3: '127.0.0.13'}
-# As in prodha's systemd unit. Without the privilege, `nice` warns and runs the program all the same.
+# As in prodha's systemd unit.
 NICENESS = -10
 # A nodeos that follows the chain may lack the blocks that are under way.
 BLOCKS_UNDER_WAY = 2
@@ -110,9 +109,8 @@ class GuardedGroup(Peers):
     # The processes
 
     def start(self, peer: int) -> None:
-        adjustment = NICENESS - os.getpriority(os.PRIO_PROCESS, 0)
         self.processes[peer] = self.workspace.launch(
-            ['nice', '-n', str(adjustment), self.workspace.programs.prodha, 'run', '--config', self.file(peer)],
+            [*with_niceness(NICENESS), self.workspace.programs.prodha, 'run', '--config', self.file(peer)],
             self.nodeos[peer].folder / 'prodha.log')
 
     def stop(self, peer: int) -> None:

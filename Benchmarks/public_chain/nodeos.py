@@ -42,6 +42,8 @@ class Nodeos:
         self.folder = workspace.folder / title
         self.folder.mkdir()
         self.log = self.folder / 'nodeos.log'
+        # The beginning of its command.
+        self.launcher: list[str] = []
         self.http = workspace.take_port()
         self.p2p = listen or (LOOPBACK, workspace.take_port())
         # Its config.ini. A change counts from the next start.
@@ -69,8 +71,9 @@ class Nodeos:
 
     def start(self, *options: str | Path) -> None:
         self.write_configuration()
+        program: list[str | Path] = [*self.launcher, self.workspace.programs.nodeos]
         self.process = self.workspace.launch(
-            [self.workspace.programs.nodeos, '--config-dir', self.folder, '--data-dir', self.folder / 'data', *options],
+            [*program, '--config-dir', self.folder, '--data-dir', self.folder / 'data', *options],
             self.log)
 
         def answers() -> Any:

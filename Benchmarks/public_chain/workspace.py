@@ -1,6 +1,7 @@
 # Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 """The programs, the folder, the ports and the processes of one chain."""
 import contextlib
+import os
 import signal
 import socket
 import subprocess
@@ -22,6 +23,11 @@ class Programs:
     nodeos: Path
     contracts: Path
     has_savanna: bool
+
+
+def with_niceness(niceness: int) -> list[str]:
+    """The beginning of a command. Without the privilege, `nice` warns and runs the program all the same."""
+    return ['nice', '-n', str(niceness - os.getpriority(os.PRIO_PROCESS, 0))]
 
 
 def written(address: Address) -> str:
