@@ -51,8 +51,9 @@ public final class StoreThread: Sendable {
     private let hasEnded = ConditionLock(value: false)
     private let deliver: @Sendable (Report) -> Void
 
-    /// After this time without work, the thread makes a checkpoint if one is due.
-    private static let idleSeconds = 0.02
+    /// After this time without work, the thread makes a checkpoint if one is due. By then the block that was just
+    /// committed has been sent on, and the checkpoint takes no CPU from that.
+    private static let idleSeconds = 0.06
 
     private static let retryInterval: Duration = .milliseconds(250)
 

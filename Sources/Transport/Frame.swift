@@ -97,7 +97,12 @@ struct FrameReader {
         else { return nil }
         guard let type = FrameType(rawValue: code) else { throw .unknownType(code) }
         guard Int(length) <= maxBodyBytes else { throw .tooLong(bytes: Int(length), limit: maxBodyBytes) }
-        guard pending.readableBytes >= FrameType.headerBytes + Int(length) else { return nil }
+        let missing = FrameType.headerBytes + Int(length) - pending.readableBytes
+        guard missing <= 0 else {
+            // Growing step by step would copy a large block several times before it is committed.
+            pending.reserveCapacity(minimumWritableBytes: missing)
+            return nil
+        }
         pending.moveReaderIndex(forwardBy: FrameType.headerBytes)
         guard let body = pending.readSlice(length: Int(length)) else { throw .truncated }
         return Frame(type: type, body: body)

@@ -252,9 +252,14 @@ public final class P2PGate {
 
     // MARK: - Blocks
 
+    /// In bytes: about 80 transfers, which a node checks within a millisecond or two.
+    static let longestRepeatedBlock = 16 << 10
+
     /// Sends a committed block over every link that needs it. Must be called in the chain's order. `block` is a packed
     /// signed_block.
-    public func release(_ block: [UInt8]) throws(MalformedBlock) {
+    /// - Parameter isFirstSender: false if another peer's gate has just sent the block. A node that gets several copies at
+    ///   once checks each of them, so a long block is then left to the local nodeos, which relays it as any node does.
+    public func release(_ block: [UInt8], isFirstSender: Bool = true) throws(MalformedBlock) {
         eventLoop.preconditionInEventLoop()
         let header = try BlockHeader(parsingPrefixOf: block)
         counters.released += 1
@@ -264,7 +269,10 @@ public final class P2PGate {
             throw MalformedBlock(reading: "block", offset: 0, problem: .tooLong(block.count))
         }
         let frame = P2PSessionOpening.frame(.signedBlock, ByteBuffer(bytes: block))
-        for link in links { link.release(header.id, parent: header.previous, frame: frame) }
+        let sendsEverywhere = isFirstSender || block.count <= Self.longestRepeatedBlock
+        for link in links where sendsEverywhere || link.hasHeld(header.id) {
+            link.release(header.id, parent: header.previous, frame: frame)
+        }
     }
 
     func isFirstHeld(_ id: BlockID) -> Bool {

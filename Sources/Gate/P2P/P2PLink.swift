@@ -271,6 +271,8 @@ final class P2PLink {
 
     // MARK: - Releasing
 
+    func hasHeld(_ id: BlockID) -> Bool { swallowed.contains(id) }
+
     /// Sends a released block to the other node, unless it has the block or may lack its parent. A Spring that is
     /// catching up takes any block for progress, and so would never repeat a request that failed.
     func release(_ id: BlockID, parent: BlockID, frame: ByteBuffer) {

@@ -175,7 +175,7 @@ final class NodeosAttachment: NodeosDriverOwner {
         halt?.at(.committed)
         noteCommitted(block.id)
         do {
-            try p2p?.release(bytes)
+            try p2p?.release(bytes, isFirstSender: group.isLeader)
         } catch {
             group.logger.critical("block \(block.number) was committed but cannot be sent: \(error)")
         }

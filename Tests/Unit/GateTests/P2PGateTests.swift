@@ -71,6 +71,28 @@ import Testing
         await node.stop()
     }
 
+    @Test func aFollowerSendsALongBlockOnlyWhereItHasHeldTheLocalCopy() async throws {
+        let node = try await FakeNode.start()
+        try await TestGate.run(node: node.port, hold: true) { gate in
+            let one = try await gate.link(node, 10)
+            let two = try await gate.link(node, 20)
+            let long = Frames.blocks[1] + [UInt8](repeating: 0, count: P2PGate.longestRepeatedBlock)
+            try await one.local.send(Frames.frame(7, long) + Frames.time(1))
+            try await one.outside.receives(Frames.handshake(11) + Frames.time(1))
+            try await gate.on {
+                for block in [Frames.blocks[0], long] { try $0.release(block, isFirstSender: false) }
+            }
+            try await one.outside.receives(
+                Frames.handshake(11) + Frames.time(1) + Frames.block(0) + Frames.frame(7, long))
+            // On the other link, nodeos relays it later.
+            gate.owner.state.withLockedValue { $0.hold = { _ in false } }
+            try await two.local.send(Frames.time(2) + Frames.frame(7, long))
+            try await two.outside.receives(
+                Frames.handshake(21) + Frames.block(0) + Frames.time(2) + Frames.frame(7, long))
+        }
+        await node.stop()
+    }
+
     @Test func anOutsideNodeGetsTheBlocksThatItRequests() async throws {
         let node = try await FakeNode.start()
         try await TestGate.run(node: node.port) { gate in
