@@ -138,7 +138,10 @@ final class FinalizerActivation {
     }
 
     private func succeeded() {
-        leadership?.readAt = Clock.now() + Self.recheck
+        let next = Clock.now() + Self.recheck
+        leadership?.readAt = next
+        // Only an attempt that failed is followed by a long pause.
+        leadership?.sendAt = next
         guard document.state != .active else { return }
         (document.state, document.problem) = (.active, nil)
         group.logger.notice(
