@@ -94,6 +94,8 @@ final class GroupBootstrap {
         let heads = Set(others.compactMap(\.recentBlocks.first) + [attachment.driver.status.head].compactMap { $0 })
         progress.observe(heads, at: now)
         guard attachment.driver.isKnownPaused, !survivors.awaitsBlocks else { return }
+        // Among other producers, the own empty turn looks like a chain at rest.
+        if needsChainAtRest, !attachment.unexpectedProducers.isEmpty { return }
         if needsChainAtRest, !isChainAtRest(heads: heads, at: now) { return warnOfOtherProducer(at: now) }
         guard hasEnoughReports(others, at: now) else { return }
         let ownHeight = attachment.driver.status.head?.blockNumber ?? 0
