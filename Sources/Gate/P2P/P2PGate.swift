@@ -109,6 +109,7 @@ public final class P2PGate {
         return listening.assumeIsolated().flatMapThrowing {
             guard self.state == .starting else { throw P2PGate.stoppedError }
             self.state = .running
+            self.waitForNodeosAtStart()
             self.sweep()
         }.flatMapErrorThrowing { error in
             if self.state == .starting { _ = self.stop() }

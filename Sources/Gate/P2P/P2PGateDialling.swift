@@ -47,6 +47,8 @@ final class P2PGatePeer {
 struct P2PNodeosState {
     /// False from a failed connection until nodeos is available again.
     var isReachable = true
+    /// The gate has just started, and no connection has failed.
+    var isFirstWait = false
     var waiting: [P2PLink] = []
     var probe: Scheduled<Void>?
     var probePause: Duration = .zero
@@ -131,6 +133,8 @@ extension P2PGate {
 
     // MARK: - The local nodeos
 
+    private static let unreachable = "the local nodeos cannot be reached"
+
     /// nodeos has connected to its gate and gets the first peer without a link.
     func acceptNodeos(_ end: P2PLinkEnd) {
         guard isRunning, end.isOpen else { return end.close() }
@@ -191,9 +195,9 @@ extension P2PGate {
     private func postpone(_ link: P2PLink) {
         if let peer = peer(of: link) {
             peer.state = .waitingForNodeos
-            peer.lastFailure = "the local nodeos cannot be reached"
+            peer.lastFailure = Self.unreachable
         }
-        end(link, reason: "the local nodeos cannot be reached", by: .local)
+        end(link, reason: Self.unreachable, by: .local)
     }
 
     private func join(_ link: P2PLink, _ local: P2PLinkEnd) {
@@ -207,10 +211,26 @@ extension P2PGate {
         link.join(local, opening: opening)
     }
 
+    /// A nodeos that catches up asks for blocks as soon as it has a link. If the gate had to drop one of them, Spring
+    /// would ask again only after ten seconds.
+    func waitForNodeosAtStart() {
+        guard let node = settings.node, owner?.isNodeosReady == false else { return }
+        nodeos.isFirstWait = true
+        beginProbing(node)
+    }
+
     private func nodeosIsGone(_ reason: String) {
         guard isRunning, nodeos.isReachable, let node = settings.node else { return }
-        nodeos.isReachable = false
+        warnUnreachable(node, reason)
+        beginProbing(node)
+    }
+
+    private func warnUnreachable(_ node: HostPort, _ reason: String) {
         warn(kind: "node", "p2p: the local nodeos at \(node) cannot be reached: \(reason)")
+    }
+
+    private func beginProbing(_ node: HostPort) {
+        nodeos.isReachable = false
         nodeos.probePause = limits.probePause.lowerBound
         probe(node)
     }
@@ -221,7 +241,13 @@ extension P2PGate {
             self.nodeos.probePause = min(self.nodeos.probePause * 2, self.limits.probePause.upperBound)
             self.connect(to: node, side: .local) { result in
                 switch result {
-                case .failure: self.probe(node)
+                case .failure(let error):
+                    if self.nodeos.isFirstWait {
+                        self.warnUnreachable(node, plainReason(error))
+                        for peer in self.peers { peer.lastFailure = Self.unreachable }
+                    }
+                    self.nodeos.isFirstWait = false
+                    self.probe(node)
                 case .success(let end):
                     end.close()
                     let since = self.nodeos.backSince ?? .now()
@@ -236,7 +262,8 @@ extension P2PGate {
     private func nodeosIsBack() {
         nodeos.isReachable = true
         nodeos.backSince = nil
-        logger.info("p2p: the local nodeos accepts connections again")
+        if !nodeos.isFirstWait { logger.info("p2p: the local nodeos accepts connections again") }
+        nodeos.isFirstWait = false
         let waiting = nodeos.waiting
         nodeos.waiting = []
         for link in waiting { joinLocal(link) }

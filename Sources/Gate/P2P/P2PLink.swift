@@ -193,7 +193,9 @@ final class P2PLink {
             }
         case .goAway: isDuplicate = isDuplicate || frame.reportsDuplicate
         case .vote:
-            if let vote = frame.vote { gate.votes.received(vote, signatureEnd: frame.signatureEnd, link: number) }
+            if let vote = frame.vote {
+                gate.votes.received(vote, signatureEnd: frame.signatureEnd, link: number, at: gate.now())
+            }
         case .chainSize, .time, .notice, .packedTransaction, .unknown: break
         }
         guard sawOutsideHandshake || direction != .dialedIn || framesIn < limits.maxEarlyFrames else {

@@ -51,12 +51,18 @@ package enum HeadLag {
 
     /// With Savanna, one missing block can cost the whole turn if the votes are missing, too: the turn's blocks then
     /// claim an older certificate than that block does, and the chain prefers the newer one.
-    /// - Parameter voteAge: the time since the local nodeos last got a vote of another producer.
+    /// - Parameters:
+    ///   - wallClock: in milliseconds since 1970.
+    ///   - voteAge: the time since the local nodeos last got a vote of another producer.
     package static func blocksMissed(
-        by own: ChainHead, peers: some Sequence<ChainHead>, clock: BlockTimestamp, voteAge: Duration
+        by own: ChainHead, peers: some Sequence<ChainHead>, wallClock: Int64, voteAge: Duration
     ) -> UInt32? {
         guard voteAge > toleratedVoteAge else { return nil }
-        return peers.filter { $0.number > own.number && $0.slot <= clock }.map { $0.number - own.number }.max()
+        // The local head must have been read again since the block was due.
+        let isLongDue = { (head: ChainHead) in
+            Duration.milliseconds(wallClock - head.slot.unixMilliseconds) > NodeosTiming.infoInterval
+        }
+        return peers.filter { $0.number > own.number && isLongDue($0) }.map { $0.number - own.number }.max()
     }
 
     /// A lag that begins just before the turn is too short for `blocks`, but with Savanna it costs the whole turn: the
@@ -94,7 +100,7 @@ extension NodeosGuard {
         // Before Savanna the longer branch wins, and that is soon the group's.
         guard let lastVote = latestVotes.ofOthers else { return nil }
         if isHeadUrgent,
-            let missing = HeadLag.blocksMissed(by: own, peers: heads, clock: clock, voteAge: now - lastVote)
+            let missing = HeadLag.blocksMissed(by: own, peers: heads, wallClock: wallClock, voteAge: now - lastVote)
         {
             return missing
         }

@@ -66,7 +66,7 @@ extension NodeosControl {
             if production != .resumed { (progressAt, stuckSince) = (now, nil) }
             production = .resumed
             resumedAt = now
-            isWithoutVotes = false
+            (isWithoutVotes, feedProblem) = (false, nil)
             checkDue = now + NodeosTiming.checkInterval
             noteProgress(headChanged: false, now)
         case (.isPaused, .isPaused(let isPaused)): productionChecked(isPaused, id, pendingCall.since, now)

@@ -10,6 +10,8 @@ import Raft
 package struct P2PVotes {
     /// Remembered votes and own keys. A chain with 21 finalizers makes 42 votes a second.
     static let maxVotes = 2048
+    /// nodeos passes a vote on within this time, or never. It keeps one for 5 s if it lacks the block.
+    static let longestRelay = Duration.seconds(20)
     package static let maxKeys = 16
     /// How long a key counts as shared after another node voted with it.
     static let sharedTime = Duration.seconds(60)
@@ -33,7 +35,9 @@ package struct P2PVotes {
 
     /// The links over which a vote arrived before nodeos sent it, without those over which nodeos has sent it since.
     private var arrivals: [Vote: Set<UInt64>] = [:]
-    private var order: Deque<Vote> = []
+    private var order: Deque<(vote: Vote, at: Instant)> = []
+    /// When a flood of votes last pushed one out of `arrivals` that nodeos might still pass on.
+    private var overflowedAt: Instant?
     package private(set) var own: [Own] = []
     /// The keys of the other peers' nodeos.
     package var peerKeys: Set<FinalizerKey.Fingerprint> = []
@@ -41,13 +45,13 @@ package struct P2PVotes {
 
     package init() {}
 
-    package mutating func received(_ vote: FinalizerVote, signatureEnd: UInt64, link: UInt64) {
+    package mutating func received(_ vote: FinalizerVote, signatureEnd: UInt64, link: UInt64, at now: Instant) {
         let vote = Vote(block: vote.blockID, key: vote.key, signatureEnd: signatureEnd)
         if let links = arrivals[vote] {
             // Our own vote comes back.
             if !links.isEmpty { arrivals[vote]?.insert(link) }
         } else {
-            remember(vote, [link])
+            remember(vote, [link], at: now)
         }
     }
 
@@ -62,12 +66,14 @@ package struct P2PVotes {
             let isOfGroup = peerKeys.contains(key.fingerprint) || own.contains { $0.key == key }
             if isOfGroup { latest.ofGroup = now } else { latest.ofOthers = now }
         }
+        // Anybody can flood the gate. A vote that it has forgotten must not make another producer's key look like its own.
+        let knowsAllArrivals = overflowedAt.map { now - $0 > Self.longestRelay } ?? true
         guard let links = arrivals[id] else {
-            remember(id, [])
-            recordOwn(key, vote.blockID, at: now)
+            remember(id, [], at: now)
+            if knowsAllArrivals || own.contains(where: { $0.key == key }) { recordOwn(key, vote.blockID, at: now) }
             return nil
         }
-        guard links.contains(link) else { return nil }
+        guard knowsAllArrivals, links.contains(link) else { return nil }
         arrivals[id]?.remove(link)
         guard links.count == 1 else { return nil }
         // nodeos sent it over all links from which it had come. So the vote is its own, and another node had made the
@@ -89,10 +95,13 @@ package struct P2PVotes {
         return own.count - 1
     }
 
-    private mutating func remember(_ vote: Vote, _ links: Set<UInt64>) {
+    private mutating func remember(_ vote: Vote, _ links: Set<UInt64>, at now: Instant) {
         arrivals[vote] = links
-        order.append(vote)
-        if order.count > Self.maxVotes { arrivals[order.removeFirst()] = nil }
+        order.append((vote, now))
+        guard order.count > Self.maxVotes else { return }
+        let oldest = order.removeFirst()
+        arrivals[oldest.vote] = nil
+        if now - oldest.at <= Self.longestRelay { overflowedAt = now }
     }
 }
 

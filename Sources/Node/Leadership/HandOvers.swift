@@ -88,7 +88,7 @@ extension PreferredSite {
 extension NodeosAttachment {
     fileprivate func faultText(isOverdue: Bool) -> String {
         if let obstacle { return obstacle.rawValue }
-        if let lag { return "the local nodeos lacks \(lag) blocks of the chain" }
+        if let lag { return "the local nodeos lacks \(lag) block\(lag == 1 ? "" : "s") of the chain" }
         if isOverdue { return "the local nodeos makes no block" }
         return lacksVotes ? "the local nodeos gets no finalizers' votes" : "the local nodeos is not well"
     }

@@ -29,8 +29,8 @@ extension Peer {
         var votes = P2PVotes()
         var held: Set<BlockID> = []
         var heldVotes: [(vote: Vote, port: Port)] = []
-        /// nodeos has ended since the links were last made.
-        var awaitsNodeos = false
+        /// The peer has started, or nodeos has ended, since the links were last made.
+        var awaitsNodeos = true
         var nodeosIsBackSince: Time?
     }
 
@@ -122,7 +122,7 @@ extension Peer {
 
     // MARK: - p2p
 
-    /// After a restart of nodeos, the gate waits up to 5 s for it to be ready.
+    /// After a start of either, the gate waits up to 5 s for nodeos to be ready.
     var acceptsLinks: Bool {
         guard !process.isStopped, nodeosStatus.chainID != nil else { return false }
         guard gate.awaitsNodeos else { return true }
@@ -147,7 +147,8 @@ extension Peer {
             if case .drop(let reason) = judgeIncoming(block.header, signature: block.signature) {
                 return note { "keeps \(block) out: \(reason.rawValue)" }
             }
-        case .vote(let vote): gate.votes.received(vote.parsed, signatureEnd: vote.signatureEnd, link: port.number)
+        case .vote(let vote):
+            gate.votes.received(vote.parsed, signatureEnd: vote.signatureEnd, link: port.number, at: now)
         case .handshake, .request, .transaction: break
         }
         nodeos.receive(message, over: port)

@@ -19,6 +19,7 @@ import Testing
             (6662, "the former leader's nodeos has ended"), (7507, "the leader is cut off long after a slow election"),
             (227, "a follower reads early blocks before the leader"),
             (4399, "the leader's nodeos misses one block and its votes"),
+            (8976, "nobody gets votes, and a follower reads a block before the leader"),
         ] as [(UInt64, String)])
     func aRareMomentCostsNoMoreThanAnyOther(seed: UInt64, moment: String) {
         #expect(ChainPlan(seed: seed).run().1 == nil, "\(moment)")

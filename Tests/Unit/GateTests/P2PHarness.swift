@@ -245,7 +245,7 @@ struct TestGate {
     static func run(
         node: Int?, peers: [Int] = [], limits: P2PLimits = P2PLimits(), hold: Bool = false,
         chainID: Checksum256 = .zero, withheld: Set<Checksum256>? = nil, maxLinks: Int = 256, maxPerAddress: Int = 32,
-        traffic: P2PEndpoint.Traffic = .all, members: [String] = [],
+        traffic: P2PEndpoint.Traffic = .all, members: [String] = [], isNodeosReady: Bool = true,
         _ body: (TestGate) async throws -> Void
     ) async throws {
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
@@ -254,6 +254,7 @@ struct TestGate {
         owner.state.withLockedValue {
             $0.chainID = chainID
             $0.withheld = withheld
+            $0.isNodeosReady = isNodeosReady
         }
         if hold { owner.state.withLockedValue { $0.hold = { _ in true } } }
         let any = HostPort(host: "127.0.0.1", port: 0)

@@ -225,6 +225,19 @@ import Testing
         await peer.stop()
     }
 
+    @Test func aGateThatHasJustStartedAlsoWaitsUntilNodeosWouldGetAllBlocks() async throws {
+        let (node, peer) = (try await FakeNode.start(), try await FakeNode.start())
+        let limits = quick { $0.readyTime = .seconds(60) }
+        try await TestGate.run(node: node.port, peers: [peer.port], limits: limits, isNodeosReady: false) { gate in
+            try await eventually("nodeos is looked for again and again") { node.count > 3 }
+            #expect(peer.count == 0)
+            gate.owner.state.withLockedValue { $0.isNodeosReady = true }
+            _ = try await peer.wire(0)
+        }
+        await node.stop()
+        await peer.stop()
+    }
+
     @Test func aLinkThatWaitsTooLongForNodeosIsClosed() async throws {
         let node = try await FakeNode.start()
         await node.stop()

@@ -17,7 +17,7 @@ import Testing
 
     @Test func aVoteCountsOnlyWhenNodeosPassesItOn() throws {
         var votes = P2PVotes()
-        votes.received(try vote(key: 2), signatureEnd: 1, link: 1)
+        votes.received(try vote(key: 2), signatureEnd: 1, link: 1, at: now)
         #expect(votes.latest == LatestVotes())
         _ = votes.sent(try vote(key: 2), signatureEnd: 1, link: 2, at: now)
         #expect(votes.latest.ofOthers != nil && votes.latest.ofGroup == nil)
@@ -26,15 +26,32 @@ import Testing
     @Test func theGroupsOwnVotesDoNotCountAsVotesOfOthers() throws {
         var votes = P2PVotes()
         votes.peerKeys = [try #require(FinalizerKey(bytes: try vote(key: 2).key)).fingerprint]
-        votes.received(try vote(key: 2), signatureEnd: 1, link: 1)
+        votes.received(try vote(key: 2), signatureEnd: 1, link: 1, at: now)
         _ = votes.sent(try vote(key: 2), signatureEnd: 1, link: 2, at: now)
         _ = votes.sent(try vote(key: 1), signatureEnd: 2, link: 2, at: now)
         #expect(votes.latest.ofOthers == nil && votes.latest.ofGroup != nil)
     }
 
+    @Test(arguments: [false, true]) func aFloodDoesNotMakeAnotherProducersKeyLookLikeOurs(repeatsVote: Bool) throws {
+        var votes = P2PVotes()
+        _ = votes.sent(try vote(key: 1), signatureEnd: 1, link: 1, at: now)
+        votes.received(try vote(key: 2), signatureEnd: 2, link: 1, at: now)
+        for number in 0..<UInt32(P2PVotes.maxVotes) {
+            votes.received(try vote(key: 2, block: 100 + number), signatureEnd: 666, link: 2, at: now)
+        }
+        if repeatsVote { votes.received(try vote(key: 2), signatureEnd: 2, link: 2, at: now) }
+        #expect(votes.sent(try vote(key: 2), signatureEnd: 2, link: 2, at: now) == nil)
+        #expect(votes.latest.ofOthers != nil)
+        // The own key stays up to date, and a new one is recognized when the flood is over.
+        _ = votes.sent(try vote(key: 1, block: 6), signatureEnd: 3, link: 1, at: now)
+        #expect(votes.own.map(\.block.blockNumber) == [6])
+        _ = votes.sent(try vote(key: 3, block: 7), signatureEnd: 4, link: 1, at: now + .seconds(21))
+        #expect(votes.own.map(\.block.blockNumber) == [6, 7])
+    }
+
     @Test func aForgedVoteDoesNotMakeAKeyLookShared() throws {
         var votes = P2PVotes()
-        votes.received(try vote(key: 1), signatureEnd: 666, link: 1)
+        votes.received(try vote(key: 1), signatureEnd: 666, link: 1, at: now)
         #expect(votes.sent(try vote(key: 1), signatureEnd: 1, link: 1, at: now) == nil)
         #expect(votes.own.map { $0.isShared(at: now) } == [false])
     }

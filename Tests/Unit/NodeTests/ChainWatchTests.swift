@@ -36,17 +36,18 @@ private func at(_ seconds: Int) -> Instant { Instant(nanoseconds: 0) + .seconds(
     }
 
     @Test func withoutVotesOneMissingBlockIsALag() {
-        func missed(peer number: UInt32, slot: UInt32, voteAge: Int) -> UInt32? {
-            HeadLag.blocksMissed(
+        func missed(peer number: UInt32, age: Int64, voteAge: Int) -> UInt32? {
+            let slot = BlockTimestamp(slot: 503)
+            return HeadLag.blocksMissed(
                 by: ChainHead(number: 100, slot: BlockTimestamp(slot: 502)),
-                peers: [ChainHead(number: number, slot: BlockTimestamp(slot: slot))], clock: BlockTimestamp(slot: 503),
-                voteAge: .milliseconds(voteAge))
+                peers: [ChainHead(number: number, slot: slot)],
+                wallClock: slot.unixMilliseconds + age, voteAge: .milliseconds(voteAge))
         }
-        #expect(missed(peer: 101, slot: 503, voteAge: 800) == 1)
-        #expect(missed(peer: 101, slot: 503, voteAge: 700) == nil)
-        // The previous producer has stopped, or its block is early.
-        #expect(missed(peer: 100, slot: 502, voteAge: 800) == nil)
-        #expect(missed(peer: 101, slot: 504, voteAge: 800) == nil)
+        #expect(missed(peer: 101, age: 300, voteAge: 800) == 1)
+        #expect(missed(peer: 101, age: 300, voteAge: 700) == nil)
+        #expect(missed(peer: 100, age: 300, voteAge: 800) == nil)
+        // The peer may just have read the block sooner.
+        #expect(missed(peer: 101, age: 200, voteAge: 800) == nil)
     }
 
     @Test func aTurnThatLeavesOutTwoBlocksShowsInItsFirstBlock() {
