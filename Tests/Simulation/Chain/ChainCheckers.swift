@@ -109,7 +109,7 @@ final class ChainCheckers {
     ///   - disturbed: when the group may have lacked a quorum or a healthy nodeos.
     ///   - faults: for the message, and for `blocksBehindLateFork`.
     func compare(_ chain: Chain, plain: [Block], disturbed: Range<Time>?, faults: [PlannedFault]) {
-        let guarded = chain.keptBlocks
+        let guarded = hasLeftNetworkBehind(chain, during: disturbed) ? chain.committedBlocks : chain.keptBlocks
         for turn in plan.ownTurns {
             // A turn is still open to a fork during the next one.
             if disturbed?.overlaps(turn.start..<turn.end + Turn.length) == true { continue }
@@ -137,6 +137,13 @@ final class ChainCheckers {
                 "the turn at \(turn.start.inSeconds) s has \(kept) blocks instead of \(expected), with \(changes) changes of"
                     + " leader, after \(recent)")
         }
+    }
+
+    /// A sole producer's blocks are irreversible at once. Without a block log nobody can send one again, so a node that
+    /// missed it while all gates were down never follows again. Then only the log shows what the group has made.
+    private func hasLeftNetworkBehind(_ chain: Chain, during disturbed: Range<Time>?) -> Bool {
+        guard plan.isSole, !plan.hasBlockLog, let disturbed else { return false }
+        return disturbed.contains(chain.network.head.slot.time)
     }
 
     /// A hang of the leader's nodeos that ends before the turn's last block is overdue moves no leadership. That block
