@@ -11,6 +11,15 @@ extension NodeosGuard {
         (isNodeosKnownPaused || nodeosStatus.production == .resumed) && !publicBlocks.isSearching
     }
 
+    /// Whether nodeos's head, a block of a guarded producer, cannot be the group's. Blocks that were committed since a
+    /// peer returned are above its height at the return, but are no sign of a survivor.
+    package func isMadeElsewhere(_ head: BlockID) -> Bool {
+        guard height(of: head) != .committed(head) else { return false }
+        // The signature gate keeps a sole producer's nodeos within one block of the group's head.
+        let isFarAhead = producers == .all && head.blockNumber > (groupState.head?.block.number ?? 0) + 1
+        return isFarAhead || publicBlocks.hasArrived(head)
+    }
+
     private func height(of id: BlockID) -> P2PHeight {
         committedIDs.height(of: id, in: groupState, ofAllProducers: producers == .all)
     }

@@ -160,9 +160,7 @@ final class SurvivorWatch {
         guard isListening, let head = status.head, head.blockNumber > height,
             status.headProducer.map(attachment.settings.producers.contains) == true
         else { return nil }
-        // The signature gate keeps a sole producer's nodeos within one block of the group's head.
-        let isFarAhead = attachment.settings.producers == .all && head.blockNumber > height + 1
-        return isFarAhead || attachment.publicBlocks.hasArrived(head) ? head : nil
+        return attachment.isMadeElsewhere(head) ? head : nil
     }
 
     private func standBy(because block: BlockID) {

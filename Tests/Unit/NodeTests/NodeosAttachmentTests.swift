@@ -85,6 +85,14 @@ import Vocabulary
         #expect(rig.attachment.mayShow(block.id, madeBy: block.producer, at: block.slot))
     }
 
+    /// A peer that returned at a lower height can become leader before it has seen enough new blocks.
+    @Test func aCommittedBlockIsNoSignOfASurvivor() throws {
+        let rig = try Rig()
+        #expect(!rig.attachment.isMadeElsewhere(rig.head.id))
+        #expect(!rig.attachment.isMadeElsewhere(try rig.nextBlock().block.id))
+        #expect(rig.attachment.isMadeElsewhere(BlockID(number: rig.head.number + 2, digest: .zero)))
+    }
+
     @Test func aHandOverIsInProgressUntilAllDrainsHaveEnded() throws {
         let rig = try Rig()
         let transfers = Transfers(rig.group, attachment: rig.attachment)
