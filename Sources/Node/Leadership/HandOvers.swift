@@ -4,6 +4,7 @@ import Configuration
 import Leadership
 import ProducerHA
 import Raft
+import Vocabulary
 
 /// Gives `HandOverPolicy` its facts, and carries out its decisions.
 final class HandOvers {
@@ -88,7 +89,7 @@ extension PreferredSite {
 extension NodeosAttachment {
     fileprivate func faultText(isOverdue: Bool) -> String {
         if let obstacle { return obstacle.rawValue }
-        if let lag { return "the local nodeos lacks \(lag) block\(lag == 1 ? "" : "s") of the chain" }
+        if let lag { return "the local nodeos lacks \(counted(Int(lag), "block")) of the chain" }
         if isOverdue { return "the local nodeos makes no block" }
         return lacksVotes ? "the local nodeos gets no finalizers' votes" : "the local nodeos is not well"
     }
