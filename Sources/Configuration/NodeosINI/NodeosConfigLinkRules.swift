@@ -129,7 +129,7 @@ extension NodeosConfigRules {
         let consequence = gate == nil ? "and closes all others" : "but the gate and the feed may open \(most)"
         require(
             name, unlimited, near: [Self.listenOption, "plugin"], as: limit < needed ? .error : .warning,
-            "nodeos takes \(limit) link\(limit == 1 ? "" : "s") through the gate\(entry == nil ? " by default" : ""), "
+            "nodeos takes \(counted(limit, "link")) through the gate\(entry == nil ? " by default" : ""), "
                 + consequence)
     }
 

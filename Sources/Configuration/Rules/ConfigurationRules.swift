@@ -111,7 +111,7 @@ struct ConfigurationRules {
             if findings.isValid("peers") || count > 0 {
                 findings.error(
                     "peers",
-                    "\(count) peer\(count == 1 ? "" : "s"), a group has "
+                    "\(counted(count, "peer")), a group has "
                         + (count < 3 ? "\(Self.groupSize.lowerBound) or more" : "\(Self.groupSize.upperBound) at most"),
                     "three or five are usual; with fewer than three, no peer may fail")
             }
