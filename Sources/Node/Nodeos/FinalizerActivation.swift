@@ -28,18 +28,12 @@ struct FinalizerSettings {
 /// The contract's table says whether the key is active. It is read before and after the action, and from time to time,
 /// because a fork or an operator can undo the action.
 final class FinalizerActivation {
-    /// Time before the next attempt, and limit for its result. A transaction is valid for a minute.
-    static let retry = Duration.seconds(60)
-    /// How often the table is read while the key is active. Otherwise it is read every second.
-    static let recheck = Duration.seconds(10)
     /// Part of the contract's refusal to activate the active key (`finalizer_key.cpp`).
     private static let alreadyActive = "already active"
 
     private struct Leadership {
         var term: Term
         var choice: FinalizerChoice
-        var readAt: Instant
-        var sendAt: Instant
     }
 
     private let settings: FinalizerSettings
@@ -63,16 +57,16 @@ final class FinalizerActivation {
         let raft = group.replica.raft
         let term = raft.role == .leader ? raft.hardState.term : nil
         guard term != leadership?.term else { return }
-        let now = Clock.now()
         leadership = term.map {
-            Leadership(term: $0, choice: FinalizerChoice(delay: settings.delay, since: now), readAt: now, sendAt: now)
+            Leadership(term: $0, choice: FinalizerChoice(delay: settings.delay, since: Clock.now()))
         }
         document.state = .waiting
     }
 
     /// Call this once a second.
     func check(_ now: Instant) {
-        guard let leadership, now >= leadership.readAt, !isReading, group.obstacle(with: attachment, at: now) == nil
+        guard let leadership, leadership.choice.shouldReadTable(at: now), !isReading,
+            group.obstacle(with: attachment, at: now) == nil
         else { return }
         isReading = true
         attachment.client.activeFinalizerKey(of: settings.account, contract: settings.systemAccount).assumeIsolated()
@@ -89,7 +83,7 @@ final class FinalizerActivation {
         // Without the table, the result of the action is all that is known.
         if key == .here || active == nil && document.state == .active { return succeeded() }
         if document.state == .active { document.state = .waiting }
-        if shouldActivate, let leadership, now >= leadership.sendAt { send(in: leadership.term, at: now) }
+        if shouldActivate, let leadership { send(in: leadership.term, at: now) }
     }
 
     private var keysOfLivingPeers: [[FinalizerKey.Fingerprint]?] {
@@ -102,7 +96,7 @@ final class FinalizerActivation {
         guard let reference = nodeos.irreversible,
             let chain = nodeos.chainID
         else { return }
-        leadership?.sendAt = now + Self.retry
+        leadership?.choice.actionWasSent(at: now)
         do {
             var data: [UInt8] = []
             data.append(littleEndian: settings.account.rawValue)
@@ -115,7 +109,8 @@ final class FinalizerActivation {
                 permission: settings.permission, data: data, chainID: chain, reference: reference,
                 expiration: UInt32(clamping: time / 1000 + 60))
             document.state = .sent
-            let answer = attachment.observer?.submit(transaction: Array(transaction.utf8), timeout: Self.retry)
+            let answer = attachment.observer?.submit(
+                transaction: Array(transaction.utf8), timeout: FinalizerChoice.retry)
             answer?.assumeIsolated().whenSuccess { [weak self] answer in
                 if self?.leadership?.term == term { self?.ended(answer) }
             }
@@ -138,10 +133,7 @@ final class FinalizerActivation {
     }
 
     private func succeeded() {
-        let next = Clock.now() + Self.recheck
-        leadership?.readAt = next
-        // Only an attempt that failed is followed by a long pause.
-        leadership?.sendAt = next
+        leadership?.choice.keyBecameActive(at: Clock.now())
         guard document.state != .active else { return }
         (document.state, document.problem) = (.active, nil)
         group.logger.notice(

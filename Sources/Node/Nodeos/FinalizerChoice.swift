@@ -34,20 +34,34 @@ struct FinalizerChoice {
 
     /// A restart of a peer takes less than this.
     static let absence = Duration.seconds(3)
+    /// Time before the next attempt, and limit for its result. A transaction is valid for a minute.
+    static let retry = Duration.seconds(60)
+    /// How often the table is read while the key is active. Otherwise it is read every second.
+    static let recheck = Duration.seconds(10)
 
     let delay: Duration
     /// When this peer began to lead.
     let since: Instant
     private var absentSince: Instant?
+    private var readAt: Instant
+    private var sendAt: Instant
 
     init(delay: Duration, since: Instant) {
         self.delay = delay
         self.since = since
+        (readAt, sendAt) = (since, since)
     }
+
+    func shouldReadTable(at now: Instant) -> Bool { now >= readAt }
 
     mutating func shouldActivate(_ key: ActiveKey, at now: Instant) -> Bool {
         absentSince = key == .onNoLivingPeer ? absentSince ?? now : nil
-        guard key != .here else { return false }
+        guard key != .here, now >= sendAt else { return false }
         return now - since >= delay || absentSince.map { now - $0 >= Self.absence } ?? false
     }
+
+    mutating func actionWasSent(at now: Instant) { sendAt = now + Self.retry }
+
+    /// Ends the long pause, so that an action that a fork undoes is soon repeated.
+    mutating func keyBecameActive(at now: Instant) { (readAt, sendAt) = (now + Self.recheck, now + Self.recheck) }
 }

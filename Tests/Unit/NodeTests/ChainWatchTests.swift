@@ -226,6 +226,15 @@ private func at(_ seconds: Int) -> Instant { Instant(nanoseconds: 0) + .seconds(
         // The peer was only restarted.
         #expect(first { $0 < 2 ? .onNoLivingPeer : .onLivingPeer } == 60)
     }
+
+    @Test(arguments: [(false, 60), (true, 12)])
+    func onlyAnActionWithoutSuccessIsFollowedByALongPause(succeeds: Bool, next: Int) {
+        var choice = FinalizerChoice(delay: .zero, since: at(0))
+        choice.actionWasSent(at: at(0))
+        if succeeds { choice.keyBecameActive(at: at(2)) }
+        #expect((3...100).first { choice.shouldReadTable(at: at($0)) } == (succeeds ? 12 : 3))
+        #expect((3...100).first { choice.shouldActivate(.onLivingPeer, at: at($0)) } == next)
+    }
 }
 
 @Suite struct PeerChainReportTests {
