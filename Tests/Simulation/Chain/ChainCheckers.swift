@@ -109,7 +109,9 @@ final class ChainCheckers {
     ///   - disturbed: when the group may have lacked a quorum or a healthy nodeos.
     ///   - faults: for the message, and for `blocksBehindLateFork`.
     func compare(_ chain: Chain, plain: [Block], disturbed: Range<Time>?, faults: [PlannedFault]) {
-        let guarded = hasLeftNetworkBehind(chain, during: disturbed) ? chain.committedBlocks : chain.keptBlocks
+        let countsLog = !plan.isStrict && hasLeftNetworkBehind(chain, during: disturbed)
+        if countsLog { count("runs in which the network was left behind") }
+        let guarded = countsLog ? chain.committedBlocks : chain.keptBlocks
         for turn in plan.ownTurns {
             // A turn is still open to a fork during the next one.
             if disturbed?.overlaps(turn.start..<turn.end + Turn.length) == true { continue }
