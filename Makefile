@@ -64,6 +64,7 @@ simulate: $(SOAK)
 	$(SOAK) --seeds $(SEEDS) $(if $(MEMBERS),--members)
 	$(SOAK) --seeds $(SEEDS) --regions
 	$(SOAK) --seeds $(SEEDS) --survivor
+	$(SOAK) moments
 	$(SOAK) --seeds $(CHAIN_SEEDS) --chain
 
 soak: $(SOAK)

@@ -167,11 +167,13 @@ def run(program, number, arguments):
 def hunt(soak, bug, seeds):
     """By what it was found: scenarios, and the first seed with what that broke. None: it was not."""
     scenarios = []
-    # The beginning of a bug's name can ask for another kind of run, which has no scenarios.
+    # The beginning of a bug's name can ask for another kind of run. Of those, only a chain has written plans.
     kind = [f"--{name}" for name in ("regions", "survivor", "chain") if bug.name.startswith(f"{name}-")]
     for file in [] if kind else sorted(glob.glob(os.path.join(ROOT, "Tests/Simulation/Scenarios/*.txt"))):
         if run(soak, bug.number, ["play", file])[0] != 0:
             scenarios.append(os.path.basename(file)[:-4])
+    if kind == ["--chain"]:
+        scenarios = re.findall(r"^moment ([\w-]+):", run(soak, bug.number, ["moments"])[1], re.M)
     seed, broken = None, ""
     # What a scenario finds need not be found by chance, too.
     seeds = min(seeds, 50) if scenarios else seeds
@@ -198,8 +200,9 @@ def simulate(bugs, tree, options):
     """The names of those that were not found."""
     build(options.swift, tree, ["-c", "release", "--product", "soak"])
     soak = os.path.join(PLACE, "build/release/soak")
-    for kind in [], ["--regions"], ["--survivor"], ["--chain"]:
-        code, output = run(soak, 0, ["run", "--seeds", "20", "--threads", "2"] + kind)
+    seeds = ["run", "--seeds", "20", "--threads", "2"]
+    for arguments in seeds, seeds + ["--regions"], seeds + ["--survivor"], seeds + ["--chain"], ["moments"]:
+        code, output = run(soak, 0, arguments)
         if code != 0:
             sys.exit(output + "\nthe planted copy fails with no bug switched on")
     missed = []

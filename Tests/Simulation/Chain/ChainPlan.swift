@@ -5,7 +5,8 @@
 // in its place, under the same faults of the chain.
 //
 // Read in this order: ChainPlan and FaultPlan (what a seed decides), Block, Nodeos and Port (the models), Peer (the
-// wiring of the product's decisions), Chain and GuardedRun (the runs), ChainCheckers (what must hold).
+// wiring of the product's decisions), Chain and GuardedRun (the runs), ChainCheckers (what must hold),
+// Moments (plans that are written, not drawn).
 
 import Antelope
 import GateRules
@@ -17,24 +18,24 @@ typealias Time = Int64
 
 func milliseconds(_ count: Int64) -> Time { count * 1_000_000 }
 
-/// Everything that one run on a chain starts from. Made from a seed alone.
+/// Everything that one run on a chain starts from.
 public struct ChainPlan: Sendable {
     enum Software: Sendable { case leap, spring }
 
     static let ownProducer = Name(rawValue: 1 << 59)
-    static let duration = milliseconds(82_500)
     /// The slot in which the run begins.
     static let firstSlot: UInt32 = 1000
 
     public let seed: UInt64
     /// The comparison with a plain producer makes no exception.
     public var isStrict = false
+    var duration = milliseconds(82_500)
     var group: Plan
-    let software: Software
-    let hasSavanna: Bool
+    var software: Software
+    var hasSavanna: Bool
     let hasBlockLog: Bool
     /// Empty if the group makes all blocks.
-    let otherProducers: [Name]
+    var otherProducers: [Name]
     /// `enable-stale-production`. Without it, a nodeos produces only once it has seen a recent block.
     let producesOnStaleHead: Bool
     /// Two nodeos make different blocks for one slot. Empty blocks can have the same id.
@@ -64,7 +65,7 @@ public struct ChainPlan: Sendable {
         software = random.pick([.leap, .spring, .spring])
         hasSavanna = software == .spring && random.chance(2, in: 3)
         hasBlockLog = random.chance(1, in: 2)
-        otherProducers = (0..<UInt64(random.pick([0, 2, 2, 2, 3]))).map { Name(rawValue: ($0 + 7) << 59) }
+        otherProducers = Self.names(ofOthers: random.pick([0, 2, 2, 2, 3]))
         producesOnStaleHead = otherProducers.isEmpty || random.chance(1, in: 4)
         blocksDiffer = random.chance(3, in: 4)
         signingTimeout = milliseconds(random.pick([300, 1000, 1000]))
@@ -94,6 +95,8 @@ public struct ChainPlan: Sendable {
         drawFaults(&random)
     }
 
+    static func names(ofOthers count: UInt64) -> [Name] { (0..<count).map { Name(rawValue: ($0 + 7) << 59) } }
+
     var isSole: Bool { otherProducers.isEmpty }
     var expectsAllBlocks: Bool { isSole || othersAreVotedIn != nil }
     var guarded: GuardedProducers { expectsAllBlocks ? .all : .only([Self.ownProducer]) }
@@ -117,7 +120,7 @@ public struct ChainPlan: Sendable {
     /// The turns whose blocks are counted: the group has begun before them, and the chain has settled after them.
     var ownTurns: [Turn] {
         let first = Turn(containing: BlockTimestamp(at: milliseconds(10_500)))
-        let last = Turn(containing: BlockTimestamp(at: Self.duration)) + -2
+        let last = Turn(containing: BlockTimestamp(at: duration)) + -2
         return (first.number...last.number).map(Turn.init).filter { producer(in: $0) == Self.ownProducer }
     }
 

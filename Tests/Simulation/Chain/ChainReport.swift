@@ -90,7 +90,7 @@ extension ChainPlan {
         defer { chain.end() }
         chain.addOwnNodeos("nodeos")
         chain.begin()
-        while chain.timeline.step(until: Self.duration) {}
+        while chain.timeline.step(until: duration) {}
         // The first checker forbids the group these.
         return chain.keptBlocks.filter { !chain.isSecondOfItsSlot($0) }
     }

@@ -57,7 +57,7 @@ final class GuardedRun: PeerProgram {
         // The group must stop when nodeos announces the other producers, or has their blocks.
         if let turn = plan.othersAreVotedIn { disturbed = turn.start..<Time.max }
         timeline.after(milliseconds(3000)) { [self] in nextClient() }
-        while broken == nil, timeline.step(until: ChainPlan.duration) {}
+        while broken == nil, timeline.step(until: plan.duration) {}
     }
 
     func end() {

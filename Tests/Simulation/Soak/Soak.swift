@@ -14,7 +14,7 @@ import Simulation
             Prints the seeds and simulated hours that were clean, and how many seeds a second. Without --seeds it goes on \
             until it is stopped. Exit code 1: a promise was broken, or too little happened.
             """,
-        subcommands: [Run.self, Play.self], defaultSubcommand: Run.self)
+        subcommands: [Run.self, Play.self, Moments.self], defaultSubcommand: Run.self)
 }
 
 struct Run: ParsableCommand {
@@ -112,5 +112,26 @@ struct Play: ParsableCommand {
             }
         }
         if failed { throw ExitCode.failure }
+    }
+}
+
+struct Moments: ParsableCommand {
+    static let configuration = CommandConfiguration(abstract: "Run the written plans on a chain, and say which failed.")
+
+    @Argument(help: "Only these.") var names: [String] = []
+
+    func validate() throws {
+        let known = Moment.all.map(\.name)
+        guard let unknown = names.first(where: { !known.contains($0) }) else { return }
+        throw ValidationError("there is no moment \(unknown), only \(known.joined(separator: ", "))")
+    }
+
+    func run() throws {
+        let isPrinted = ProcessInfo.processInfo.environment["PRODHA_TRACE"] == "1"
+        let failures = Moment.all.filter { names.isEmpty || names.contains($0.name) }.compactMap { moment in
+            moment.run(isPrinted: isPrinted).map { "moment \(moment): \($0)" }
+        }
+        for failure in failures { print(failure) }
+        if !failures.isEmpty { throw ExitCode.failure }
     }
 }

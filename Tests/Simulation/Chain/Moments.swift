@@ -1,0 +1,96 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import Raft
+import Simulation
+
+/// A situation on a chain that lasts milliseconds, so that only one seed in thousands meets it. Its plans move the faults
+/// across that time. Unlike a pinned seed, they still meet it after a change has reshuffled all runs.
+public struct Moment: Sendable, CustomStringConvertible {
+    private enum Kind: CaseIterable { case leap, springBeforeSavanna, savanna }
+
+    public let name: String
+    private let plans: [ChainPlan]
+
+    public var description: String { name }
+
+    /// The turn that the faults are about.
+    private static let turn = Turn(containing: BlockTimestamp(at: milliseconds(18_000)))
+
+    /// - Parameters:
+    ///   - offsets: one plan is made for each of them and each kind of chain.
+    ///   - write: adds the faults to a calm plan.
+    private init(
+        _ name: String, on kinds: [Kind] = Kind.allCases, at offsets: some Sequence<Time>,
+        write: (inout ChainPlan, _ offset: Time) -> Void
+    ) {
+        self.name = name
+        plans = offsets.enumerated().flatMap { index, offset in
+            kinds.map { kind in
+                var plan = ChainPlan(calmAround: Self.turn, seed: UInt64(index + 1))
+                (plan.software, plan.hasSavanna) = (kind == .leap ? .leap : .spring, kind == .savanna)
+                write(&plan, offset)
+                return plan
+            }
+        }
+    }
+
+    /// - Returns: the first broken promise.
+    public func run(isPrinted: Bool = false) -> String? {
+        for plan in plans {
+            let (report, violation) = plan.run(isPrinted: isPrinted)
+            if let violation { return "\(violation.checker): \(violation.facts)" }
+            let missing = (plan.faults.map(\.name) + ["turns compared"]).filter { report.counts[$0] == nil }
+            if !missing.isEmpty { return "too little happened: no \(missing.joined(separator: ", "))" }
+        }
+        return nil
+    }
+
+    public static let all = [
+        Moment("hang-before-new-schedule", at: [300, 900].map(milliseconds)) { plan, offset in
+            plan.schedules = [(Turn(number: 0), plan.otherProducers), (turn, plan.schedules[0].producers)]
+            plan.hitLeader(.nodeosHangs(length: Turn.length, isFrozen: true), at: turn.start - offset)
+        },
+        Moment("hang-after-signature", at: stride(from: 100_000, through: 500_000, by: 200_000)) { plan, offset in
+            let signing = turn.start + plan.signingTime(ofBlock: 4)
+            plan.hitLeader(.nodeosHangs(length: Turn.length, isFrozen: true), at: signing + offset)
+        },
+        Moment("stall-before-turn", at: [600, 800, 1000].map(milliseconds)) { plan, offset in
+            plan.hitLeader(.nodeosHangs(length: milliseconds(1250), isFrozen: true), at: turn.start - offset)
+        },
+        // Before Savanna, Spring's early blocks hide such a lag. Documentation/other-producers.md states this.
+        Moment("lag-then-cut-off", on: [.leap, .savanna], at: [1250, 1450].map(milliseconds)) { plan, offset in
+            plan.hitLeader(.nodeosLags(length: offset + Turn.length), at: turn.start - offset)
+            plan.cutOff(at: turn.start + plan.signingTime(ofBlock: 2) - milliseconds(200), for: milliseconds(5500))
+        },
+        Moment("lag-before-votes", on: [.savanna], at: stride(from: 0, through: 24, by: 3).map(milliseconds)) {
+            plan, offset in
+            let lastButOne = (turn + -1).start + plan.signingTime(ofBlock: Turn.slots - 2)
+            plan.hitLeader(.nodeosLags(length: Turn.length * 2), at: lastButOne + offset)
+        },
+    ]
+}
+
+extension ChainPlan {
+    /// Three peers and two other producers, no faults, and no exception in the comparison. The seed decides the rest.
+    fileprivate init(calmAround turn: Turn, seed: UInt64) {
+        self.init(seed: seed)
+        otherProducers = Self.names(ofOthers: 2)
+        var order = otherProducers
+        order.insert(Self.ownProducer, at: turn.number % (order.count + 1))
+        schedules = [(Turn(number: 0), order)]
+        (faults, badTimes, keyChange, othersAreVotedIn, othersShareKey) = ([], nil, nil, nil, false)
+        (group.peers, group.quorum, group.witnesses, group.spares) = (3, 2, 0, 0)
+        (group.producers, group.settingsDiffer) = (.several, false)
+        duration = (turn + 2).end
+        isStrict = true
+    }
+
+    fileprivate mutating func cutOff(at time: Time, for length: Time) {
+        faults.append(PlannedFault(at: time, kind: .chain(.cutOff(length: length))))
+    }
+
+    fileprivate mutating func hitLeader(_ fault: MachineFault, at time: Time) {
+        faults.append(PlannedFault(at: time, kind: .machine(fault, hitsLeader: true)))
+    }
+}
