@@ -5,12 +5,14 @@ public enum P2PMessageType: Hashable, Sendable {
     case handshake, chainSize, goAway, time, notice, request, syncRequest, signedBlock, packedTransaction
     /// Since Spring 1.0.
     case vote
-    /// A kind of a later version, 10 or more. It is passed on unchanged.
+    /// Since Spring 1.2.
+    case blockNack, blockNotice, producerGossip
+    /// A kind of a later version, 13 or more. It is passed on unchanged.
     case unknown(UInt32)
 
     private static let known: [P2PMessageType] = [
         .handshake, .chainSize, .goAway, .time, .notice, .request, .syncRequest, .signedBlock, .packedTransaction,
-        .vote,
+        .vote, .blockNack, .blockNotice, .producerGossip,
     ]
 
     public init(code: UInt32) {
@@ -33,12 +35,15 @@ public enum P2PStreamError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The kind of the message is not a varuint32 in its shortest form, or is incomplete. nodeos accepts some of these,
     /// so a block could hide behind another spelling. Therefore this is an error and not an unknown kind.
     case malformedType
+    /// The message ends before or after its frame. See `P2PMessageLayout`.
+    case misframed(P2PMessageType)
 
     public var description: String {
         switch self {
         case .oversized(let length, let limit): "p2p: a message of \(length) bytes; \(limit) are the most"
         case .empty: "p2p: a message of no bytes"
         case .malformedType: "p2p: a message whose kind is not a number in its shortest form"
+        case .misframed(let type): "p2p: a message of kind \(type.code) that does not end with its frame"
         }
     }
 }

@@ -134,6 +134,18 @@ struct P2PFrame {
         throw .badStream(.malformedType)
     }
 
+    /// This frame with all numbers in their shortest form; nil if it has that form. Throws if nodeos would find another
+    /// end of the message than the frame's.
+    func shortened() throws(P2PLinkError) -> P2PFrame? {
+        let shorter = try content.withUnsafeReadableBytes { bytes throws(P2PLinkError) in
+            do throws(P2PStreamError) { return try P2PMessageLayout.shortened(bytes, of: type) } catch {
+                throw .badStream(error)
+            }
+        }
+        guard let shorter else { return nil }
+        return try P2PFrame(P2PSessionOpening.frame(type, ByteBuffer(bytes: shorter)))
+    }
+
     /// The sender's time in nanoseconds since 1970 (`handshake_message::time`, `time_message::xmt`).
     var sentAt: Int64? {
         switch type {

@@ -2,7 +2,7 @@
 
 // The p2p gate. nodeos reaches other nodes only through its prodha, which relays p2p streams frame by frame and reads
 // two kinds of messages: blocks, and finalizers' votes for them. Blocks that the group has not committed are held back.
-// Everything else passes unchanged, except transactions from a message queue.
+// Everything else passes, except transactions from a message queue, and messages that do not end with their frame.
 //
 // Read in this order: P2PGateOwner, P2PGateRule, P2PGate, P2PLink, P2PLinkEnd, P2PFrameReader, P2PSessionOpening.
 //

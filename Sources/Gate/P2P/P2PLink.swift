@@ -173,7 +173,14 @@ final class P2PLink {
         (end.side == .outside ? local : outside)?.resume()
     }
 
+    /// The gate and nodeos must read the same messages from the stream, in the same form.
     private func judgeIncoming(_ frame: P2PFrame) throws(P2PLinkError) -> P2PFrameReader.Verdict {
+        guard let shorter = try frame.shortened() else { return try judge(wellFormed: frame) }
+        let verdict = try judge(wellFormed: shorter)
+        return verdict == .pass ? .replace(shorter.bytes) : verdict
+    }
+
+    private func judge(wellFormed frame: P2PFrame) throws(P2PLinkError) -> P2PFrameReader.Verdict {
         // Before the handshake, every frame counts toward the limit below.
         if !traffic.carries(frame.type), sawOutsideHandshake { return .swallow }
         switch frame.type {
@@ -196,7 +203,7 @@ final class P2PLink {
             if let vote = frame.vote {
                 gate.votes.received(vote, signatureEnd: frame.signatureEnd, link: number, at: gate.now())
             }
-        case .chainSize, .time, .notice, .packedTransaction, .unknown: break
+        case .chainSize, .time, .notice, .packedTransaction, .blockNack, .blockNotice, .producerGossip, .unknown: break
         }
         guard sawOutsideHandshake || direction != .dialedIn || framesIn < limits.maxEarlyFrames else {
             throw .noHandshake(limits.maxEarlyFrames)

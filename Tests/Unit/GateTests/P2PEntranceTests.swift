@@ -10,15 +10,9 @@ import Testing
 
 /// Which nodes get a link, and which traffic it carries.
 @Suite struct P2PEntranceTests {
-    /// A handshake in nodeos's layout, with this address.
-    private func handshake(_ address: String, node: UInt8 = 1) -> [UInt8] {
-        let count = address.utf8.count
-        let length: [UInt8] = count < 128 ? [UInt8(count)] : [UInt8(count % 128 + 128), UInt8(count / 128)]
-        let fixed: [UInt8] = [0xbc, 4] + [UInt8](repeating: node, count: 64) + [UInt8](repeating: 0, count: 140)
-        return Frames.frame(0, fixed + length + Array(address.utf8) + [UInt8](repeating: 9, count: 80))
-    }
+    private func handshake(_ address: String) -> [UInt8] { Frames.handshake(address: address) }
 
-    private let transaction = Frames.frame(8, [1, 2, 3])
+    private let transaction = Frames.frame(8, [0, 0, 0, 3, 1, 2, 3])
 
     @Test func strangersCannotTakeThePlacesOfTheGroup() {
         var settings = NodeosSettings.P2P()

@@ -53,12 +53,16 @@ enum Frames {
     }
 
     static func block(_ index: Int) -> [UInt8] { frame(7, blocks[index]) }
-    /// `mark` tells one from another.
-    static func handshake(_ mark: UInt8 = 1, version: UInt16 = 1212) -> [UInt8] {
-        frame(0, [UInt8(version & 255), UInt8(version >> 8)] + [UInt8](repeating: mark, count: 400))
+    /// In nodeos's layout, without key and signature. `mark` tells one from another.
+    static func handshake(_ mark: UInt8 = 1, version: UInt16 = 1212, address: String = "") -> [UInt8] {
+        func marked(_ count: Int) -> [UInt8] { [UInt8](repeating: mark, count: count) }
+        var content = [UInt8(version & 255), UInt8(version >> 8)] + marked(64)
+        content += [0] + marked(33 + 8 + 32) + [0] + marked(65)
+        content += .counted(address.utf8) + marked(72) + [0, 0, 1, 0]
+        return frame(0, content)
     }
     static func time(_ mark: UInt8) -> [UInt8] { frame(3, [UInt8](repeating: mark, count: 32)) }
-    static func notice(_ mark: UInt8) -> [UInt8] { frame(4, [UInt8](repeating: mark, count: 18)) }
+    static func notice(_ mark: UInt8) -> [UInt8] { frame(4, (0..<18).map { $0 % 9 == 8 ? 0 : mark }) }
     /// A finalizer's vote. `key` tells one finalizer from another.
     static func vote(_ block: BlockID, key: UInt8) -> [UInt8] {
         var content = block.checksum.bytes + [1, 96] + [UInt8](repeating: key, count: 96)

@@ -301,7 +301,7 @@ import Testing
             try await eventually("the link stands") { try await gate.status.links.first?.up == true }
             let start = NIODeadline.now()
             let end = byLocal ? local : outside
-            try await end.send(Frames.frame(2, [2] + [UInt8](repeating: 0, count: 32)))
+            try await end.send(Frames.frame(2, [2] + [UInt8](repeating: 0, count: 35)))
             await end.close()
             _ = try await peer.wire(1)
             #expect(NIODeadline.now() - start >= .milliseconds(800), "it was dialled again at once")

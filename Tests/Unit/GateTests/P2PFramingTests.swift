@@ -1,0 +1,97 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import NIOCore
+import Testing
+
+@testable import Gate
+
+/// The gate and nodeos find the same messages in a stream from outside.
+@Suite struct P2PFramingTests {
+    private static let transaction: [UInt8] = [1, 0] + [UInt8](repeating: 31, count: 65) + [0, 0, 3, 7, 7, 7]
+    private static let webAuthn: [UInt8] = [2] + [UInt8](repeating: 31, count: 65) + [2, 8, 8, 1, 9]
+
+    /// What Leap and Spring really sent, and the kinds that those sessions lack.
+    private static let frames =
+        [Frames.recorded, Frames.springSession.dialler, Frames.springSession.dialled].flatMap(Frames.split)
+        + Frames.blocks.indices.map(Frames.block) + [
+            Frames.frame(1, [UInt8](repeating: 1, count: 72)), Frames.frame(2, [UInt8](repeating: 1, count: 36)),
+            Frames.frame(8, transaction), Frames.frame(8, [1] + webAuthn + [0, 0, 0]), Frames.syncRequest,
+            Frames.frame(10, [UInt8](repeating: 1, count: 32)), Frames.frame(11, [UInt8](repeating: 1, count: 64)),
+            Frames.frame(12, [1, 1] + [UInt8](repeating: 1, count: 8) + [2, 5, 5] + webAuthn),
+        ]
+
+    private func shortened(_ frame: [UInt8]) throws(P2PLinkError) -> [UInt8]? {
+        try P2PFrame(ByteBuffer(bytes: frame)).shortened().map { Array($0.bytes.readableBytesView) }
+    }
+
+    @Test func realMessagesPassUnchangedButNotWithAByteMoreOrLess() throws {
+        #expect(Set(Self.frames.map { $0[4] }) == Set(0...12))
+        for frame in Self.frames {
+            #expect(try shortened(frame) == nil)
+            let (kind, content) = (frame[4], Array(frame.dropFirst(5)))
+            for wrong in [content + [0], Array(content.dropLast())] {
+                #expect(throws: P2PLinkError.badStream(.misframed(P2PMessageType(code: UInt32(kind))))) {
+                    try shortened(Frames.frame(kind, wrong))
+                }
+            }
+        }
+    }
+
+    /// nodeos reads all of these as 1. It stops after five bytes.
+    @Test(arguments: [
+        [0x81, 0], [0x81, 0x80, 0x80, 0], [0x81, 0x80, 0x80, 0x80, 0x10], [0x81, 0x80, 0x80, 0x80, 0x80],
+    ])
+    func aLongNumberIsShortened(one: [UInt8]) throws {
+        let long = one + Self.transaction.dropFirst().dropLast(4) + [0x83, 0, 7, 7, 7]
+        #expect(try shortened(Frames.frame(8, long)) == Frames.frame(8, Self.transaction))
+    }
+
+    @Test func damagedMessagesAreRefusedOrEndInTheirShortestForm() throws {
+        var (state, shortenings) = (UInt64(1), 0)
+        func number(below bound: Int) -> Int {
+            state = state &* 6_364_136_223_846_793_005 &+ 1_442_695_040_888_963_407
+            return Int(state >> 33) % bound
+        }
+        let samples = Self.frames.filter { $0.count < 2000 }
+        for _ in 0..<20_000 {
+            let frame = samples[number(below: samples.count)]
+            var content = Array(frame.dropFirst(5))
+            let place = number(below: content.count)
+            content[place] = number(below: 2) == 0 ? content[place] | 0x80 : UInt8(number(below: 256))
+            if number(below: 2) == 0 { content.insert(0, at: place + 1) }
+            let result = Result { try shortened(Frames.frame(frame[4], content)) }
+            if frame[4] == 7, (try? SignedBlock(parsing: content)) != nil { #expect(try result.get() == nil) }
+            guard case .success(let shorter?) = result else { continue }
+            shortenings += 1
+            #expect(try shortened(shorter) == nil)
+        }
+        #expect(shortenings > 20)
+    }
+
+    @Test(arguments: [Frames.time(1), Frames.vote(.zero, key: 1), Frames.block(0)])
+    func aBlockThatHidesBehindAMessageDoesNotReachNodeos(cover: [UInt8]) async throws {
+        let node = try await FakeNode.start()
+        try await TestGate.run(node: node.port) { gate in
+            let (outside, local) = try await gate.link(node)
+            try await outside.send(Frames.frame(cover[4], cover.dropFirst(5) + Frames.block(1)))
+            try await outside.closes()
+            try await local.closes()
+            #expect(local.bytes == Frames.handshake(1))
+        }
+        await node.stop()
+    }
+
+    /// The count of the header's extensions follows 115 bytes of fixed size.
+    @Test func aBlockWithALongNumberReachesNodeosInItsShortestForm() async throws {
+        var long = Frames.blocks[1]
+        long.replaceSubrange(115...115, with: [long[115] | 0x80, 0])
+        let node = try await FakeNode.start()
+        try await TestGate.run(node: node.port) { [long] gate in
+            let (outside, local) = try await gate.link(node)
+            try await outside.send(Frames.time(1) + Frames.frame(7, long) + Frames.time(2))
+            try await local.receives(Frames.handshake(1) + Frames.time(1) + Frames.block(1) + Frames.time(2))
+        }
+        await node.stop()
+    }
+}
