@@ -287,7 +287,7 @@ groups:
         annotations:
           summary: "peer {{ $labels.region }}/{{ $labels.peer }}: wrong nodeos"
           description: "prodha doctor has the finding. Expected: nodeos is of a supported version, and on the chain that the file describes."
-          action: "correct nodeos.http and nodeos.producers, or run Spring 1.x, Leap 4 or Leap 5"
+          action: "correct nodeos.http, write nodeos.producers as prodha status advises, or run Spring 1.x, Leap 4 or Leap 5"
       - alert: ProdhaNodeosDiverged
         expr: prodha_check_failed{check="nodeos_branch"} == 1
         for: 1m

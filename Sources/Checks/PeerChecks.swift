@@ -117,7 +117,8 @@ extension Check {
         Check(
             "nodeos_fits", .fault, label: "wrong nodeos",
             promise: "nodeos is of a supported version, and on the chain that the file describes",
-            remedy: "correct nodeos.http and nodeos.producers, or run Spring 1.x, Leap 4 or Leap 5",
+            remedy:
+                "correct nodeos.http, write nodeos.producers as prodha status advises, or run Spring 1.x, Leap 4 or Leap 5",
             alert: Alert("ProdhaNodeosWrong")
         ) { facts in
             facts.withNodeos { nodeos in
@@ -218,6 +219,8 @@ extension Check {
         ) { facts in
             facts.withChain { nodeos, chain in
                 guard nodeos.signer != nil else { return .skipped("there is no signature gate") }
+                // The authorities would be those of all producers.
+                guard chain.obstacle != .nodeosOtherProducers else { return .skipped("the producer is not known") }
                 guard let all = chain.authorities, !all.isEmpty else { return .skipped("the chain names no key") }
                 guard let unmet = all.first(where: { $0.weight < $0.threshold }) else { return .passed }
                 return .failed(

@@ -28,7 +28,11 @@ extension RegionView {
         case (false?, _): parts.append("not in the schedule")
         case (_, let wait?):
             parts.append("in the schedule, " + (wait > 0 ? "next turn in \(wholeSeconds(wait))" : "its turn is now"))
-        case (_, nil): if chainWitness?.liveChain?.amongOthers == false { parts.append("every turn is the producer's") }
+        case (_, nil):
+            let chain = chainWitness?.liveChain
+            if chain?.amongOthers == false, chain?.obstacle != .nodeosOtherProducers {
+                parts.append("every turn is the producer's")
+            }
         }
         let turns = lastTurns
         if !turns.isEmpty {

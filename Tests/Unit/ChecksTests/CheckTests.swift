@@ -134,6 +134,23 @@ import Testing
         }
     }
 
+    @Test func aGroupThatFindsOtherProducersClaimsNeitherTheirTurnsNorTheirKeys() {
+        func group(_ obstacle: CanProduceReason?) -> Group {
+            Group { group in
+                group.everywhere { peer in
+                    (peer.evidence!.chain!.obstacle, peer.evidence!.chain!.amongOthers) = (obstacle, false)
+                    peer.evidence?.chain?.nextTurnInMS = nil
+                    peer.evidence?.chain?.authorities = [
+                        .init(producer: "other", stage: "active", threshold: 1, weight: 0, missingKeys: ["EOS8"])
+                    ]
+                }
+            }
+        }
+        for claim in ["every turn is the producer's", "EOS8"] {
+            #expect(group(nil).status.contains(claim) && !group(.nodeosOtherProducers).status.contains(claim))
+        }
+    }
+
     @Test func aLonePeerIsNotToldToGoOnBesideASecondGroup() {
         var group = Group { $0.silent = [2, 3] }
         (group.peers[0].raft.leaderID, group.peers[0].production.reason) = (-1, .noLeader)
