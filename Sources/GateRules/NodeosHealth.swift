@@ -41,10 +41,19 @@ extension NodeosGuard {
     /// nodeos could produce or follow at once.
     package var isHealthy: Bool {
         !hasClockTrouble && !isSignerFailing && !isOrphaned && !lacksVotes && lag == nil && isNodeosSteady
+            && !cannotBeResumed
     }
 
+    /// A new leader's nodeos has missed a call. It owes no block yet, and a hand-over interrupts nothing.
+    private var cannotBeResumed: Bool { !nodeosStatus.isReachable && !overdue.hasStarted && groupObstacle == nil }
+
     /// What the other peers are told. A short outage is no reason to hand over, but no successor should have one.
-    package var couldTakeOver: Bool { isHealthy && nodeosStatus.isReachable }
+    package var couldTakeOver: Bool { isHealthy && nodeosStatus.isReachable && !owesPause }
+
+    /// This peer follows, and its nodeos has not confirmed the pause. It may be the one whose hang moved leadership.
+    private var owesPause: Bool {
+        [.resumed, .unknown].contains(nodeosStatus.production) && [.notLeader, .noLeader].contains(groupObstacle)
+    }
 
     /// nodeos may produce, and has not made the block that is due.
     package var isBlockOverdue: Bool {

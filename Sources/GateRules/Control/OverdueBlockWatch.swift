@@ -20,6 +20,8 @@ public struct OverdueBlockWatch: Sendable {
 
     public mutating func sawSigningRequest(wasSigned: Bool, at now: Instant) { lastRequest = (now, wasSigned) }
 
+    var hasStarted: Bool { readySince != nil }
+
     /// nodeos was resumed. It owes blocks from now on, even if it stops answering.
     public mutating func start(at now: Instant) { readySince = readySince ?? now }
 

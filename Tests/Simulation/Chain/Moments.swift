@@ -11,6 +11,8 @@ public struct Moment: Sendable, CustomStringConvertible {
 
     public let name: String
     private let plans: [ChainPlan]
+    /// More changes of leader would excuse more lost blocks.
+    private let mostChanges: Int
 
     public var description: String { name }
 
@@ -21,10 +23,10 @@ public struct Moment: Sendable, CustomStringConvertible {
     ///   - offsets: one plan is made for each of them and each kind of chain.
     ///   - write: adds the faults to a calm plan.
     private init(
-        _ name: String, on kinds: [Kind] = Kind.allCases, at offsets: some Sequence<Time>,
+        _ name: String, on kinds: [Kind] = Kind.allCases, at offsets: some Sequence<Time>, mostChanges: Int = 1,
         write: (inout ChainPlan, _ offset: Time) -> Void
     ) {
-        self.name = name
+        (self.name, self.mostChanges) = (name, mostChanges)
         plans = offsets.enumerated().flatMap { index, offset in
             kinds.map { kind in
                 var plan = ChainPlan(calmAround: Self.turn, seed: UInt64(index + 1))
@@ -40,6 +42,8 @@ public struct Moment: Sendable, CustomStringConvertible {
         for plan in plans {
             let (report, violation) = plan.run(isPrinted: isPrinted)
             if let violation { return "\(violation.checker): \(violation.facts)" }
+            let changes = report.counts["elections", default: 1] - 1
+            if changes > mostChanges { return "\(changes) changes of leader after \(plan.faults) (\(plan))" }
             let missing = (plan.faults.map(\.name) + ["turns compared"]).filter { report.counts[$0] == nil }
             if !missing.isEmpty { return "too little happened: no \(missing.joined(separator: ", "))" }
         }
@@ -58,8 +62,9 @@ public struct Moment: Sendable, CustomStringConvertible {
         Moment("stall-before-turn", at: [600, 800, 1000].map(milliseconds)) { plan, offset in
             plan.hitLeader(.nodeosHangs(length: milliseconds(1250), isFrozen: true), at: turn.start - offset)
         },
-        // Before Savanna, Spring's early blocks hide such a lag. Documentation/other-producers.md states this.
-        Moment("lag-then-cut-off", on: [.leap, .savanna], at: [1250, 1450].map(milliseconds)) { plan, offset in
+        // Spring's early blocks can hide such a lag. Documentation/other-producers.md states this.
+        Moment("lag-then-cut-off", on: [.leap], at: [1250, 1450].map(milliseconds)) {
+            plan, offset in
             plan.hitLeader(.nodeosLags(length: offset + Turn.length), at: turn.start - offset)
             plan.cutOff(at: turn.start + plan.signingTime(ofBlock: 2) - milliseconds(200), for: milliseconds(5500))
         },
@@ -67,6 +72,19 @@ public struct Moment: Sendable, CustomStringConvertible {
             plan, offset in
             let lastButOne = (turn + -1).start + plan.signingTime(ofBlock: Turn.slots - 2)
             plan.hitLeader(.nodeosLags(length: Turn.length * 2), at: lastButOne + offset)
+        },
+        Moment("no-nodeos-is-left", at: [milliseconds(5000)], mostChanges: 0) { plan, offset in
+            plan.group.witnesses = 1
+            let time = turn.start - offset
+            plan.hitFollower(.nodeosRestarts(.clean, after: milliseconds(3000)), at: time - milliseconds(500))
+            plan.hitLeader(.nodeosRestarts(.clean, after: milliseconds(1000)), at: time)
+        },
+        // Later in the slot, this can cost a third block. Documentation/other-producers.md states this.
+        Moment("two-nodeos-hang", on: [.leap], at: (0...8).map { milliseconds(25 * $0) }, mostChanges: 2) {
+            plan, offset in
+            let hang = MachineFault.nodeosHangs(length: Turn.length, isFrozen: true)
+            plan.hitFollower(hang, at: turn.start + milliseconds(1000) + offset)
+            plan.hitLeader(hang, at: turn.start + milliseconds(1000) + offset)
         },
     ]
 }
@@ -88,6 +106,10 @@ extension ChainPlan {
 
     fileprivate mutating func cutOff(at time: Time, for length: Time) {
         faults.append(PlannedFault(at: time, kind: .chain(.cutOff(length: length))))
+    }
+
+    fileprivate mutating func hitFollower(_ fault: MachineFault, at time: Time) {
+        faults.append(PlannedFault(at: time, kind: .machine(fault, hitsLeader: false)))
     }
 
     fileprivate mutating func hitLeader(_ fault: MachineFault, at time: Time) {

@@ -15,7 +15,7 @@ private final class FakeGuard: NodeosGuard {
     let wallClock: Int64 = 0
 
     let groupState: GroupState
-    let groupObstacle: CanProduceReason? = nil
+    var groupObstacle: CanProduceReason?
     let groupNeedsChain = false
     let isCommitting = false
     let isDraining = false
@@ -63,6 +63,22 @@ private final class FakeGuard: NodeosGuard {
         let peer = try FakeGuard()
         #expect(peer.couldTakeOver)
         peer.nodeosStatus.condition = .unreachable("no answer in time")
+        peer.overdue.start(at: peer.now)
         #expect(peer.isHealthy && !peer.couldTakeOver)
+    }
+
+    @Test(arguments: [CanProduceReason.noLeader, .notLeader])
+    func aFormerLeaderIsNoSuccessorUntilItsNodeosHasConfirmedThePause(obstacle: CanProduceReason) throws {
+        let peer = try FakeGuard()
+        (peer.groupObstacle, peer.nodeosStatus.production) = (obstacle, .resumed)
+        #expect(!peer.couldTakeOver)
+        peer.nodeosStatus.production = .pausing
+        #expect(peer.couldTakeOver)
+    }
+
+    @Test func aShortOutageBeforeNodeosIsResumedIsAReasonToHandOver() throws {
+        let peer = try FakeGuard()
+        peer.nodeosStatus.condition = .unreachable("no answer in time")
+        #expect(!peer.isHealthy)
     }
 }
