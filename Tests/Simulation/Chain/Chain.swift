@@ -132,6 +132,12 @@ final class Chain {
         sequence(first: network.head) { $0.parent }.filter { $0.header.producer == ChainPlan.ownProducer }
     }
 
+    /// A sole producer's blocks are irreversible at once. Without a block log nobody can send one again, so a network
+    /// that has missed one never follows again.
+    var isNetworkLeftBehind: Bool {
+        isSole && !plan.hasBlockLog && network.head.slot.time < timeline.time - Turn.length
+    }
+
     var committedBlocks: [Block] { blocks.filter(\.isCommitted) }
 
     /// Whether the producer had signed another block for the same slot before. A plain Spring does so when it changes

@@ -19,6 +19,7 @@ final class ChainCheckers {
     private var publicByHeight: [UInt32: Block] = [:]
     private var answers: [(transaction: Transaction, isCommitted: Bool)] = []
     private var elections: [Time] = []
+    private var renewingHost: Int?
     private var operatorActs: [Time] = []
 
     init(_ plan: ChainPlan, on timeline: Timeline) {
@@ -100,23 +101,33 @@ final class ChainCheckers {
 
     // MARK: - The comparison with a plain producer
 
-    func noteElection() { elections.append(timeline.time) }
+    /// A leader that renews its term stays the leader, and must lose no block.
+    func noteElection(of host: Int) {
+        defer { renewingHost = nil }
+        guard renewingHost != host else { return count("renewed terms") }
+        count("elections")
+        elections.append(timeline.time)
+    }
+
+    func noteRenewal(by host: Int) { renewingHost = host }
 
     func noteOperator() { operatorActs.append(timeline.time) }
+
+    /// The blocks that the network has kept. If it was left behind, those that the plain producer has made.
+    typealias PlainResult = (blocks: [Block], hasLeftNetworkBehind: Bool)
 
     /// In each turn the group keeps as many blocks as a plain producer, less one for each change of leader.
     /// - Parameters:
     ///   - disturbed: when the group may have lacked a quorum or a healthy nodeos.
     ///   - faults: for the message, and for `blocksBehindLateFork`.
-    func compare(_ chain: Chain, plain: [Block], disturbed: Range<Time>?, faults: [PlannedFault]) {
-        let countsLog = !plan.isStrict && hasLeftNetworkBehind(chain, during: disturbed)
-        if countsLog { count("runs in which the network was left behind") }
-        let guarded = countsLog ? chain.committedBlocks : chain.keptBlocks
+    func compare(_ chain: Chain, plain: PlainResult, disturbed: Range<Time>?, faults: [PlannedFault]) {
+        let guarded =
+            plain.hasLeftNetworkBehind || isExcused(chain, by: disturbed) ? chain.committedBlocks : chain.keptBlocks
         for turn in plan.ownTurns {
             // A turn is still open to a fork during the next one.
             if disturbed?.overlaps(turn.start..<turn.end + Turn.length) == true { continue }
             let isInTurn = { (block: Block) in Turn(containing: block.slot) == turn }
-            let (kept, expected) = (guarded.count(where: isInTurn), plain.count(where: isInTurn))
+            let (kept, expected) = (guarded.count(where: isInTurn), plain.blocks.count(where: isInTurn))
             let changes = elections.count {
                 (turn.start - milliseconds(1000)..<turn.end + milliseconds(1000)).contains($0)
             }
@@ -141,11 +152,12 @@ final class ChainCheckers {
         }
     }
 
-    /// A sole producer's blocks are irreversible at once. Without a block log nobody can send one again, so a node that
-    /// missed it while all gates were down never follows again. Then only the log shows what the group has made.
-    private func hasLeftNetworkBehind(_ chain: Chain, during disturbed: Range<Time>?) -> Bool {
-        guard plan.isSole, !plan.hasBlockLog, let disturbed else { return false }
-        return disturbed.contains(chain.network.head.slot.time)
+    /// Whether the network missed a block for good while all gates were down. Then only the log shows what the group made.
+    private func isExcused(_ chain: Chain, by disturbed: Range<Time>?) -> Bool {
+        guard !plan.isStrict, chain.isNetworkLeftBehind, disturbed?.contains(chain.network.head.slot.time) == true
+        else { return false }
+        count("runs in which bad times left the network behind")
+        return true
     }
 
     /// A hang of the leader's nodeos that ends before the turn's last block is overdue moves no leadership. That block

@@ -27,12 +27,12 @@ public struct ChainReport: Sendable {
         (["blocks of the group", "blocks of the plain producer"], 20),
         (["turns compared", "transactions committed", "transactions refused"], 1.5),
         (["changes of leader in turns", "crashes", "partitions"], 0.3),
-        (["transactions expired", "schedule changes", "key changes"], 0.1),
+        (["schedule changes", "key changes"], 0.1),
         (
             [
                 "lateBlocks", "absentProducer", "backlog", "cutOff", "allLag", "allNodeosRestart", "strangers",
                 "nodeosLags", "nodeosHangs", "nodeosRestarts", "peerKilled", "peerRestarts", "peerCutOff", "transfer",
-                "rollingRestart", "slowCommit", "turnByHand", "alarms", "others voted in",
+                "rollingRestart", "slowCommit", "turnByHand", "alarms", "others voted in", "transactions expired",
             ], 0.02
         ),
     ]
@@ -76,7 +76,7 @@ extension ChainPlan {
             run.checkers.checkAnswers(against: run.chain)
             run.checkers.checkUnexpectedProducers(in: run.chain, peers: run.machines.compactMap { $0?.peer })
             run.checkers.compare(
-                run.chain, plain: blocksOfPlainProducer(isPrinted: isPrinted),
+                run.chain, plain: runPlainProducer(isPrinted: isPrinted),
                 disturbed: run.disturbed, faults: run.injected)
             run.checkers.checkElections(disturbed: run.disturbed, faults: run.injected)
         }
@@ -85,14 +85,15 @@ extension ChainPlan {
         return (report(of: run), violation)
     }
 
-    private func blocksOfPlainProducer(isPrinted: Bool) -> [Block] {
+    private func runPlainProducer(isPrinted: Bool) -> ChainCheckers.PlainResult {
         let chain = Chain(self, on: Timeline(label: "plain", isPrinted: isPrinted))
         defer { chain.end() }
-        chain.addOwnNodeos("nodeos")
+        let nodeos = chain.addOwnNodeos("nodeos")
         chain.begin()
         while chain.timeline.step(until: duration) {}
+        let blocks = chain.isNetworkLeftBehind ? Array(sequence(first: nodeos.head, next: \.parent)) : chain.keptBlocks
         // The first checker forbids the group these.
-        return chain.keptBlocks.filter { !chain.isSecondOfItsSlot($0) }
+        return (blocks.filter { !chain.isSecondOfItsSlot($0) }, chain.isNetworkLeftBehind)
     }
 
     private func report(of run: GuardedRun) -> ChainReport {

@@ -131,7 +131,7 @@ final class GuardedRun: PeerProgram {
             entry.blockID.flatMap(chain.block)?.isCommitted = true
             peer?.applied(entry, block: block)
         case .restored: peer?.restored()
-        case .notice(.becameLeader): checkers.noteElection()
+        case .notice(.becameLeader): checkers.noteElection(of: host)
         case .notice(.lostLeadership): peer?.after(0) { $0.sendReport() }
         case .notice(.transferEnded(_, let outcome)): peer?.transferEnded(outcome)
         default: break

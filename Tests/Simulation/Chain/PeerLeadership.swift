@@ -73,6 +73,7 @@ extension Peer {
     func renewTermIfAwaited() {
         guard process.replica?.voterAwaitsNextTerm == true, !isHandingOver, turnEndsIn ?? .zero == .zero else { return }
         drainAfterNextBlock { peer in
+            peer.run.checkers.noteRenewal(by: peer.host)
             peer.perform { $0.step(.renewTerm, at: $1) }
             peer.after(0) { $0.undrain() }
         }
