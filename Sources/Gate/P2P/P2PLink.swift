@@ -227,7 +227,11 @@ final class P2PLink {
         } else if frame.type == .goAway {
             isDuplicate = isDuplicate || frame.reportsDuplicate
         } else if frame.type == .signedBlock {
-            let block = try SignedBlockView(frame)
+            // A block log from before the gate can have blocks with long numbers.
+            let block =
+                if let block = try? SignedBlockView(frame) { block } else {
+                    try SignedBlockView(frame.shortened() ?? frame)
+                }
             if let position = expectedCopies.firstIndex(of: block.id) {
                 expectedCopies.remove(at: position)
                 gate.counters.duplicates += 1

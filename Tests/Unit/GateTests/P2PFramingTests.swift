@@ -82,15 +82,17 @@ import Testing
         await node.stop()
     }
 
-    /// The count of the header's extensions follows 115 bytes of fixed size.
-    @Test func aBlockWithALongNumberReachesNodeosInItsShortestForm() async throws {
+    @Test func aBlockWithALongNumberReachesNodeosInItsShortestFormAndCanLeaveIt() async throws {
         var long = Frames.blocks[1]
+        // The count of the header's extensions follows 115 bytes of fixed size.
         long.replaceSubrange(115...115, with: [long[115] | 0x80, 0])
         let node = try await FakeNode.start()
         try await TestGate.run(node: node.port) { [long] gate in
             let (outside, local) = try await gate.link(node)
             try await outside.send(Frames.time(1) + Frames.frame(7, long) + Frames.time(2))
             try await local.receives(Frames.handshake(1) + Frames.time(1) + Frames.block(1) + Frames.time(2))
+            try await local.send(Frames.frame(7, long))
+            try await outside.receives(Frames.handshake(2) + Frames.frame(7, long))
         }
         await node.stop()
     }
