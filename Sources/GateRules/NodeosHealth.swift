@@ -48,7 +48,12 @@ extension NodeosGuard {
     private var cannotBeResumed: Bool { !nodeosStatus.isReachable && !overdue.hasStarted && groupObstacle == nil }
 
     /// What the other peers are told. A short outage is no reason to hand over, but no successor should have one.
-    package var couldTakeOver: Bool { isHealthy && nodeosStatus.isReachable && !owesPause }
+    package var couldTakeOver: Bool { isHealthy && nodeosStatus.isReachable && !owesPause && !isFarBehind }
+
+    /// More than a backlog of early blocks explains, for example after a start from a snapshot.
+    private var isFarBehind: Bool {
+        if case .behind(let blocks) = nodeosStatus.condition { blocks > ProducerSchedule.turn } else { false }
+    }
 
     /// This peer follows, and its nodeos has not confirmed the pause. It may be the one whose hang moved leadership.
     private var owesPause: Bool {

@@ -76,6 +76,13 @@ private final class FakeGuard: NodeosGuard {
         #expect(peer.couldTakeOver)
     }
 
+    @Test(arguments: [(12, true), (13, false)] as [(UInt32, Bool)])
+    func aNodeosThatLacksMoreThanATurnIsNoSuccessor(missing: UInt32, couldTakeOver: Bool) throws {
+        let peer = try FakeGuard()
+        peer.nodeosStatus.condition = .behind(by: missing)
+        #expect(peer.couldTakeOver == couldTakeOver)
+    }
+
     @Test func aShortOutageBeforeNodeosIsResumedIsAReasonToHandOver() throws {
         let peer = try FakeGuard()
         peer.nodeosStatus.condition = .unreachable("no answer in time")
