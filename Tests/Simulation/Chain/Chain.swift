@@ -138,6 +138,12 @@ final class Chain {
         isSole && !plan.hasBlockLog && network.head.slot.time < timeline.time - Turn.length
     }
 
+    /// Operators take it from the network, unless that no longer follows the chain.
+    var latestSnapshot: Block {
+        let sources = isNetworkLeftBehind ? nodes : [network]
+        return sources.map(\.root).max { $0.number < $1.number } ?? first
+    }
+
     var committedBlocks: [Block] { blocks.filter(\.isCommitted) }
 
     /// Whether the producer had signed another block for the same slot before. A plain Spring does so when it changes

@@ -24,7 +24,8 @@ extension GuardedRun {
 
     private func inject(_ planned: PlannedFault) {
         // Outside bad times, a fault must leave a quorum and a healthy nodeos.
-        let peers = disturbed?.contains(timeline.time) == true ? [] : group.interchangeablePeers
+        let isWeakened = disturbed?.contains(timeline.time) == true || machines.contains(where: needsSnapshot)
+        let peers = isWeakened ? [] : group.interchangeablePeers
         switch planned.kind {
         case .chain(.strangers(let length, let atLeaderOnly)):
             let victims = atLeaderOnly ? group.leader.map { [machines[$0]] } ?? [] : machines
@@ -41,6 +42,15 @@ extension GuardedRun {
             inject(fault, peers: peers)
         }
         injected.append(planned)
+    }
+
+    /// After bad times, neither a block log nor the peer's own log has nodeos's next block. Only an operator can help.
+    private func needsSnapshot(_ machine: Machine?) -> Bool {
+        guard plan.isSole, !plan.hasBlockLog, disturbed != nil, let machine,
+            let replica = group.hosts[machine.host].replica, let head = replica.state.head?.block
+        else { return false }
+        let next = machine.nodeos.head.number + 1
+        return next < head.number && replica.blocks.index(ofHeight: next) == nil
     }
 
     private func inject(_ fault: MachineFault, into machine: Machine, successors: [Int]) {

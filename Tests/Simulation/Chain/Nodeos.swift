@@ -85,7 +85,7 @@ final class Nodeos {
     func start(_ start: Start) {
         guard !isRunning else { return }
         if start == .fromSnapshot {
-            root = chain.network.root
+            root = chain.latestSnapshot
             firstInBlockLog = root.number + 1
         }
         if start != .clean { (head, best, known, certified) = (root, root, [], [:]) }
