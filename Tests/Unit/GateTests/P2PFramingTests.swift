@@ -2,6 +2,7 @@
 
 import Antelope
 import NIOCore
+import Raft
 import Testing
 
 @testable import Gate
@@ -48,11 +49,8 @@ import Testing
     }
 
     @Test func damagedMessagesAreRefusedOrEndInTheirShortestForm() throws {
-        var (state, shortenings) = (UInt64(1), 0)
-        func number(below bound: Int) -> Int {
-            state = state &* 6_364_136_223_846_793_005 &+ 1_442_695_040_888_963_407
-            return Int(state >> 33) % bound
-        }
+        var (random, shortenings) = (SplitMix64(seed: 1), 0)
+        func number(below bound: Int) -> Int { Int.random(in: 0..<bound, using: &random) }
         let samples = Self.frames.filter { $0.count < 2000 }
         for _ in 0..<20_000 {
             let frame = samples[number(below: samples.count)]
