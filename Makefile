@@ -95,6 +95,8 @@ lint:
 	$(SWIFT) format lint --strict --parallel --recursive $(CODE)
 	@Tests/Simulation/Bugs/find.py --check
 	@! grep -rnE 'try!|Thread\.sleep' Sources || (echo 'Sources must not use these' && false)
+	@! grep -rnE '\.(connect|bind)\(host:|ResolvingHost|gethostbyname|getaddrinfo\([^n]' Sources --exclude-dir=Names \
+	    || (echo 'Only Sources/Names may look up a name' && false)
 
 # The linters are installed from PyPI, into a folder of their own.
 PYTHON_LINTERS := ruff==0.17.8 mypy==2.5.0

@@ -42,9 +42,15 @@ let layers: [Target] = [
         name: "Storage",
         dependencies: ["CSQLite", "POSIX", "ProducerHA", "Raft", product("NIOConcurrencyHelpers", "swift-nio")]),
     .target(
+        name: "Names",
+        dependencies: [
+            "POSIX", "Vocabulary", product("NIOConcurrencyHelpers", "swift-nio"), product("NIOCore", "swift-nio"),
+            product("NIOPosix", "swift-nio"),
+        ]),
+    .target(
         name: "Transport",
         dependencies: [
-            "Configuration", "POSIX", "Raft", "Vocabulary", product("DequeModule", "swift-collections"),
+            "Configuration", "Names", "POSIX", "Raft", "Vocabulary", product("DequeModule", "swift-collections"),
             product("Logging", "swift-log"),
             product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"), product("NIOSSL", "swift-nio-ssl"),
             product("NIOTLS", "swift-nio"), product("SwiftASN1", "swift-asn1"),
@@ -52,7 +58,7 @@ let layers: [Target] = [
     .target(
         name: "HTTP",
         dependencies: [
-            "POSIX", "Vocabulary", product("Logging", "swift-log"), product("NIOCore", "swift-nio"),
+            "Names", "POSIX", "Vocabulary", product("Logging", "swift-log"), product("NIOCore", "swift-nio"),
             product("NIOPosix", "swift-nio"),
             product("NIOHTTP1", "swift-nio"), product("NIOTLS", "swift-nio"), product("NIOSSL", "swift-nio-ssl"),
             product("NIOConcurrencyHelpers", "swift-nio"),
@@ -60,8 +66,8 @@ let layers: [Target] = [
     .target(
         name: "Gate",
         dependencies: [
-            "API", "Antelope", "Configuration", "GateRules", "HTTP", "Keys", "ProducerHA", "Raft", "Transport",
-            "Vocabulary",
+            "API", "Antelope", "Configuration", "GateRules", "HTTP", "Keys", "Names", "ProducerHA", "Raft",
+            "Transport", "Vocabulary",
             product("DequeModule", "swift-collections"),
             product("Logging", "swift-log"), product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"),
             product("NIOHTTP1", "swift-nio"), product("NIOConcurrencyHelpers", "swift-nio"),
@@ -83,7 +89,7 @@ let layers: [Target] = [
     .target(
         name: "AMQP",
         dependencies: [
-            "CRabbitMQ", "Configuration", "POSIX", "Queue", "Vocabulary", product("Logging", "swift-log"),
+            "CRabbitMQ", "Configuration", "Names", "POSIX", "Queue", "Vocabulary", product("Logging", "swift-log"),
             product("NIOConcurrencyHelpers", "swift-nio"),
             product("NIOCore", "swift-nio"),
         ]),
@@ -101,8 +107,8 @@ let layers: [Target] = [
     .target(
         name: "Operations",
         dependencies: [
-            "API", "Antelope", "CZlib", "Checks", "Configuration", "Failover", "HTTP", "Keys", "POSIX", "Transport",
-            "Vocabulary",
+            "API", "Antelope", "CZlib", "Checks", "Configuration", "Failover", "HTTP", "Keys", "Names", "POSIX",
+            "Transport", "Vocabulary",
             product("Crypto", "swift-crypto"), product("SwiftASN1", "swift-asn1"),
             product("X509", "swift-certificates"),
             product("NIOConcurrencyHelpers", "swift-nio"), product("NIOCore", "swift-nio"),
@@ -148,9 +154,16 @@ let tests: [Target] = [
         name: "KeysTests",
         dependencies: ["Antelope", "KeyRecovery", "Keys", "Repository", product("Crypto", "swift-crypto")]),
     .testTarget(
+        name: "NamesTests",
+        dependencies: [
+            "Names", "Vocabulary", product("NIOConcurrencyHelpers", "swift-nio"), product("NIOCore", "swift-nio"),
+            product("NIOPosix", "swift-nio"),
+        ]),
+    .testTarget(
         name: "TransportTests",
         dependencies: [
-            "Configuration", "Transport", "Raft", product("Logging", "swift-log"), product("NIOCore", "swift-nio"),
+            "Configuration", "Names", "Transport", "Raft", product("Logging", "swift-log"),
+            product("NIOCore", "swift-nio"),
             product("NIOPosix", "swift-nio"), product("NIOSSL", "swift-nio-ssl"),
         ]),
     .testTarget(

@@ -49,20 +49,21 @@ let package = Package(
         .systemLibrary(name: "CYAML", path: "Layers/CYAML", providers: [.apt(["libyaml-dev"])]),
         layer("Configuration", ["API", "Antelope", "CYAML", "Keys", "POSIX", "Vocabulary"]),
         layer("ProducerHA", ["Antelope", "Raft", "Vocabulary"]),
+        layer("Names", ["POSIX", "Vocabulary"]),
         // What reads bytes, without the links themselves, which would double the time to build.
         layer(
-            "Transport", ["Configuration", "POSIX", "Raft", "Vocabulary"],
+            "Transport", ["Configuration", "Names", "POSIX", "Raft", "Vocabulary"],
             without: [
                 "Calls.swift", "Connection.swift", "PeerLinks.swift", "ConnectionEvents.swift", "Dialing.swift",
                 "RemotePeer.swift",
             ]),
-        layer("HTTP", ["POSIX", "Vocabulary"]),
+        layer("HTTP", ["Names", "POSIX", "Vocabulary"]),
         layer("GateRules", ["Antelope", "Keys", "ProducerHA", "Raft", "Vocabulary"]),
         layer(
             "Gate",
             [
-                "API", "Antelope", "Configuration", "GateRules", "HTTP", "Keys", "ProducerHA", "Raft", "Transport",
-                "Vocabulary",
+                "API", "Antelope", "Configuration", "GateRules", "HTTP", "Keys", "Names", "ProducerHA", "Raft",
+                "Transport", "Vocabulary",
             ]),
         .systemLibrary(name: "CZlib", path: "Layers/CZlib", providers: [.apt(["zlib1g-dev"])]),
         layer("Transactions", ["API", "Antelope", "CZlib", "Raft"]),
@@ -73,8 +74,8 @@ let package = Package(
         layer(
             "Operations",
             [
-                "API", "Antelope", "CZlib", "Checks", "Configuration", "Failover", "HTTP", "Keys", "POSIX", "Transport",
-                "Vocabulary",
+                "API", "Antelope", "CZlib", "Checks", "Configuration", "Failover", "HTTP", "Keys", "Names", "POSIX",
+                "Transport", "Vocabulary",
             ]),
         .executableTarget(
             name: "fuzz",

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import Logging
 import NIOCore
+import Names
 import POSIX
 import Vocabulary
 
@@ -12,8 +13,7 @@ import Vocabulary
 /// messages back at their places. So messages that are processed in the order of delivery stay in order when the
 /// consumer changes.
 ///
-/// Each connection has a `BrokerThread` for the calls that block. All of them have a timeout, except the look-up of the
-/// host's name; the session ends in time even if that hangs.
+/// Each connection has a `BrokerThread` for the calls that block. The session ends in time even if one of them hangs.
 ///
 /// A broker that is short of memory or disk accepts no publications, but consuming continues. An acknowledgement waits
 /// for earlier publications: see `HeldAcknowledgements`.
@@ -36,6 +36,8 @@ public final class AMQPConsumer {
     private var phase = Phase.connecting
     private let link = BrokerLink()
     private var publisher: BrokerLink?
+    /// Those of the broker. Empty until its name is looked up, and until then no thread runs.
+    private var addresses: [SocketAddress] = []
     /// Deliveries that are neither acknowledged nor rejected.
     private var outstanding: Set<UInt64> = []
     private var acknowledgements = HeldAcknowledgements()
@@ -58,9 +60,20 @@ public final class AMQPConsumer {
         self.logger = logger
         self.handler = handler
         end(
-            .cannotConnect("\(settings.address): no answer in time, perhaps to the lookup of its name"),
-            after: settings.connectTimeout + Self.connectGrace)
+            .cannotConnect("\(settings.address): no answer in time"), after: settings.connectTimeout + Self.connectGrace
+        )
         runWatchdog()
+        NameResolver.shared.addresses(of: settings.address.endpoint, within: settings.connectTimeout, on: eventLoop)
+            .assumeIsolated().whenComplete(connect)
+    }
+
+    private func connect(to found: Result<[SocketAddress], any Error>) {
+        guard phase == .connecting else { return }
+        guard case .success(let found) = found else {
+            // Deferred, because the handler must not be called from within `init`.
+            return end(.cannotConnect(settings.unknownHostText), after: .zero)
+        }
+        addresses = found
         startThread(.consumer, link, handleConsumerEvent)
     }
 
@@ -68,7 +81,7 @@ public final class AMQPConsumer {
         _ role: BrokerThread.Role, _ link: BrokerLink, _ handle: @escaping (BrokerThread.Event) -> Void
     ) {
         let handle = NIOLoopBound(handle, eventLoop: eventLoop)
-        BrokerThread(role: role, settings: settings, link: link, logger: logger) { events in
+        BrokerThread(role: role, settings: settings, addresses: addresses, link: link, logger: logger) { events in
             handle.eventLoop.execute { events.forEach(handle.value) }
         }.start()
     }
@@ -204,7 +217,7 @@ public final class AMQPConsumer {
         let wasOpen = phase == .open
         guard wasOpen || phase == .connecting else { return }
         phase = .closing
-        end(.asked, after: Self.closeTimeout)
+        end(.asked, after: addresses.isEmpty ? .zero : Self.closeTimeout)
         if wasOpen { return releaseAcknowledgements() }
         link.requestClose()
         link.shut()

@@ -24,6 +24,10 @@ public struct AMQPSettings: Sendable {
     /// acknowledgement or rejection and at most two publications for each message.
     var maxWaitingCalls: Int { 3 * configured.queueSize + 1 }
 
+    var unknownHostText: String {
+        "no address was found for the name \(self.address.endpoint.host): check the broker's address and the name service"
+    }
+
     /// The limit for one write. A broker that reads nothing for this long does not receive the heartbeats either.
     var writeTimeout: TimeAmount { .seconds(Int64(2 * configured.heartbeatSeconds)) }
 }

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import CRabbitMQ
 import NIOCore
+import Names
 import POSIX
 
 /// A connection to a broker through librabbitmq. Used by one thread.
@@ -36,8 +37,8 @@ final class BrokerConnection {
 
     // MARK: - Opening
 
-    func open(as role: BrokerThread.Role) throws(AMQPCloseReason) {
-        try connect()
+    func open(_ addresses: [SocketAddress], as role: BrokerThread.Role) throws(AMQPCloseReason) {
+        try connect(addresses)
         try logIn()
         do throws(AMQPCloseReason) {
             try expect("open a channel") { amqp_channel_open(state, Self.channel) }
@@ -53,7 +54,7 @@ final class BrokerConnection {
     }
 
     private var host: String { settings.address.endpoint.host }
-    private var hostIsIPAddress: Bool { (try? SocketAddress(ipAddress: host, port: 0)) != nil }
+    private var hostIsIPAddress: Bool { settings.address.endpoint.numeric != nil }
     private var endpoint: String { "\(host):\(settings.address.endpoint.port)" }
 
     /// The remaining time for connecting.
@@ -67,12 +68,18 @@ final class BrokerConnection {
         return timeval(tv_sec: Int(microseconds / 1_000_000), tv_usec: Int(microseconds % 1_000_000))
     }
 
-    private func connect() throws(AMQPCloseReason) {
+    private func connect(_ addresses: [SocketAddress]) throws(AMQPCloseReason) {
         guard let socket = settings.address.isTLS ? try makeTLSSocket() : amqp_tcp_socket_new(state) else {
             throw .cannotConnect("no memory is left for a socket")
         }
-        var time = try timeLeft()
-        let status = amqp_socket_open_noblock(socket, host, Int32(settings.address.endpoint.port), &time)
+        // librabbitmq takes the name for the TLS handshake from the host that it is to connect to. So with TLS it gets the
+        // name, which has just resolved, and looks it up once more on this thread.
+        let hosts = settings.address.isTLS || hostIsIPAddress ? [host] : addresses.compactMap(\.ipAddress)
+        var status = AMQP_STATUS_SOCKET_ERROR.rawValue
+        for host in hosts where status == AMQP_STATUS_SOCKET_ERROR.rawValue {
+            var time = try timeLeft()
+            status = amqp_socket_open_noblock(socket, host, Int32(settings.address.endpoint.port), &time)
+        }
         guard status == AMQP_STATUS_OK.rawValue else { throw .cannotConnect(whyNotConnected(status)) }
         guard link.adopt(amqp_get_sockfd(state)) else {
             throw .cannotConnect("no file descriptor is left: \(errorText())")
@@ -105,8 +112,7 @@ final class BrokerConnection {
 
     private func whyNotConnected(_ status: Int32) -> String {
         switch amqp_status_enum(status) {
-        case AMQP_STATUS_HOSTNAME_RESOLUTION_FAILED:
-            return "no address was found for the name \(host): check the broker's address and the name service"
+        case AMQP_STATUS_HOSTNAME_RESOLUTION_FAILED: return settings.unknownHostText
         case AMQP_STATUS_TIMEOUT:
             return "\(endpoint) did not answer in time: check that the broker's host is up, and the firewalls"
         case AMQP_STATUS_SSL_PEER_VERIFY_FAILED:

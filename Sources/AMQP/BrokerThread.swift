@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import CRabbitMQ
 import Logging
+import NIOCore
 import POSIX
 import Queue
 
@@ -26,6 +27,7 @@ struct BrokerThread: Sendable {
 
     let role: Role
     let settings: AMQPSettings
+    let addresses: [SocketAddress]
     let link: BrokerLink
     let logger: Logger
     /// The last event is `.closed`, exactly once.
@@ -56,7 +58,7 @@ struct BrokerThread: Sendable {
         }
         defer { connection.destroy() }
         do throws(AMQPCloseReason) {
-            try connection.open(as: role)
+            try connection.open(addresses, as: role)
             report([.opened])
             try serve(connection)
             connection.close()

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import NIOCore
 import NIOPosix
+import Names
 import Vocabulary
 
 /// TLS for `HTTPClient`. The caller supplies it, so that this module does not depend on a TLS library.
@@ -95,8 +96,8 @@ public final class HTTPClient: Sendable {
         let security = url.scheme == .https ? security : nil
         let connection = NIOLoopBound(
             ClientConnection(url: url, pool: pool, security: security), eventLoop: eventLoop)
+        let limit = max(exchange.deadline - .now(), .milliseconds(1))
         let bootstrap = ClientBootstrap(group: eventLoop)
-            .connectTimeout(max(exchange.deadline - .now(), .milliseconds(1)))
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     try security?.prepare(channel, url)
@@ -104,14 +105,11 @@ public final class HTTPClient: Sendable {
                 }
             }
         let byTCP = bootstrap.channelOption(.tcpOption(.tcp_nodelay), value: 1)
-        // An address needs no look-up, and so no thread.
         let channel =
             if let path = url.unixSocket {
-                bootstrap.connect(unixDomainSocketPath: path)
-            } else if let address = try? SocketAddress(ipAddress: url.host, port: url.port) {
-                byTCP.connect(to: address)
+                bootstrap.connectTimeout(limit).connect(unixDomainSocketPath: path)
             } else {
-                byTCP.connect(host: url.host, port: url.port)
+                byTCP.connect(to: url.endpoint, within: limit, on: eventLoop)
             }
         channel.assumeIsolated().whenComplete { result in
             switch result {

@@ -10,6 +10,7 @@ import Logging
 import NIOCore
 import NIOHTTP1
 import NIOPosix
+import Names
 import POSIX
 import Vocabulary
 
@@ -92,7 +93,7 @@ public final class HTTPServer {
             $0.serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
                 .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
                 .childChannelOption(.socketOption(.so_keepalive), value: 1)
-                .bind(host: host, port: port)
+                .bind(to: HostPort(host: host, port: port), on: eventLoop)
         }
     }
 
@@ -191,13 +192,12 @@ extension HTTPServer: Sendable {}
 public func plainReason(_ error: any Error) -> String {
     switch error {
     case let error as NIOConnectionError:
-        if let last = error.connectionErrors.last { return plainReason(last.error) }
-        return plainReason(error.dnsAAAAError ?? error.dnsAError ?? ChannelError.connectTimeout(.zero))
+        return plainReason(error.connectionErrors.last?.error ?? ChannelError.connectTimeout(.zero))
     case let error as IOError:
         // Without the name of the system call.
         return errorText(error.errnoCode)
     case ChannelError.connectTimeout: return "no answer to the connection attempt"
-    case is SocketAddressError: return "the host name is not known"
+    case NameResolver.Failure.unknown: return "the host name is not known"
     default: return "\(error)"
     }
 }

@@ -2,7 +2,9 @@
 
 import NIOCore
 import NIOPosix
+import Names
 import POSIX
+import Vocabulary
 
 /// Opens outgoing connections, with name look-ups and a growing pause between failed attempts.
 extension PeerLinks {
@@ -37,11 +39,7 @@ extension PeerLinks {
     private func lookUp(_ remote: RemotePeer) {
         guard remote.isNamed, !remote.isLookingUp else { return }
         remote.isLookingUp = true
-        let lookupPool = lookupPool ?? NIOThreadPool(numberOfThreads: 4)
-        if self.lookupPool == nil { lookupPool.start() }
-        self.lookupPool = lookupPool
-        let address = remote.address
-        lookupPool.runIfActive(eventLoop: eventLoop) { try address.lookUp() }.assumeIsolated().whenComplete { result in
+        NameResolver.shared.addresses(of: remote.address, on: eventLoop).assumeIsolated().whenComplete { result in
             remote.isLookingUp = false
             guard self.isRunning else { return }
             let isFirst = remote.next == nil
@@ -56,7 +54,7 @@ extension PeerLinks {
 
     private func dialFailed(_ remote: RemotePeer, reason: String) {
         guard isRunning else { return }
-        let reason = reason.printable
+        let reason = printable(reason, limit: .max)
         remote.status.lastFailure = reason
         let since = remote.unreachedSince ?? .now()
         remote.unreachedSince = since

@@ -5,6 +5,7 @@ import Logging
 import NIOCore
 import NIOPosix
 import NIOSSL
+import Names
 import Raft
 import Vocabulary
 
@@ -57,8 +58,6 @@ public final class PeerLinks {
     /// nil without TLS, and before `start`.
     private(set) var security: TLSIdentity?
     private(set) var server: (any Channel)?
-    /// Threads for name look-ups, started when the first is needed.
-    var lookupPool: NIOThreadPool?
     var connections: [ObjectIdentifier: Connection] = [:]
     /// Incoming connections that have not greeted or were refused, the oldest first.
     var strangers: [Connection] = []
@@ -193,7 +192,6 @@ public final class PeerLinks {
             ends.append(server.closeFuture)
             server.close(mode: .all, promise: nil)
         }
-        lookupPool.take()?.shutdownGracefully { _ in }
         strangers = []
         let done = EventLoopFuture.andAllComplete(ends, on: eventLoop)
         stopped = done
@@ -226,7 +224,7 @@ public final class PeerLinks {
             .childChannelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture { try bound.value.prepare(channel, role: .accepted) }
             }
-            .bind(host: host, port: port)
+            .bind(to: HostPort(host: host, port: port), on: eventLoop)
     }
 
     /// Sets up the pipeline of a new incoming or outgoing connection.

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import NIOCore
+import Names
 import Raft
 import Vocabulary
 
@@ -36,7 +37,7 @@ final class RemotePeer {
         self.id = id
         self.address = address
         self.isDialed = isDialed
-        addresses = [try? SocketAddress(ipAddress: address.host, port: address.port)].compactMap(\.self)
+        addresses = [address.numeric].compactMap(\.self)
         isNamed = addresses.isEmpty
         pause = limits.redialPause.lowerBound
     }

@@ -5,6 +5,7 @@ import Glibc
 import NIOCore
 import NIOPosix
 import NIOSSL
+import Names
 import Vocabulary
 
 /// Asks a peer for its status over the peers' port, for a command on a machine whose own peer is down. The APIs of the
@@ -32,20 +33,21 @@ public enum StatusInquiry {
     ) -> EventLoopFuture<[UInt8]> {
         let answer = eventLoop.makePromise(of: [UInt8].self)
         let timer = eventLoop.scheduleTask(in: timeout) { answer.fail(Failure.noAnswer) }
-        let connected = ClientBootstrap(group: eventLoop).connectTimeout(timeout).channelInitializer { channel in
-            channel.eventLoop.makeCompletedFuture {
-                let pipeline = channel.pipeline.syncOperations
-                if let identity {
-                    try pipeline.addHandler(NIOSSLClientHandler(context: identity.context, serverHostname: nil))
+        let connected = eventLoop.flatSubmit {
+            ClientBootstrap(group: eventLoop).channelInitializer { channel in
+                channel.eventLoop.makeCompletedFuture {
+                    let pipeline = channel.pipeline.syncOperations
+                    if let identity {
+                        try pipeline.addHandler(NIOSSLClientHandler(context: identity.context, serverHostname: nil))
+                    }
+                    try pipeline.addHandler(Asker(answer))
                 }
-                try pipeline.addHandler(Asker(answer))
-            }
-        }.connect(host: address.host, port: address.port)
+            }.connect(to: address, within: timeout, on: eventLoop)
+        }
         connected.whenFailure { error in
             let causes = (error as? NIOConnectionError)?.connectionErrors.map(\.error) ?? [error]
             let isRefused = !causes.isEmpty && causes.allSatisfy { ($0 as? IOError)?.errnoCode == ECONNREFUSED }
-            answer.fail(
-                isRefused ? Failure.refused : .cannotConnect(causes.first.map { "\($0)" } ?? "host name not known"))
+            answer.fail(isRefused ? Failure.refused : .cannotConnect("\(causes.first ?? error)"))
         }
         return answer.futureResult.always { _ in
             timer.cancel()

@@ -5,6 +5,7 @@ import HTTP
 import Keys
 import NIOCore
 import NIOPosix
+import Names
 import Vocabulary
 
 /// The gate's own p2p session with the local nodeos, which delivers the group's blocks as `signed_block` frames. It is
@@ -69,12 +70,11 @@ public final class BlockFeedSession {
         var bootstrap = ClientBootstrap(group: eventLoop)
         if node.host == "127.0.0.1", let source = Self.loopbackSource { bootstrap = bootstrap.bind(to: source) }
         bootstrap
-            .connectTimeout(Self.openingTime)
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture { try channel.pipeline.syncOperations.addHandler(handler.value) }
             }
-            .connect(host: node.host, port: node.port)
+            .connect(to: node, within: Self.openingTime, on: eventLoop)
             .assumeIsolated().whenFailure { [node] error in
                 opened.fail(
                     NodeosFailure.unreachable(

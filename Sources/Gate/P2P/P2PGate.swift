@@ -7,6 +7,7 @@ import Keys
 import Logging
 import NIOCore
 import NIOPosix
+import Names
 import Raft
 
 /// The gate between the local nodeos and other nodes: listeners, links and the release of blocks. Confined to one event
@@ -85,7 +86,7 @@ public final class P2PGate {
         self.wallClock = wallClock
         heldIDs = RecentIDs(limit: limits.maxRememberedBlocks)
         peers = settings.peers.map { P2PGatePeer($0, pause: limits.redialPause.lowerBound) }
-        names = P2PHostNames(hosts: settings.hostsWithPlaces)
+        names = P2PHostNames(settings)
     }
 
     static let stoppedError = PlainError("the p2p gate was stopped")
@@ -129,7 +130,7 @@ public final class P2PGate {
             .childChannelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture { try gate.value.accept(channel, entrance) }
             }
-            .bind(host: address.host, port: address.port)
+            .bind(to: address, on: eventLoop)
             .flatMapErrorThrowing {
                 let remedy = "give nodeos.p2p another port, or end what holds it"
                 throw PlainError("the p2p gate cannot listen on \(address): \($0); \(remedy)")
@@ -158,7 +159,6 @@ public final class P2PGate {
         for listener in listeners { listener.channel.close(promise: nil) }
         listeners = []
         stopDialling()
-        names.stop()
         for link in links { _ = link.shut(by: nil) }
         links = []
         for end in ends.values {
@@ -245,7 +245,7 @@ public final class P2PGate {
         for link in links { link.sweep(at: now) }
         dialPeers()
         guard isRunning else { return }
-        names.refresh(at: now, every: limits.lookUpInterval)
+        names.refresh(at: now, every: limits.lookUpInterval, on: eventLoop)
         sweeper = eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(limits.sweepInterval)) {
             self.sweep()
         }

@@ -4,6 +4,7 @@ import Configuration
 import HTTP
 import NIOCore
 import NIOPosix
+import Names
 
 // The p2p gate's outgoing connections, to the configured peers and to the local nodeos, and their retries.
 
@@ -281,7 +282,6 @@ extension P2PGate {
     ) {
         let gate = NIOLoopBound(self, eventLoop: eventLoop)
         let bootstrap = ClientBootstrap(group: eventLoop)
-            .connectTimeout(TimeAmount(limits.connectTimeout))
             .channelOption(.autoRead, value: false)
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)
             .channelOption(.socketOption(.so_keepalive), value: 1)
@@ -293,13 +293,9 @@ extension P2PGate {
                     try channel.pipeline.syncOperations.addHandler(P2PLinkEnd(side: side, gate: gate.value))
                 }
             }
-        // An address needs no look-up, and so no thread.
-        let channel =
-            if let numeric = try? SocketAddress(ipAddress: address.host, port: address.port) {
-                bootstrap.connect(to: numeric)
-            } else {
-                bootstrap.connect(host: address.host, port: address.port)
-            }
+        let channel = bootstrap.connect(
+            to: address, owner: settings.owner(ofHost: address.host), within: TimeAmount(limits.connectTimeout),
+            on: eventLoop)
         channel.assumeIsolated().whenComplete { result in
             let end = result.flatMap { channel in
                 Result { try channel.pipeline.syncOperations.handler(type: P2PLinkEnd.self) }

@@ -17,8 +17,7 @@ extension P2PGate {
         eventLoop.preconditionInEventLoop()
         guard endpoints != settings.peers || memberHosts != settings.memberHosts else { return }
         (settings.peers, settings.memberHosts) = (endpoints, memberHosts)
-        names.stop()
-        names = P2PHostNames(hosts: settings.hostsWithPlaces)
+        names = P2PHostNames(settings)
         let former = peers
         peers = endpoints.map { endpoint in
             former.first { $0.address == endpoint.address && $0.traffic == endpoint.traffic }

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import NIOCore
+import Names
 import POSIX
 import Vocabulary
 
@@ -13,7 +14,10 @@ struct ListenerWatch {
 
     private let address: SocketAddress?
 
-    init(_ listener: HostPort) { address = try? .makeAddressResolvingHost(listener.host, port: listener.port) }
+    init(_ listener: HostPort, _ inspector: Inspector) {
+        let addresses = NameResolver.shared.addresses(of: listener, on: inspector.eventLoop)
+        address = try? inspector.wait(for: addresses).preferred
+    }
 
     /// Why the listener cannot be watched.
     var problem: String? {

@@ -4,6 +4,7 @@ import API
 import Configuration
 import Glibc
 import NIOCore
+import Names
 import Transport
 
 /// What a configuration file says about the peers' own ports. A command uses them when no API answers.
@@ -34,10 +35,20 @@ struct PeerPorts: Hashable, Sendable {
 
     var region: String { configuration.regionName }
 
-    /// Nil on an operator's own machine. This may wait for the name service.
-    var localPeer: LocalPeer? {
-        let candidates = configuration.peers.filter { !isSelfGiven || $0.id == configuration.selfID }
-        let local = candidates.filter { Self.isOfThisMachine($0.address) }
+    private var candidates: [Peer] { configuration.peers.filter { !isSelfGiven || $0.id == configuration.selfID } }
+
+    /// The address of each peer that may be this machine's; nil if its name does not resolve in time.
+    func candidateAddresses(timeoutMS: Int64, on eventLoop: any EventLoop) -> EventLoopFuture<[SocketAddress?]> {
+        let addresses = candidates.map {
+            NameResolver.shared.addresses(
+                of: HostPort(host: $0.address.host, port: 0), within: .milliseconds(timeoutMS), on: eventLoop)
+        }
+        return EventLoopFuture.whenAllComplete(addresses, on: eventLoop).map { $0.map { try? $0.get().preferred } }
+    }
+
+    /// Nil on an operator's own machine.
+    func localPeer(candidateAddresses: [SocketAddress?]) -> LocalPeer? {
+        let local = zip(candidates, candidateAddresses).filter { $1.map(Self.isOfThisMachine) == true }.map(\.0)
         // Behind NAT a peer's address is not the machine's, but the unit's own file is there.
         let peer =
             local.count == 1
@@ -47,8 +58,7 @@ struct PeerPorts: Hashable, Sendable {
         }
     }
 
-    private static func isOfThisMachine(_ place: HostPort) -> Bool {
-        guard let address = try? SocketAddress.makeAddressResolvingHost(place.host, port: 0) else { return false }
+    private static func isOfThisMachine(_ address: SocketAddress) -> Bool {
         let descriptor = socket(address.protocol.rawValue, Int32(SOCK_DGRAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
         guard descriptor >= 0 else { return false }
         defer { close(descriptor) }
@@ -96,11 +106,13 @@ extension Inspector {
     /// Like `clusterView`, for commands that only look. It also finds out whether this machine's peer is down, and asks
     /// the other peers without it. Such peers cannot be sent any other request.
     public func survey() -> ClusterView {
+        guard let ports = source.ports else { return ClusterView(inspectAndWait()) }
+        // Beside the inspection, so that a name that does not resolve adds no second timeout.
+        let addresses = ports.candidateAddresses(timeoutMS: timeoutMS, on: eventLoop)
         var inspection = inspectAndWait()
-        guard let ports = source.ports else { return ClusterView(inspection) }
         let own = inspection.reports.filter { $0.target.region == ports.region }
         guard own.contains(where: { $0.failure != nil }) else { return ClusterView(inspection) }
-        let local = ports.localPeer
+        let local = ports.localPeer(candidateAddresses: (try? wait(for: addresses)) ?? [])
         // If the APIs were silent, the machines probably are, and a second timeout would only delay the answer.
         let isWorthAsking = own.allSatisfy { $0.failure?.isSilence == true } && own.contains { $0.failure == .refused }
         if isWorthAsking,

@@ -132,7 +132,7 @@ extension PeerFailure: CustomStringConvertible {
                 self = .refused
             } else if reason.hasPrefix("no connection within") || reason.hasPrefix("no answer to") {
                 self = .noAnswer(withinMS: timeoutMS)
-            } else if reason.contains("UnknownHost") || reason.contains("host name is not known") {
+            } else if reason.contains("host name is not known") {
                 self = .cannotConnect("host name not known")
             } else {
                 self = .cannotConnect(Self.withoutErrno(reason))

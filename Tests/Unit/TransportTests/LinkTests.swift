@@ -2,6 +2,7 @@
 
 import NIOCore
 import NIOPosix
+import Names
 import Raft
 import Synchronization
 import Testing
@@ -146,7 +147,9 @@ private final class NextVersion: Sendable {
             first.listenHost = listening
             let one = try await PeerHandle.make(first)
             let started = try? await one.start()
-            let isKnown = try HostPort(host: "localhost", port: 1).lookUp().contains { $0.ipAddress == listening }
+            let isKnown = try await NameResolver.shared.addresses(
+                of: HostPort(host: "localhost", port: 1), on: MultiThreadedEventLoopGroup.singleton.next()
+            ).get().contains { $0.ipAddress == listening }
             // Not every machine has IPv6.
             if listening == "::1", started == nil || !isKnown { continue }
             let port = try #require(started)

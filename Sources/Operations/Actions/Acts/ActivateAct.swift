@@ -42,7 +42,8 @@ public struct ActivateAct: Act {
     /// Returns nil once the former producer has ended.
     public func waitUntilDue(_ run: inout ActRun, runner: ActRunner) -> ActOutcome? {
         guard let old = takeOver, !run.hasProducerEnded else { return nil }
-        let watch = ListenerWatch(old)
+        let watch = ListenerWatch(old, runner.inspector)
+        if Invocation.current.isStopped { return run.stopped() }
         if let problem = watch.problem {
             return run.outcome(
                 .refused, reason: "no_producer",
