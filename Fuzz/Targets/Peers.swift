@@ -105,7 +105,7 @@ private func checkFrame(_ type: FrameType, _ body: ByteBuffer) {
         case .pong: written = .frame(.pong, try Ping(body: body))
         case .report: written = .frame(report: Array(body.readableBytesView))
         case .call, .callAnswer: written = .frame(try CallPart(type: type, body: body))
-        case .refusal: return checkNoControls(String(decoding: body.readableBytesView, as: UTF8.self).printable)
+        case .refusal: return checkNoControls(body.reason)
         case .preVoteRequest, .preVoteResponse, .voteRequest, .voteResponse, .append, .appendResponse,
             .installSnapshot, .timeoutNow, .transferRequest:
             let wire = WireFormat.current

@@ -75,7 +75,7 @@ extension Document {
     /// JSON with its keys sorted, on one line.
     public func json() -> [UInt8] {
         do {
-            return try Array(JSONEncoder.ofDocuments().encode(self))
+            return printableJSON(try Array(JSONEncoder.ofDocuments().encode(self)))
         } catch {
             // Only an infinite number or NaN could fail, and no document holds one.
             preconditionFailure("a \(Self.self) cannot be written as JSON: \(error)")

@@ -97,7 +97,8 @@ public struct CheckResult: Sendable {
 
     public var finding: Finding? {
         guard case .failed(let text) = outcome else { return nil }
-        let remedy = check.remedy(peer: peer.map(String.init) ?? "ID", service: service.map { printable($0) })
+        let remedy = check.remedy(
+            peer: peer.map(String.init) ?? "ID", service: service.map { shell("\($0.prefix(200))") })
         return Finding(check: check, peer: peer, text: printable(text, limit: Finding.longest), remedy: remedy)
     }
 }

@@ -59,13 +59,13 @@ extension Findings {
             let isPrivate = PrivateFile.isPrivate(mode: status.st_mode, owner: status.st_uid, reader: geteuid())
             if privacy == .required, !isPrivate {
                 error(
-                    key, "\(file.quoted) has mode \(mode), wanted 0600 or stricter", "run: chmod 600 \(file.shortened)")
+                    key, "\(file.quoted) has mode \(mode), wanted 0600 or stricter", file.adviceToMakePrivate)
             } else if status.st_size == 0 {
                 error(key, "the file \(file.quoted) is empty", "check the path")
             } else if privacy == .advised, status.st_mode & 0o007 != 0 {
                 warn(
                     key, "the private key \(file.quoted) has mode \(mode), open to everyone on this machine",
-                    "run: chmod 600 \(file.shortened)")
+                    file.adviceToMakePrivate)
             }
         } catch {
             let shown = privacy == .notNeeded ? file : Scrubber.quotable(pathOfSecret: file)

@@ -72,7 +72,7 @@ extension Session {
         case .lines:
             let lines = state.withLockedValue { $0.history.lines }
             try print(
-                lines.map { printable($0, limit: .max) }.joinedLines, json: ["schema_version": 1, "lines": lines])
+                lines.printedLines, json: ["schema_version": 1, "lines": lines])
         case .help: try help(words.first)
         case .quit, .exit: state.withLockedValue { $0.isOver = true }
         }
@@ -131,7 +131,8 @@ extension Session {
             folded("As on the command line (help COMMAND explains one):", width: width)
                 + list(commands.filter { Builtin(rawValue: $0.name) == nil }) + "\nOnly in a session:\n"
                 + list(commands.filter { Builtin(rawValue: $0.name) != nil })
-                + folded("\nA unique beginning is enough. ? shows what can come next, TAB completes.", width: width),
+                + "\n"
+                + folded("A unique beginning is enough. ? shows what can come next, TAB completes.", width: width),
             json: ["schema_version": 1, "commands": commands.map { ["name": $0.name, "help": $0.help] as Tree }])
     }
 }

@@ -33,7 +33,7 @@ final class CommandOutput: OutputSink {
     func writeError(_ text: String) { writeError(text, while: [.open]) }
 
     func show(_ text: String) {
-        flags.withLockedValue { $0.showsProgress = text != "\r\u{1b}[K" }
+        flags.withLockedValue { $0.showsProgress = text != TerminalText.clearLine }
         try? write(text, to: STDERR_FILENO, while: [.open])
     }
 

@@ -173,7 +173,7 @@ struct Completer {
             let word = candidate.word + spaces(longest - candidate.word.count)
             let text = candidate.help.isEmpty ? "  \(candidate.word)" : "  \(word)  \(candidate.help)"
             // `help COMMAND` shows the whole text.
-            return (text.count > width ? String(text.prefix(max(1, width - 3))) + "..." : text) + "\n"
-        }.joined()
+            return (text.count > width ? String(text.prefix(max(1, width - 3))) + "..." : text)
+        }.printedLines
     }
 }

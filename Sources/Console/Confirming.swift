@@ -45,7 +45,7 @@ extension Session {
             if let view = state.withLockedValue({ $0.view }), let target = view.region(named: region),
                 let remark = view.remark(onActingOn: target)
             {
-                Invocation.current.sink.writeError("\(remark)\n")
+                Invocation.current.sink.writeError(line: "\(remark)")
             }
             try confirm([question], ask)
             return pinned.runInSession()

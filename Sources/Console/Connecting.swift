@@ -36,7 +36,7 @@ extension Session {
         }
         let place = connected.api.map { " at \($0.place)" } ?? ""
         try print(
-            "connected to \(printable(connected.label))\(place)\n",
+            ["connected to \(printable(connected.label))\(place)"].printedLines,
             json: ["schema_version": 1, "connected": connected.label, "api": connected.api?.description])
     }
 
@@ -124,7 +124,7 @@ extension Session {
         let listing = Listing(
             titles: ["", "peer", "api", "role", "head", "failure"], numbers: [4], rows: rows,
             width: Invocation.current.terminal.width)
-        let table = listing.lines(.plain).joinedLines
+        let table = listing.lines(.plain).printedLines
         try print(Invocation.current.defaultFormat.text(table: table, document: document, tsv: table))
     }
 }

@@ -96,7 +96,7 @@ public final class ConsoleLoop {
         let version = session.options.table.root.configuration.version.split(separator: " ").prefix(2)
             .joined(separator: " ")
         print("\(version), read-only (enable allows changes). ? shows what can be typed.\n")
-        if let failure = session.state.withLockedValue({ $0.history.failure }) { print("\(failure)\n") }
+        if let failure = session.state.withLockedValue({ $0.history.failure }) { print(["\(failure)"].printedLines) }
         wait(Self.firstObservationMS)
         for case .observation(let view, let events) in inbox.take() { handle(view, events) }
         showPrompt()
@@ -244,7 +244,7 @@ public final class ConsoleLoop {
     /// Handles ^C while a command runs.
     private func stop(_ output: CommandOutput) {
         // The terminal has shown ^C.
-        print(output.showsProgress ? "\r\u{1b}[K" : "\n")
+        print(output.showsProgress ? TerminalText.clearLine : "\n")
         output.stop()
         let deadline = ContinuousClock.now + Self.conclusionTime
         var hasEnded = false
@@ -324,7 +324,8 @@ public final class ConsoleLoop {
     }
 
     /// Prints above the line that is edited, or before the next prompt.
-    private func announce(_ text: String) {
+    private func announce(_ line: String) {
+        let text = printable(line, limit: .max)
         session.transcript?.note(.event, text + "\n")
         guard case .prompt = mode, editor.isEditing else {
             waitingEvents = (waitingEvents + [text]).suffix(Self.maxWaitingEvents)

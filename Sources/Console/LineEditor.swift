@@ -1,6 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import CLineEditor
 import Glibc
+import Operations
+import Vocabulary
 
 /// GNU readline, for one session per process. Only the thread that reads the keys may use it.
 final class LineEditor {
@@ -53,7 +55,7 @@ final class LineEditor {
     /// Returns false if readline is using the prompt, as during a search.
     func change(prompt: String) -> Bool { le_change_prompt(prompt) }
 
-    func printAbove(_ text: String) { le_print_above(text) }
+    func printAbove(_ text: String) { le_print_above(TerminalText.rendered(text)) }
 
     /// Drops what is being typed.
     func drop() {
@@ -80,12 +82,12 @@ final class LineEditor {
             let bytes = UnsafeRawBufferPointer(start: line, count: Int(end))
             let offer = editor.complete(String(decoding: bytes, as: UTF8.self))
             isFile?.pointee = offer.takesFile && offer.candidates.isEmpty
-            let words = offer.candidates.map(\.word)
+            let words = offer.candidates.map(\.word).filter(\.isPrintable)
             return words.isEmpty ? nil : strdup(words.joined(separator: "\n"))
         },
         help: { line, point in
             guard let line, let editor = LineEditor.current else { return nil }
             let bytes = UnsafeRawBufferPointer(start: line, count: Int(point))
-            return editor.help(String(decoding: bytes, as: UTF8.self)).map { strdup($0) } ?? nil
+            return editor.help(String(decoding: bytes, as: UTF8.self)).map { strdup(TerminalText.rendered($0)) } ?? nil
         })
 }

@@ -15,7 +15,7 @@ public enum Script {
     {
         signal(SIGPIPE, SIG_IGN)
         let session = try Session(options, isInteractive: false) {
-            try? StandardOutput.write("prodha: \($0)\n", to: STDERR_FILENO)
+            try? StandardOutput.write(["prodha: \($0)"].printedLines, to: STDERR_FILENO)
         }
         let output = CommandOutput(transcript: session.transcript)
         var reader = LineReader(STDIN_FILENO, maxBytes: maxLineBytes)

@@ -40,7 +40,7 @@ final class Transcript: Sendable {
     func note(_ kind: Kind, _ text: String) {
         let failure: Int32? = state.withLockedValue { state in
             guard state.descriptor >= 0 else { return nil }
-            var rest = (state.open[kind] ?? "") + Self.plain(text)
+            var rest = (state.open[kind] ?? "") + TerminalText.plain(text)
             var lines = ""
             while let end = rest.firstIndex(where: \.isNewline) {
                 lines += line(kind, rest[..<end])
@@ -76,22 +76,5 @@ final class Transcript: Sendable {
         var clean = String(text)
         for secret in secrets { clean.replace(secret, with: "(secret)") }
         return "\(UTCInstant.now) \(kind.rawValue) \(clean)\n"
-    }
-
-    /// The text without control sequences.
-    static func plain(_ text: String) -> String {
-        var result = ""
-        var scalars = text.unicodeScalars[...]
-        while let scalar = scalars.popFirst() {
-            switch scalar {
-            case "\u{1b}":
-                guard scalars.first == "[" else { continue }
-                scalars = scalars.dropFirst().drop { !("@"..."~").contains($0) }.dropFirst()
-            case "\n", "\t": result.unicodeScalars.append(scalar)
-            case "\u{0}"..."\u{1f}", "\u{7f}": continue
-            default: result.unicodeScalars.append(scalar)
-            }
-        }
-        return result
     }
 }

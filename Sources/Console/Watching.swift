@@ -30,7 +30,7 @@ struct WatchRequest: Equatable {
             case .ok: exitCode == 0
             case .fails: exitCode != 0
             case .changes: output != first
-            case .contains(let text): output.contains(text)
+            case .contains(let text): TerminalText.plain(output).contains(text)
             }
         }
     }
@@ -92,7 +92,7 @@ extension Session {
         while !isStopped {
             let next = ContinuousClock.now + request.period
             let title = "-- \(UTCInstant.now.description)"
-            if isInteractive, !isPainted { sink.show(title + "\n") }
+            if isInteractive, !isPainted { sink.show([title].printedLines) }
             let code = Invocation.$current.withValue(invocation) { command() }
             let (text, errors) = copy.take()
             if isPainted {
@@ -114,7 +114,7 @@ extension Session {
             return all.last == "" ? all.dropLast() : all
         }
         return ([title] + lines(result) + lines(errors)).flatMap { line in
-            line.contains("\u{1b}") ? [line] : lines(folded(line, width: width))
+            TerminalText.plain(line) != line ? [line] : lines(folded(line, width: width))
         }
     }
 
@@ -131,7 +131,7 @@ extension Session {
             if isStopped { return }
             let time = UTCInstant.now
             for event in watcher.events(after: found) {
-                try print((isJSON ? event.document(at: time).json(.oneLine) : line(for: event, at: time)) + "\n")
+                try print([isJSON ? event.document(at: time).json(.oneLine) : line(for: event, at: time)].printedLines)
             }
             Pause.until(next)
         }

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import POSIX
+import Vocabulary
 
 /// A file with a secret: a regular file that only its owner may read or write.
 public enum PrivateFile {
@@ -23,7 +24,7 @@ public enum PrivateFile {
             case .unreadable(let reason): reason
             case .notAFile: "it is not a regular file"
             case .tooOpen(let mode):
-                "it has mode 0\(String(mode, radix: 8)), wanted 0600 or stricter; run: chmod 600 \(path)"
+                "it has mode 0\(String(mode, radix: 8)), wanted 0600 or stricter; run: " + shell("chmod 600 \(path)")
             case .tooLong(let limit): "it has more than \(limit) bytes"
             }
         }

@@ -2,6 +2,7 @@
 
 import NIOCore
 import Raft
+import Vocabulary
 
 /// What is wrong with the bytes that a connection received.
 package enum FrameError: Error, Hashable, CustomStringConvertible {
@@ -104,26 +105,10 @@ struct BodyReader {
     }
 }
 
-extension String {
-    var isPrintable: Bool { unicodeScalars.allSatisfy(\.isPrintable) }
-
-    /// The same text without characters that could forge or damage a log line.
-    var printable: String { String(UnicodeScalarView(unicodeScalars.map { $0.isPrintable ? $0 : "?" })) }
-}
-
-extension Unicode.Scalar {
-    fileprivate var isPrintable: Bool {
-        switch properties.generalCategory {
-        case .control, .format, .lineSeparator, .paragraphSeparator, .unassigned, .privateUse, .surrogate: false
-        default: true
-        }
-    }
-}
-
 extension ByteBuffer {
     /// The reason that another peer sent, shortened and made safe for the log.
     var reason: String {
-        String(decoding: readableBytesView.prefix(LinkLimits.maxRefusalBytes), as: UTF8.self).printable
+        printable(String(decoding: readableBytesView.prefix(LinkLimits.maxRefusalBytes), as: UTF8.self), limit: .max)
     }
 
     mutating func writeText(_ text: String) {

@@ -116,8 +116,8 @@ final class Connection: ChannelInboundHandler {
         if failure == nil {
             switch error {
             case NIOSSLError.uncleanShutdown: break
-            case is NIOSSLError, is BoringSSLError: failure = "TLS failed: \(tlsReason(error))".printable
-            default: failure = "\(error)".printable
+            case is NIOSSLError, is BoringSSLError: failure = printable("TLS failed: \(tlsReason(error))", limit: .max)
+            default: failure = printable("\(error)", limit: .max)
             }
         }
         context.close(promise: nil)

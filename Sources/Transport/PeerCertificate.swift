@@ -3,6 +3,7 @@
 import Configuration
 import NIOCore
 import NIOSSL
+import Vocabulary
 
 /// The names in a certificate, any of which may match the list of allowed subjects. TLS has verified the certificate's
 /// chain before.
@@ -41,7 +42,9 @@ public struct CertificateNames: CustomStringConvertible {
     }
 
     /// A name that is safe in a log line.
-    public var description: String { (subject ?? commonNames.first ?? alternativeNames.first ?? "no name").printable }
+    public var description: String {
+        printable(subject ?? commonNames.first ?? alternativeNames.first ?? "no name", limit: .max)
+    }
 
     /// - Parameter attributes: each with its type, an object identifier.
     static func oneLine(_ attributes: [(type: String, value: String)]) -> String? {

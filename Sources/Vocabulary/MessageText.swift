@@ -1,12 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-/// Makes untrusted text safe for a terminal or a log: replaces control characters, and truncates it to `limit`.
-public func printable(_ text: String, limit: Int = 200, mask: Unicode.Scalar = "?") -> String {
-    let controls: [Unicode.GeneralCategory] = [.control, .format, .lineSeparator, .paragraphSeparator, .surrogate]
-    let scalars = text.unicodeScalars.prefix(limit).map { controls.contains($0.properties.generalCategory) ? mask : $0 }
-    return String(String.UnicodeScalarView(scalars)) + (text.unicodeScalars.count > limit ? "..." : "")
-}
-
 /// "1 error", "2 errors".
 public func counted(_ number: Int, _ noun: String, _ plural: String? = nil) -> String {
     "\(number) \(number == 1 ? noun : plural ?? noun + "s")"

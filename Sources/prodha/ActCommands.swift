@@ -92,7 +92,7 @@ struct ActOptions: ParsableArguments {
             if isPlain { try? invocation.sink.write(text) } else { target.note(text) }
         }
         progress.clear()
-        let line = outcome.message + "\n"
+        let line = [outcome.message].printedLines
         let text = target.output.text(table: line, document: outcome.document, tsv: line)
         if Invocation.current.isStopped || isPlain && outcome.kind.exitCode != 0 {
             Invocation.current.sink.conclude((isPlain ? "prodha: " : "") + text)

@@ -122,7 +122,7 @@ struct LogCommand: ClientCommand, SessionCommand {
         var last: UInt64?
         do {
             guard let kept = try log.bounds() else {
-                Invocation.current.sink.writeError("prodha: \(directory) holds no entries\n")
+                Invocation.current.sink.writeError(line: "prodha: \(directory) holds no entries")
                 return
             }
             var first = max(from ?? kept.lowerBound, kept.lowerBound)
@@ -131,7 +131,7 @@ struct LogCommand: ClientCommand, SessionCommand {
             if from == nil, end >= most { first = max(first, end - most + 1) }
             if log.commitIndex < end {
                 Invocation.current.sink.writeError(
-                    "prodha: what is known here to be committed ends at \(log.commitIndex)\n")
+                    line: "prodha: what is known here to be committed ends at \(log.commitIndex)")
             }
             guard first <= end else { return }
             let through = most > end - first ? end : first + most - 1

@@ -48,27 +48,35 @@ struct Prodha: ParsableCommand {
     static func main() {
         let arguments = ProgramArguments.own
         if let word = arguments.first, let mistake = unknownCommand(word) {
-            Invocation.current.sink.writeError("prodha: \(mistake)\n")
+            Invocation.current.sink.writeError(line: "prodha: \(mistake)")
             exit(withError: ExitCode.usage)
         }
         do {
             var command = try parseAsRoot(arguments)
             try command.run()
         } catch {
-            exit(withError: withoutSecrets(error, among: arguments))
+            exit(withError: report(error, among: arguments))
         }
     }
 
-    /// ArgumentParser repeats an argument that it cannot use. If that may be a secret, this function writes the message
-    /// without it, and returns only the exit code.
-    private static func withoutSecrets(_ error: any Error, among arguments: [String]) -> any Error {
-        let message = fullMessage(for: error)
+    /// ArgumentParser repeats an argument that it cannot use, which may be a secret or have control characters. So this
+    /// function writes the message of a failure, and returns only the exit code.
+    private static func report(_ error: any Error, among arguments: [String]) -> any Error {
+        var text = fullMessage(for: error)
+        guard exitCode(for: error) != .success, !text.isEmpty else { return error }
         let values = arguments.map {
             $0.hasPrefix("--") && $0.contains("=") ? String($0.drop { $0 != "=" }.dropFirst()) : $0
         }
-        let clean = values.filter { !$0.isEmpty }.reduce(message) { $0.replacing($1, with: Scrubber.quotable($1)) }
-        guard clean != message else { return error }
-        Invocation.current.sink.writeError(clean + "\n")
+        func clean(_ message: String) -> String {
+            values.filter { !$0.isEmpty }.reduce(message) { $0.replacing($1, with: Scrubber.quotable($1)) }
+        }
+        text = clean(text)
+        // Otherwise all line breaks in the message are ArgumentParser's own.
+        if !arguments.allSatisfy(\.isPrintable) {
+            let mistake = clean(message(for: error))
+            text = text.replacing(mistake, with: printable(mistake, limit: .max))
+        }
+        Invocation.current.sink.writeError(text + "\n")
         return exitCode(for: error)
     }
 

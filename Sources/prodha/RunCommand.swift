@@ -73,7 +73,7 @@ struct RunCommand: ParsableCommand {
         let result = ConfigurationLoader.load(
             file: file, overrides: overrides,
             environment: Invocation.current.environment, tlsCheck: TLSFilesCheck.checkForRunning)
-        for finding in result.diagnostics { Invocation.current.sink.writeError("\(finding)\n") }
+        for finding in result.diagnostics { Invocation.current.sink.writeError(line: "\(finding)") }
         return result.configuration
     }
 }

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import API
 import Configuration
 import Glibc
 
@@ -33,7 +34,8 @@ struct ServiceUser {
             finding.severity = isCertain ? .error : .warning
             finding.message = "as the user \(name), which the service runs as: \(error.message)"
             if error.message.contains(String(cString: strerror(EACCES))) {
-                finding.suggestion = "run `chown \(name):` on that file, and let \(name) enter the folders above it"
+                finding.suggestion =
+                    "run `\(shell("chown \(name):"))` on that file, and let \(name) enter the folders above it"
             }
             return finding
         }

@@ -170,15 +170,15 @@ struct SetupCommand: Command {
         }
         choices.running = try nodeosUrl.map(RunningNodeos.ask(at:))
         let setup = try Setup(plan, nodeosFiles: nodeosConfig, choices: choices)
-        for finding in setup.findings { invocation.sink.writeError("\(finding)\n") }
+        for finding in setup.findings { invocation.sink.writeError(line: "\(finding)") }
         guard setup.isUsable else { throw ExitCode.badConfiguration }
         try invocation.print(setup.text, isJSON: false)
         if !setup.notes.isEmpty { invocation.sink.writeError("\n") }
-        for note in setup.notes { invocation.sink.writeError("\(note)\n") }
+        for note in setup.notes { invocation.sink.writeError(line: "\(note)") }
         try obtain(Set(setup.notes.compactMap(\.consent)).subtracting(accept), ask)
         guard !dryRun else { return }
-        let question = ActQuestion(text: "\nMake the folder \(directory) with this?")
-        if let ask, !question.isConfirmed(by: ask(question.prompt)) {
+        let question = ActQuestion(text: "Make the folder \(directory) with this?")
+        if let ask, !question.isConfirmed(by: ask("\n" + question.prompt)) {
             throw CommandError("nothing was written", name: "not_confirmed", exitCode: 1)
         }
         try SetupFolder(directory).create(setup)

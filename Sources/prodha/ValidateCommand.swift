@@ -159,7 +159,9 @@ struct ValidateCommand: Command, SessionCommand {
 
     // MARK: - Output
 
-    private func print(_ line: String) throws { try Invocation.current.print(line + "\n", isJSON: output == .json) }
+    private func print(_ line: String) throws {
+        try Invocation.current.print([line].printedLines, isJSON: output == .json)
+    }
 
     private func show(_ file: String, _ findings: [Diagnostic]) throws {
         for finding in findings { try print("\(finding)") }
@@ -185,7 +187,7 @@ struct ValidateCommand: Command, SessionCommand {
         if !check.isReachable { return try print("\(check.region): no peer gave a status") }
         for file in check.outdated {
             try print("\(file.file): older than the members of the group (\(file.difference)); write instead:")
-            try print(String(file.lines.dropLast()))
+            try Invocation.current.print(file.lines, isJSON: false)
         }
         if check.findings.isEmpty, check.outdated.isEmpty {
             try print("\(check.region): what runs is what the file says")
@@ -196,7 +198,7 @@ struct ValidateCommand: Command, SessionCommand {
     private func show(_ findings: [Diagnostic], _ checks: [LiveCheck]) throws {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        let list = String(decoding: try encoder.encode(findings), as: UTF8.self)
+        let list = String(decoding: printableJSON(Array(try encoder.encode(findings))), as: UTF8.self)
         guard live else { return try print(list) }
         let regions = checks.map { $0.document.json(.oneLine) }.joined(separator: ", ")
         try print("{\"schema_version\": 1, \"files\": \(list), \"live\": [\(regions)]}")

@@ -44,7 +44,7 @@ public struct Diagnostic: Error, Hashable, Sendable, Codable, CustomStringConver
         let name = key.flatMap { $0.split(separator: ".").last }
         let subject = name.map { message.contains($0) } ?? true ? "" : "\(key ?? ""): "
         let head = "\(file):\(line):\(column): \(severity.rawValue): \(subject)\(message)"
-        return suggestion.map { "\(head); \($0)" } ?? head
+        return printable(suggestion.map { "\(head); \($0)" } ?? head, limit: .max)
     }
 }
 

@@ -15,15 +15,13 @@ extension String {
         var result = ""
         for (count, scalar) in Scrubber.quotable(self).unicodeScalars.enumerated() {
             if count == length { return result + "..." }
-            switch scalar.properties.generalCategory {
-            case .control, .format, .lineSeparator, .paragraphSeparator, .surrogate, .privateUse, .unassigned:
-                result += scalar.codePoint
-            default:
-                result.unicodeScalars.append(scalar)
-            }
+            result += scalar.isPrintable ? String(scalar) : scalar.codePoint
         }
         return result
     }
+
+    /// The advice to close the file at this path to other users.
+    var adviceToMakePrivate: String { "run: " + shell("chmod 600 \(Scrubber.quotable(self))") }
 
     /// In double quotes, shortened.
     var quoted: String { "\"\(shortened)\"" }

@@ -94,7 +94,7 @@ extension NodeosConfigRules {
         guard let entry, mode & 0o004 != 0 else { return }
         report(
             entry, as: .warning, "every user of this machine can read the signature gate's secret in this file",
-            "give the file to nodeos's user, and run: chmod 600 \(findings.file.shortened(to: 300))")
+            "give the file to nodeos's user, and \(findings.file.adviceToMakePrivate)")
     }
 
     private func problem(with provider: NodeosSignatureProvider) -> String? {

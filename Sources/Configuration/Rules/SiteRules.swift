@@ -16,7 +16,7 @@ extension ConfigurationRules {
                 findings.isValid(key)
             {
                 findings.error(
-                    key, "\(site.quoted) is a region, too, so failover --region \(site) could mean both",
+                    key, "\(site.quoted) is a region, too, so \(shell("failover --region \(site)")) could mean both",
                     "give sites and regions different names")
             } else if !sites.isEmpty, peer.site == nil {
                 findings.warn(key, "peer \(peer.id) has no site, and other peers have", "give it a site")

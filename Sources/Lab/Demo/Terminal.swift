@@ -39,7 +39,8 @@ struct ScreenLine: Sendable, CustomStringConvertible {
         return spans.map { span in
             let text = String(span.text.prefix(rest))
             rest -= text.count
-            return colors && !text.isEmpty && span.style != .plain ? "\u{1b}[\(span.style.code)m\(text)\u{1b}[0m" : text
+            guard colors, !text.isEmpty, span.style != .plain else { return text }
+            return TerminalText.own("\u{1b}[\(span.style.code)m") + text + TerminalText.own("\u{1b}[0m")
         }.joined()
     }
 }
@@ -73,15 +74,16 @@ struct DemoTerminal: Sendable {
         // The last column stays free, since some terminals would begin a new line there.
         let lines = lines.map { $0.rendered(width: columns - 1, colors: hasColors) }
         // Hides the cursor, and uses synchronized output (mode 2026) against flicker.
-        write("\u{1b}[?2026h\u{1b}[?25l" + screen.repaint(lines, rows: rows, columns: columns) + "\u{1b}[?2026l")
+        let frame = screen.repaint(lines, rows: rows, columns: columns)
+        write(TerminalText.own("\u{1b}[?2026h\u{1b}[?25l") + frame + TerminalText.own("\u{1b}[?2026l"))
     }
 
     /// Shows the cursor again. The last frame stays, and lines can follow it.
     mutating func endPainting() {
-        if isLive { write("\r\u{1b}[K\u{1b}[?25h") }
+        if isLive { write(TerminalText.clearLine + TerminalText.own("\u{1b}[?25h")) }
     }
 
-    mutating func print(_ line: ScreenLine) { write(line.rendered(width: .max, colors: hasColors) + "\n") }
+    mutating func print(_ line: ScreenLine) { write([line.rendered(width: .max, colors: hasColors)].printedLines) }
 
     private mutating func write(_ text: String) {
         do { try StandardOutput.write(text) } catch { isClosed = true }

@@ -58,7 +58,11 @@ struct LineLogHandler: LogHandler {
         }
         // Checked above, so this does not wait.
         let note = lost > 0 ? "(\(lost) lines before this one were lost: standard error was not read)\n" : ""
-        let bytes = Array((note + line).utf8.prefix(longestLine)) + [UInt8(ascii: "\n")]
+        let all = Array((note + line).utf8)
+        var end = min(all.count, longestLine)
+        // The cut must not leave half a character.
+        while end < all.count, UTF8.isContinuation(all[end]) { end -= 1 }
+        let bytes = Array(all[..<end]) + [UInt8(ascii: "\n")]
         lost = 0
         _ = Glibc.write(STDERR_FILENO, bytes, bytes.count)
     }

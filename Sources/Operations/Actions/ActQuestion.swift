@@ -12,7 +12,7 @@ public struct ActQuestion: Hashable, Sendable {
         self.expected = expected
     }
 
-    public var prompt: String { expected == nil ? "\(text) [y/N] " : text }
+    public var prompt: String { printable(text, limit: .max) + (expected == nil ? " [y/N] " : "") }
 
     public func isConfirmed(by answer: String?) -> Bool {
         guard let answer = answer?.filter({ !$0.isNewline }), !answer.isEmpty else { return false }
@@ -32,6 +32,6 @@ extension ClusterView {
     public func remark(onActingOn region: RegionView) -> String? {
         guard let active = activeRegion(seenFrom: region), active != region.name else { return nil }
         let name = printable(active, limit: 64)
-        return "\(name) is the active region, not \(region.label): to act on it, give --region \(name)"
+        return "\(name) is the active region, not \(region.label): to act on it, give " + shell("--region \(name)")
     }
 }

@@ -133,7 +133,7 @@ public final class ActRunner: Sendable {
     /// Asks the operator. The answer may take long, so the region is inspected again afterwards.
     private func confirm(_ act: some Act, in region: RegionView, run: inout ActRun) -> ActOutcome? {
         let question = act.question(region: region.label)
-        guard question.isConfirmed(by: ask?((run.remark.map { "\($0)\n" } ?? "") + question.prompt)) else {
+        guard question.isConfirmed(by: ask?((run.remark.map { [$0].printedLines } ?? "") + question.prompt)) else {
             run.remark = nil
             return run.outcome(.refused, reason: "not_confirmed", "nothing was done: it was not confirmed")
         }

@@ -19,7 +19,7 @@ extension Report<RegionMembers> {
     }
 
     private func table(_ group: RegionMembers) -> String {
-        guard let members = group.members else { return warningLines(group.region.headline).joinedLines }
+        guard let members = group.members else { return warningLines(group.region.headline).printedLines }
         let heading =
             "\(printable(group.region.label)): \(counted(members.members.count, "peer")), \(members.quorumText)"
         let listing = Listing(
@@ -30,7 +30,7 @@ extension Report<RegionMembers> {
                     member.state(leader: members.leaderID),
                 ]
             }, width: width)
-        return (wrapped(heading, width: width).map(style.bold) + listing.lines(style)).joinedLines
+        return (wrapped(heading, width: width).map(style.bold) + listing.lines(style)).printedLines
     }
 
     private func document(_ groups: [RegionMembers]) -> Tree {

@@ -149,7 +149,7 @@ public struct SupportBundle: Sendable {
         let left = gaps.filter { $0.bytes == nil }
         lines.append(left.isEmpty ? "# nothing was left out" : "# left out:")
         lines += left.map { "# \($0.name): \(printable($0.what)): \(printable($0.missing ?? "", limit: 400))" }
-        return lines.joinedLines
+        return lines.printedLines
     }
 
     // MARK: - The archive
@@ -181,7 +181,7 @@ extension Report<SupportBundle> {
         for gap in bundle.gaps { lines += warningLines("\(gap.name): \(printable(gap.missing ?? "", limit: 400))") }
         // The path stays on one line, to be copied.
         lines.append(style.bold("\(printable(path, limit: 4096)): \(counted(bundle.files.count, "file"))"))
-        return lines.joinedLines
+        return lines.printedLines
     }
 
     private func document(_ bundle: SupportBundle, _ path: String) -> Tree {

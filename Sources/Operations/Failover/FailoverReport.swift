@@ -136,8 +136,9 @@ extension Report<FailoverOutcome> {
         switch outcome.kind {
         case .wouldBegin, .refused:
             let verdict = outcome.kind == .wouldBegin ? wrapped(outcome.message, width: width).map(style.bold) : []
-            return outcome.preview(isVerbose: isVerbose).map { folded($0, width: width) }.joined() + verdict.joinedLines
-        case .done, .unchanged: return wrapped(outcome.message, width: width).joinedLines
+            return outcome.preview(isVerbose: isVerbose).map { folded($0, width: width) }.joined()
+                + verdict.printedLines
+        case .done, .unchanged: return wrapped(outcome.message, width: width).printedLines
         default: return ""
         }
     }

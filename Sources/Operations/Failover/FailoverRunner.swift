@@ -141,7 +141,7 @@ public final class FailoverRunner {
             let loss = request.purpose == .forced ? " --accept-loss" : ""
             return FailoverOutcome(
                 .usage, reason: "not_confirmed",
-                "nothing was done: there is nobody to ask here; confirm with --confirm \(region)\(loss)",
+                "nothing was done: there is nobody to ask here; confirm with " + shell("--confirm \(region)") + loss,
                 region: region
             )
         }
@@ -265,7 +265,7 @@ public final class FailoverRunner {
         result.reason = reason
         result.message =
             "there: \(there.message). Not back: \(clause(why)). \(now); "
-            + "prodha failover --region \(old) brings it back"
+            + shell("prodha failover --region \(old)") + " brings it back"
         return result
     }
 }

@@ -134,7 +134,8 @@ public struct Preflight: Sendable {
             } else {
                 refuse(
                     "none_active", nil, "no region is active, so there is none to take over from",
-                    "prodha failover --region \(target) --accept-loss starts it from the last block that is known")
+                    shell("prodha failover --region \(target) --accept-loss")
+                        + " starts it from the last block that is known")
             }
             return nil
         }
@@ -168,7 +169,7 @@ public struct Preflight: Sendable {
         for region in active where region.hasLiveLeader && !isEqual(region) {
             refuse(
                 "reachable", region, "\(region.label) is active, and its leader answers and has a quorum",
-                "use a planned switch, which loses nothing: prodha failover --region \(target); where that is refused "
+                "use a planned switch, which loses nothing: \(shell("prodha failover --region \(target)")); where that is refused "
                     + "too, put right what it names, or stop the daemons of \(region.label) first")
         }
         checkNodeos(new, nil)
@@ -194,7 +195,8 @@ public struct Preflight: Sendable {
                 if let witness, region.isSilent {
                     region.isHeard(by: witness)
                         ? "it runs, since peers of \(witness.label) hear it: give the command where it can be reached"
-                        : "reach it; if it is lost: prodha failover --region \(target) --force --accept-loss"
+                        : "reach it; if it is lost: "
+                            + shell("prodha failover --region \(target) --force --accept-loss")
                 } else { "bring its peers up, or reach them" }
             return refuse("unreachable", region, "no peer of \(region.label) gives a status", remedy)
         }
@@ -250,7 +252,7 @@ public struct Preflight: Sendable {
         let pause = new.pause.map { " \($0.attribution())" } ?? ""
         refuse(
             "paused", new, "\(new.label) is paused\(pause), so it would not produce",
-            "prodha resume --region \(target)")
+            shell("prodha resume --region \(target)"))
     }
 
     private mutating func checkHearing(_ region: RegionView, of other: RegionView) {

@@ -36,7 +36,7 @@ extension FailoverRunner {
             return ended(
                 .usage, reason: "is_site",
                 "\(name) is a site of \(group.label), whose peers take over by themselves when another site is lost; only "
-                    + "prodha failover --region \(name) goes with it")
+                    + shell("prodha failover --region \(name)") + " goes with it")
         }
         if let leader = group.leader, site.peers.contains(leader.id) {
             return ended(.unchanged, "peer \(leader.id) in \(name) leads already; nothing was done")

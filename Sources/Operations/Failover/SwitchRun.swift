@@ -235,7 +235,8 @@ final class SwitchRun {
             let (lost, remaining) = side == .from ? (record.from, record.to) : (record.to, record.from)
             let isSilent = reader.looks[side]?.isSilent ?? job.regions.first { $0.name == lost }?.isSilent
             guard !lost.isEmpty, isSilent == true, reader.looks[other]?.hears(lost) != true else { continue }
-            return "; if \(lost) is lost for good: prodha failover --region \(remaining) --force --accept-loss"
+            return "; if \(lost) is lost for good: "
+                + shell("prodha failover --region \(remaining) --force --accept-loss")
         }
         return ""
     }
@@ -250,7 +251,8 @@ final class SwitchRun {
         guard let from = engine.from else { return "How \(record.from) stands is not known" }
         switch (from.activity, from.isPaused) {
         case (.active, false): return "\(from.name) is active, as before"
-        case (.active, true): return "\(from.name) is active, and paused: prodha resume --region \(from.name)"
+        case (.active, true):
+            return "\(from.name) is active, and paused: " + shell("prodha resume --region \(from.name)")
         default:
             return "\(from.name) was active again, and is \(from.activity) now: somebody stopped it since"
         }

@@ -75,7 +75,8 @@ extension RegionView {
 
     var localPeerConcern: String? {
         guard let localPeer, peers.first(where: { $0.id == localPeer.id })?.isDown == true else { return nil }
-        return "this machine's peer \(localPeer.id) does not run (start it: systemctl start \(localPeer.service))"
+        return
+            "this machine's peer \(localPeer.id) does not run (start it: \(shell("systemctl start \(localPeer.service)")))"
     }
 
     func wasRemoved(_ id: Int) -> Bool { changedMembers?.members.contains { $0.id == id } == false }

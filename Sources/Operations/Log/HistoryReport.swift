@@ -59,7 +59,7 @@ extension Report<RegionHistory> {
                 ]
             }, width: width)
         if !history.entries.isEmpty { lines += listing.lines(style) }
-        return lines.joinedLines
+        return lines.printedLines
     }
 
     private func tsv(_ histories: [RegionHistory]) -> String {

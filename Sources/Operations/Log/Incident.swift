@@ -243,6 +243,6 @@ extension Report<Incident> {
                 }, width: width)
             lines += listing.lines(style)
         }
-        return lines.joinedLines
+        return lines.printedLines
     }
 }

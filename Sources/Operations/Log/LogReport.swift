@@ -25,7 +25,7 @@ public struct LogReport: Sendable {
         let head = padded(entry.index, 8) + padded(entry.term, 7) + "  "
         let room = report.width - head.count
         let wraps = room > 10 && report.width != Terminal.unlimited
-        return hanging(head, wraps ? wrapped(entry.text(), width: room) : [entry.text()]).joinedLines
+        return hanging(head, wraps ? wrapped(entry.text(), width: room) : [entry.text()]).printedLines
     }
 
     private static let tsvNames = [

@@ -90,7 +90,7 @@ extension Report<RegionLoss> {
         }
         let listing = Listing(titles: ["block", "id", "transactions"], numbers: [0], rows: rows, width: width)
         if !rows.isEmpty { lines += listing.lines(style) }
-        return lines.joinedLines
+        return lines.printedLines
     }
 
     private func summary(_ loss: RegionLoss) -> String {

@@ -44,8 +44,9 @@ public struct CommandError: Error, Hashable, Sendable, CustomStringConvertible {
 
     /// Writes the error to standard error, and returns the exit code.
     package func report(isJSON: Bool) -> Int32 {
-        let lines = isJSON ? [document.json()] : (findings ?? []).map(\.description) + ["prodha: \(self)"]
-        if !description.isEmpty { Invocation.current.sink.writeError(lines.joinedLines) }
+        let lines = (findings ?? []).map(\.description) + ["prodha: \(self)"]
+        let text = isJSON ? document.json() + "\n" : lines.printedLines
+        if !description.isEmpty { Invocation.current.sink.writeError(text) }
         return exitCode
     }
 }

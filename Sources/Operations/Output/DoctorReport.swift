@@ -34,7 +34,7 @@ public struct Diagnosis: TreeValue, Sendable {
 
 extension Report<Diagnosis> {
     public func text(_ diagnosis: Diagnosis) -> String {
-        format.text(table: table(diagnosis.view).joinedLines, document: diagnosis.document, tsv: tsv(diagnosis.view))
+        format.text(table: table(diagnosis.view).printedLines, document: diagnosis.document, tsv: tsv(diagnosis.view))
     }
 
     private func table(_ view: ClusterView) -> [String] {

@@ -16,6 +16,11 @@ public protocol OutputSink: Sendable {
     func conclude(_ text: String)
 }
 
+extension OutputSink {
+    /// Writes a diagnostic that stays one line, whatever values it contains.
+    public func writeError(line: String) { writeError([line].printedLines) }
+}
+
 /// The context in which a command runs: its environment, defaults, output and stop signal.
 ///
 /// The console runs many commands in one process, so a command must take all of these from `current`, never from the
@@ -76,7 +81,7 @@ public struct Invocation: Sendable {
     /// Writes a remark to standard error.
     public func note(_ text: String, isJSON: Bool) {
         let document: Tree = ["schema_version": 1, "note": text]
-        sink.writeError(isJSON ? document.json(.oneLine) + "\n" : "\(text)\n")
+        sink.writeError(line: isJSON ? document.json(.oneLine) : text)
     }
 
     private static let askOnTerminal: @Sendable (String) -> String? = { question in

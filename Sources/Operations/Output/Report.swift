@@ -54,6 +54,6 @@ extension Report<ClusterView> {
     }
 
     private func table(_ view: ClusterView) -> String {
-        StatusScreen(width: width, style: style).lines(view).joinedLines
+        StatusScreen(width: width, style: style).lines(view).printedLines
     }
 }

@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Vocabulary
+
 /// Redraws lines in place on a terminal, for commands that watch.
 public struct Screen: Sendable {
     private var painted = 0
@@ -24,9 +26,10 @@ public struct Screen: Sendable {
             // The terminal was resized and has rewrapped the old lines, so their position is unknown.
             text += "\u{1b}[H\u{1b}[2J"
         }
+        text = TerminalText.own(text)
         // Clear before writing: after a full line, the cursor is still on the last character and would erase it.
-        for line in shown { text += "\u{1b}[K" + line + "\n" }
-        text += "\u{1b}[J"
+        for line in shown { text += TerminalText.own("\u{1b}[K") + [line].printedLines }
+        text += TerminalText.own("\u{1b}[J")
         painted = shown.count
         size = (rows, columns)
         return text

@@ -24,7 +24,7 @@ public struct Style: Hashable, Sendable {
     }
 
     private func painted(_ text: String, _ code: String) -> String {
-        isColoured && !text.isEmpty ? "\u{1b}[\(code)m\(text)\u{1b}[0m" : text
+        isColoured && !text.isEmpty ? TerminalText.own("\u{1b}[\(code)m") + text + TerminalText.own("\u{1b}[0m") : text
     }
 }
 
@@ -75,15 +75,17 @@ public enum StandardOutput {
     private static let chunk = 512
     private static let sliceMS: Int32 = 50
 
-    /// Writes all of `text`. If `shouldContinue` returns false first, the write fails like a broken pipe.
+    /// Writes all of `text`, without foreign control characters. If `shouldContinue` returns false first, the write fails like a broken pipe.
     public static func write(
         _ text: String, to descriptor: Int32 = STDOUT_FILENO, while shouldContinue: (() -> Bool)? = nil
     ) throws(SystemError) {
+        let text = TerminalText.rendered(text)
         // Error messages repeat what the operator has typed.
         let shown = descriptor == STDERR_FILENO ? Scrubber.withoutKeys(text) : text
         try write(Array(shown.utf8), to: descriptor, while: shouldContinue)
     }
 
+    /// For files, never for a terminal.
     static func write(_ bytes: [UInt8], to descriptor: Int32, while shouldContinue: (() -> Bool)? = nil)
         throws(SystemError)
     {

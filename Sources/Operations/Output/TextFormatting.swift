@@ -33,12 +33,13 @@ func grouped(_ number: Int64) -> String {
 /// Removes the full stop, so that a sentence can become part of another.
 func clause(_ sentence: String) -> String { sentence.hasSuffix(".") ? String(sentence.dropLast()) : sentence }
 
-/// Breaks text between words into lines of at most `width` characters; a longer word is broken too.
+/// Breaks text between words into lines of at most `width` characters; a longer word is broken too. What is not
+/// printable is masked, line breaks too.
 package func wrapped(_ text: String, width: Int, indent: Int = 0) -> [String] {
     let margin = spaces(indent)
     var lines: [String] = []
     var line = ""
-    for part in text.split(separator: " ") {
+    for part in printable(text, limit: .max).split(separator: " ") {
         var word = String(part)
         if !line.isEmpty, line.count + 1 + word.count > width {
             lines.append(line)
@@ -54,14 +55,12 @@ package func wrapped(_ text: String, width: Int, indent: Int = 0) -> [String] {
     return line.isEmpty && !lines.isEmpty ? lines : lines + [line]
 }
 
-/// Breaks each line of a text for a terminal, and ends it with a line break. A line that fits stays as it is. The others
-/// keep their indentation, and continue two columns further in.
-package func folded(_ text: String, width: Int) -> String {
-    text.split(separator: "\n", omittingEmptySubsequences: false).flatMap { line -> [String] in
-        guard line.count > width else { return [String(line)] }
-        let margin = String(line.prefix { $0 == " " })
-        return hanging(margin, wrapped(String(line), width: max(10, width - margin.count), indent: 2))
-    }.joinedLines
+/// Breaks one line for a terminal, and ends it with a line break. A line that fits stays as it is. Any other keeps its
+/// indentation, and continues two columns further in.
+package func folded(_ line: String, width: Int) -> String {
+    guard line.count > width else { return [line].printedLines }
+    let margin = String(line.prefix { $0 == " " })
+    return hanging(margin, wrapped(line, width: max(10, width - margin.count), indent: 2)).printedLines
 }
 
 /// Puts `head` before the first line, and indents the other lines by its width.
@@ -72,7 +71,7 @@ package func hanging(_ head: String, _ lines: [String]) -> [String] {
 package func spaces(_ count: Int) -> String { String(repeating: " ", count: max(0, count)) }
 
 extension [String] {
-    /// The elements as lines, each ending in a line break.
+    /// The elements as lines, each ending in a line break. Text for the operator takes `printedLines` instead.
     public var joinedLines: String { map { $0 + "\n" }.joined() }
 }
 

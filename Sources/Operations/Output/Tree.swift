@@ -63,10 +63,10 @@ public indirect enum Tree: Hashable, Sendable {
         case .bool(let value): String(value)
         case .integer(let value): String(value)
         case .number(let value): value.isFinite ? String(value) : "null"
-        case .string(let value): quoted(value)
+        case .string(let value): quoted(value, isJSON: true)
         case .list(let values): "[\(joined(values.map { $0.json(layout, margin: inner) }))]"
         case .map(let fields):
-            "{\(joined(fields.map { quoted($0.key) + ": " + $0.value.json(layout, margin: inner) }))}"
+            "{\(joined(fields.map { quoted($0.key, isJSON: true) + ": " + $0.value.json(layout, margin: inner) }))}"
         }
     }
 
@@ -88,15 +88,16 @@ public indirect enum Tree: Hashable, Sendable {
     /// JSON is valid YAML. Quotes are omitted only for words that no YAML reader can take for another type.
     private var yamlInline: String {
         let reserved = ["y", "n", "yes", "no", "on", "off", "true", "false", "null", "nan", "inf"]
-        guard case .string(let text) = self, text.first?.isLetter == true, !reserved.contains(text.lowercased()),
+        guard case .string(let text) = self else { return json(.oneLine) }
+        guard text.first?.isLetter == true, !reserved.contains(text.lowercased()),
             text.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_" || $0 == "-") })
-        else { return json(.oneLine) }
+        else { return quoted(text) }
         return text
     }
 }
 
-/// Quotes a string for JSON or YAML.
-func quoted(_ value: String) -> String {
+/// Quotes a string for YAML or JSON, with escapes for all that is not printable.
+func quoted(_ value: String, isJSON: Bool = false) -> String {
     var text = "\""
     for scalar in value.unicodeScalars {
         switch scalar {
@@ -105,9 +106,10 @@ func quoted(_ value: String) -> String {
         case "\n": text += "\\n"
         case "\r": text += "\\r"
         case "\t": text += "\\t"
-        case "\u{0}"..."\u{1f}", "\u{7f}"..."\u{9f}", "\u{2028}", "\u{2029}", "\u{feff}":
-            text += "\\u" + padded(scalar.value, 4, radix: 16)
-        default: text.unicodeScalars.append(scalar)
+        case _ where scalar.isPrintable: text.unicodeScalars.append(scalar)
+        // YAML has no surrogate pairs.
+        case _ where scalar.value > 0xffff && !isJSON: text += "\\U" + padded(scalar.value, 8, radix: 16)
+        default: text += scalar.escapedForJSON
         }
     }
     return text + "\""

@@ -34,7 +34,7 @@ struct CertificateProfile {
     static func text(name: String, host: String) -> String {
         let isAddress = host.contains(":") || host.allSatisfy { $0.isNumber || $0 == "." }
         return """
-            # `prodha certificate \(name)` makes certificates with this.
+            # `\(shell("prodha certificate \(name)"))` makes certificates with this.
             [req]
             distinguished_name = subject
             prompt = no

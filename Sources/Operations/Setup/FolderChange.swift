@@ -72,10 +72,12 @@ public struct FolderChange {
         machine = try add(machine)
         let others = plan.machines.filter { $0 != machine }
         let member = others.first { $0.region == machine.region } ?? machine
-        let options = (machine.site.map { " --site \($0)" } ?? "") + (machine.isWitness ? " --witness" : "")
+        var command: ShellCommand = "prodha member add \(machine.id) \(machine.address)"
+        if let site = machine.site { command = "\(command) --site \(site)" }
+        if machine.isWitness { command = "\(command) --witness" }
         var lines = ["made \(folder.path)/\(machine.name).tar", "", "On \(member.address.host):"]
-        lines.append("  prodha member add \(machine.id) \(machine.address)\(options) --wait 1s\(plan.configOption)")
-        steps = (lines + updates(of: others) + installation(on: [machine])).joinedLines
+        lines += ShellCommand.lines(["\(command) --wait 1s\(plan.configOption)"])
+        steps = (lines + updates(of: others) + installation(on: [machine])).printedLines
     }
 
     /// - Parameter text: like `west=HOST,HOST,HOST`.
@@ -90,7 +92,7 @@ public struct FolderChange {
         let made = machines.map { "made \(folder.path)/\($0.name).tar" }
         steps =
             (made + installation(on: machines) + updates(of: plan.machines.filter { !machines.contains($0) }))
-            .joinedLines
+            .printedLines
     }
 
     /// - Parameter name: like `east-1`.
@@ -102,12 +104,12 @@ public struct FolderChange {
         archives.removeAll { $0.machine == machine }
         removed.append(archive)
         let member = plan.machines.first { $0.region == machine.region } ?? machine
-        steps =
-            ([
-                "On \(member.address.host):", "  prodha member remove \(machine.id)\(plan.configOption)", "",
-                "On \(machine.address.host), if it still runs:",
-                "  systemctl disable --now \(plan.unit(of: machine))\(archive.hasNodeos ? " nodeos" : "")",
-            ] + updates(of: plan.machines)).joinedLines
+        let nodeos: ShellCommand = archive.hasNodeos ? " nodeos" : ""
+        var lines = ["On \(member.address.host):"]
+        lines += ShellCommand.lines(["prodha member remove \(machine.id)\(plan.configOption)"])
+        lines += ["", "On \(machine.address.host), if it still runs:"]
+        lines += ShellCommand.lines(["systemctl disable --now \(plan.unit(of: machine))\(nodeos)"])
+        steps = (lines + updates(of: plan.machines)).printedLines
     }
 
     /// Returns the machine as the folder has it now.
@@ -144,10 +146,10 @@ public struct FolderChange {
     private func updates(of machines: [GroupPlan.Machine]) -> [String] {
         let verb = plan.regions.count > 1 ? "restart" : "reload"
         return machines.flatMap { machine in
-            [
-                "", "Copy \(machine.name).tar to \(machine.address.host), and run there:",
-                "  prodha setup --update \(machine.name).tar", "  systemctl \(verb) \(plan.unit(of: machine))",
-            ]
+            ["", "Copy \(machine.name).tar to \(machine.address.host), and run there:"]
+                + ShellCommand.lines([
+                    "prodha setup --update \(machine.name).tar", "systemctl \(verb) \(plan.unit(of: machine))",
+                ])
         }
     }
 

@@ -3,6 +3,7 @@
 import Configuration
 import FoundationEssentials
 import POSIX
+import Vocabulary
 
 /// A `group.yaml` as text, so that single keys can be replaced while all other lines stay as they are.
 public struct GroupFile {
@@ -87,12 +88,13 @@ public struct GroupFile {
         guard old.regionName == archive.machine.region, old.selfID == archive.machine.id else {
             throw .usage("\(path) is for \(archive.machine.name), and this machine is \(old.regionName)-\(old.selfID)")
         }
-        guard old != new else { return "\(file) is up to date\n" }
+        guard old != new else { return ["\(file) is up to date"].printedLines }
         try NewFile.replace(file, Array(text.text.utf8))
         // Only root can give a file away, and any other user has written one of their own.
         _ = chown(file, status.st_uid, status.st_gid)
         guard chmod(file, status.st_mode & 0o777) == 0 else { throw .cannotWrite(file, number: errno) }
         let verb = old.regions == new.regions ? "reload" : "restart"
-        return "updated \(file); now run: systemctl \(verb) prodha@\(archive.groupName ?? "\(new.selfID)")\n"
+        let instance = archive.groupName ?? String(new.selfID)
+        return ["updated \(file); now run: " + shell("systemctl \(verb) prodha@\(instance)")].printedLines
     }
 }

@@ -198,7 +198,7 @@ public struct GroupPlan: Hashable, Sendable {
     func unit(of machine: Machine) -> String { "prodha@\(name ?? "\(machine.id)")" }
 
     /// What commands on a machine need in order to find the group's file.
-    var configOption: String { name == nil ? "" : " --config \(folder)/group.yaml" }
+    var configOption: ShellCommand { name == nil ? "" : " --config \(folder)/group.yaml" }
 
     static func api(_ machine: Machine) -> HostPort {
         HostPort(host: machine.address.host, port: machine.address.port + Machine.apiOffset)

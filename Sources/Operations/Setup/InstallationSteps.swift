@@ -35,41 +35,43 @@ struct InstallationSteps {
     }
 
     /// - Parameter restartPrefix: a command that runs the restart of nodeos.
-    func commands(for machine: GroupPlan.Machine, restartPrefix: String = "") -> [String] {
-        var commands = ["tar -xkf \(machine.name).tar -C \(UsualFile.folder)"]
+    private func commands(for machine: GroupPlan.Machine, restartPrefix: ShellCommand = "") -> [ShellCommand] {
+        var commands: [ShellCommand] = ["tar -xkf \(machine.name).tar -C \(UsualFile.folder)"]
         if hasNodeos, !machine.isWitness {
             commands += [
                 "install --backup=numbered -m 600 -o nodeos \(plan.folder)/nodeos.ini \(target)",
                 "\(restartPrefix)systemctl restart nodeos",
             ]
         }
-        return (commands + ["systemctl enable --now \(plan.unit(of: machine))"]).map { "  \($0)" }
+        return commands + ["systemctl enable --now \(plan.unit(of: machine))"]
     }
 
     func section(for machine: GroupPlan.Machine) -> [String] {
-        ["", "On \(machine.address.host):"] + commands(for: machine)
+        ["", "On \(machine.address.host):"] + ShellCommand.lines(commands(for: machine))
     }
 
     func start(after old: Producer?) -> [String] {
         let lines = preface + plan.machines.filter { $0 != old?.machine }.flatMap(section)
         let region = old?.machine.region ?? plan.regions[0].name
         let operators = plan.machines.first { $0.region == region && $0 != old?.machine } ?? plan.machines[0]
-        let activate = "  prodha activate\(plan.configOption)"
-        guard let old else { return lines + ["", "Then, on \(operators.address.host):", activate] }
+        let activate: ShellCommand = "prodha activate\(plan.configOption)"
+        guard let old else {
+            return lines + ["", "Then, on \(operators.address.host):"] + ShellCommand.lines([activate])
+        }
         let host = old.machine.address.host
         let wait = old.names.flatMap { names in
-            old.http.map { "prodha after-turn http://\($0) \(names.joined(separator: ",")) " }
+            old.http.map { http -> ShellCommand in "prodha after-turn http://\(http) \(names.joined(separator: ",")) " }
         }
         let last = commands(for: old.machine, restartPrefix: wait ?? "")
         guard let listener = old.listener else {
             return lines + [
                 "", "If \(host) produces now, production stops with these commands there, and goes on with the last:",
             ]
-                + last + [activate]
+                + ShellCommand.lines(last + [activate])
         }
-        return lines + [
-            "", "If \(host) produces now, run this on \(operators.address.host), and leave it waiting:",
-            "\(activate) --take-over \(listener)", "", "Last, on \(host):",
-        ] + last + ["", "If no nodeos produces now, do \(host) first, and leave out --take-over."]
+        var ending = ["", "If \(host) produces now, run this on \(operators.address.host), and leave it waiting:"]
+        ending += ShellCommand.lines(["\(activate) --take-over \(listener)"])
+        ending += ["", "Last, on \(host):"] + ShellCommand.lines(last)
+        return lines + ending + ["", "If no nodeos produces now, do \(host) first, and leave out --take-over."]
     }
 }

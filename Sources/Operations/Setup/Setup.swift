@@ -139,9 +139,10 @@ public struct Setup: Sendable {
         )
         .dropLast().map { $0.isEmpty ? "" : "  \($0)" }
         if let own = nodeos[first] {
-            lines += ["", "nodeos.ini, changed lines only:"] + own.ini.changes.map { "  \($0)" }
+            lines +=
+                ["", "nodeos.ini, changed lines only:"] + own.ini.changes.map { "  \($0)".replacing("\t", with: " ") }
         }
-        return lines.joinedLines
+        return lines.printedLines
     }
 
     public func nextSteps(in folder: String) -> String {
@@ -156,6 +157,6 @@ public struct Setup: Sendable {
                 "", PrometheusFiles(plan: plan).hint(in: folder),
                 "Keep \(folder) where nobody else can read it: it has the group's keys.",
             ])
-            .joinedLines
+            .printedLines
     }
 }

@@ -3,6 +3,7 @@
 import Configuration
 import FoundationEssentials
 import POSIX
+import Vocabulary
 
 /// The folder that `prodha setup` creates. It holds the group's certificate authority, and for each machine an archive
 /// to unpack in `/etc/prodha`.
@@ -100,13 +101,11 @@ public struct SetupFolder: Sendable {
     public func renewalSteps(_ peer: String, _ archive: String) -> String {
         let name = archive.split(separator: "/").last ?? ""
         let instance = groupName ?? String(peer.split(separator: "-").last ?? "")
-        return """
-            made \(archive)
-            Copy it to the machine of \(peer), and run there as root:
-              tar -xf \(name) -C \(UsualFile.folder)
-              systemctl reload prodha@\(instance)
-
-            """
+        let commands = ShellCommand.lines([
+            "tar -xf \(name) -C \(UsualFile.folder)", "systemctl reload prodha@\(instance)",
+        ])
+        return (["made \(archive)", "Copy it to the machine of \(peer), and run there as root:"] + commands)
+            .printedLines
     }
 
     func pack(_ entries: [Tar.Entry], _ name: String) throws(CommandError) {

@@ -1,7 +1,7 @@
 # Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 """Reads the commands and outputs of the pages, and compares real outputs with them.
 
-- An `sh` block has commands. A comment in it says where the commands below it run.
+- An `sh` block has commands. A comment in it says where the commands below it run. A backslash continues a line.
 - A `text` block below the comment MARK is the whole output of one command of the `sh` block before it.
 - A `console` block below that comment has a command that only looks, after `$`, and its output.
 """
@@ -39,7 +39,7 @@ def read(*names):
             heading = section.split('\n', 1)[0]
             for mark, kind, text in re.findall(f'^({MARK})?```(\\w*)\n(.*?)^```', section, flags=re.M | re.S):
                 if kind == 'sh':
-                    parts = [part.splitlines() for part in re.split(r'^# ', text, flags=re.M)[1:]]
+                    parts = [re.split(r'(?<!\\)\n', part.rstrip('\n')) for part in re.split(r'^# ', text, flags=re.M)[1:]]
                     commands.setdefault(heading, []).append(Commands([(lines[0].rstrip(':'), lines[1:]) for lines in parts]))
                 elif mark and kind == 'text':
                     commands[heading][-1].outputs.append(text)

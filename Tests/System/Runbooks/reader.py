@@ -211,7 +211,7 @@ class Reader:
         for place, commands in block.parts:
             for host in places[place]:
                 for command in commands:
-                    self.commands += 1
+                    self.commands += len(command.splitlines())
                     process = host.start(command, N=str(host.identity), **variables)
                     if place.endswith('left running'):
                         self.waiting = host, process

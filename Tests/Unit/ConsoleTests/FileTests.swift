@@ -90,7 +90,7 @@ private func folder() throws -> String {
         defer { try? FileManager.default.removeItem(atPath: folder) }
         let transcript = try Transcript(folder + "/t", secrets: ["s3cret-token"]) { _ in }
         transcript.note(.typed, "status\n")
-        transcript.note(.output, "\u{1b}[1;32mwell\u{1b}[0m, as ")
+        transcript.note(.output, TerminalText.own("\u{1b}[1;32mwell\u{1b}[0m, as "))
         transcript.note(.event, "-- peer 1 has gone\n")
         transcript.note(.output, "s3cret-token says\nnext\n")
         let lines = try String(contentsOfFile: folder + "/t", encoding: .utf8).split(separator: "\n")

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
 import Glibc
+import Operations
 import Testing
 import Vocabulary
 
@@ -140,7 +141,7 @@ struct ScreenTests {
         var line = ScreenLine("abc", .bad)
         line.add("defgh")
         #expect(line.rendered(width: 5, colors: false) == "abcde")
-        #expect(line.rendered(width: 2, colors: true) == "\u{1b}[1;31mab\u{1b}[0m")
+        #expect(TerminalText.rendered(line.rendered(width: 2, colors: true)) == "\u{1b}[1;31mab\u{1b}[0m")
     }
 
     @Test func theLocaleDecidesTheCharacters() {

@@ -34,6 +34,7 @@ import Testing
     }
 
     @Test func foldingKeepsIndentationAndLinesThatFit() {
-        #expect(folded("a  b\n   one two three four five", width: 18) == "a  b\n   one two three\n     four five\n")
+        #expect(folded("a  b", width: 18) == "a  b\n")
+        #expect(folded("   one two three four five", width: 18) == "   one two three\n     four five\n")
     }
 }

@@ -190,7 +190,7 @@ private enum Scene: String, CaseIterable {
             let plain = StatusScreen(width: 80).lines(scene.view)
             let coloured = StatusScreen(width: 80, style: .coloured).lines(scene.view)
             #expect(coloured != plain)
-            let stripped = coloured.map { $0.replacing(/\u{1b}\[[0-9;]*m/, with: "") }
+            let stripped = coloured.map { TerminalText.rendered($0).replacing(/\u{1b}\[[0-9;]*m/, with: "") }
             #expect(stripped == plain)
         }
     }
@@ -269,15 +269,17 @@ private enum Scene: String, CaseIterable {
     @Test func aRepaintErasesThePreviousScreen() {
         var screen = Screen()
         let first = screen.repaint(["one", "two", "three"], rows: 24, columns: 80)
-        #expect(first == "\u{1b}[Kone\n\u{1b}[Ktwo\n\u{1b}[Kthree\n\u{1b}[J")
-        #expect(screen.repaint(["1"], rows: 24, columns: 80) == "\u{1b}[3A\r\u{1b}[K1\n\u{1b}[J")
-        #expect(screen.repaint(["2"], rows: 24, columns: 80) == "\u{1b}[1A\r\u{1b}[K2\n\u{1b}[J")
+        #expect(TerminalText.rendered(first) == "\u{1b}[Kone\n\u{1b}[Ktwo\n\u{1b}[Kthree\n\u{1b}[J")
+        #expect(TerminalText.rendered(screen.repaint(["1"], rows: 24, columns: 80)) == "\u{1b}[3A\r\u{1b}[K1\n\u{1b}[J")
+        #expect(TerminalText.rendered(screen.repaint(["2"], rows: 24, columns: 80)) == "\u{1b}[1A\r\u{1b}[K2\n\u{1b}[J")
     }
 
     @Test func aNewSizeStartsAfresh() {
         var screen = Screen()
         _ = screen.repaint(["one", "two"], rows: 24, columns: 80)
-        #expect(screen.repaint(["one"], rows: 24, columns: 60) == "\u{1b}[H\u{1b}[2J\u{1b}[Kone\n\u{1b}[J")
+        #expect(
+            TerminalText.rendered(screen.repaint(["one"], rows: 24, columns: 60))
+                == "\u{1b}[H\u{1b}[2J\u{1b}[Kone\n\u{1b}[J")
     }
 
     @Test func moreLinesThanRowsAreCutAndCounted() {

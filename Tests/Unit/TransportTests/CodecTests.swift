@@ -278,11 +278,11 @@ private func decodeAll(_ bytes: ByteBuffer, limit: Int = 24 << 20) throws(FrameE
             var greeting = generator.greeting()
             greeting.softwareVersion = text
             #expect(throws: FrameError.invalid(field: "software version")) { try decodeAll(.frame(greeting)) }
-            #expect(text.printable.isPrintable)
+            #expect(printable(text).isPrintable)
         }
     }
 
-    @Test func privateAndUnassignedCharactersAreMasked() { #expect("a\u{e000}\u{ffff}".printable == "a??") }
+    @Test func privateAndUnassignedCharactersAreMasked() { #expect(printable("a\u{e000}\u{ffff}") == "a??") }
 
     @Test func warningsAreRateLimitedAndCountTheSuppressedOnes() {
         var warnings = WarningLimiter(interval: .seconds(60))

@@ -49,7 +49,7 @@ public struct ActivateAct: Act {
                 .refused, reason: "no_producer",
                 "nothing was done: \(old) \(problem). If that nodeos has ended already, leave out --take-over")
         }
-        Invocation.current.sink.writeError("Ready. Now restart the nodeos at \(old) with its new configuration.\n")
+        Invocation.current.sink.writeError(line: "Ready. Now restart the nodeos at \(old) with its new configuration.")
         guard watch.waitUntilClosed() else { return run.stopped() }
         run.hasProducerEnded = true
         run.deadline = runner.clock.now + .milliseconds(runner.patienceMS)
