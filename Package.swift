@@ -48,9 +48,16 @@ let layers: [Target] = [
             product("NIOPosix", "swift-nio"),
         ]),
     .target(
+        name: "Pacing",
+        dependencies: [
+            product("DequeModule", "swift-collections"), product("NIOConcurrencyHelpers", "swift-nio"),
+            product("NIOCore", "swift-nio"),
+        ]),
+    .target(
         name: "Transport",
         dependencies: [
-            "Configuration", "Names", "POSIX", "Raft", "Vocabulary", product("DequeModule", "swift-collections"),
+            "Configuration", "Names", "POSIX", "Pacing", "Raft", "Vocabulary",
+            product("DequeModule", "swift-collections"),
             product("Logging", "swift-log"),
             product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"), product("NIOSSL", "swift-nio-ssl"),
             product("NIOTLS", "swift-nio"), product("SwiftASN1", "swift-asn1"),
@@ -58,7 +65,7 @@ let layers: [Target] = [
     .target(
         name: "HTTP",
         dependencies: [
-            "Names", "POSIX", "Vocabulary", product("Logging", "swift-log"), product("NIOCore", "swift-nio"),
+            "Names", "POSIX", "Pacing", "Vocabulary", product("Logging", "swift-log"), product("NIOCore", "swift-nio"),
             product("NIOPosix", "swift-nio"),
             product("NIOHTTP1", "swift-nio"), product("NIOTLS", "swift-nio"), product("NIOSSL", "swift-nio-ssl"),
             product("NIOConcurrencyHelpers", "swift-nio"),
@@ -97,7 +104,7 @@ let layers: [Target] = [
         name: "Node",
         dependencies: [
             "AMQP", "API", "Antelope", "Checks", "Configuration", "Gate", "HTTP", "Keys", "Leadership", "POSIX",
-            "ProducerHA", "Queue", "Raft", "Storage", "Transactions", "Transport", "Vocabulary",
+            "Pacing", "ProducerHA", "Queue", "Raft", "Storage", "Transactions", "Transport", "Vocabulary",
             product("DequeModule", "swift-collections"),
             product("Logging", "swift-log"),
             product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"), product("NIOSSL", "swift-nio-ssl"),
@@ -160,16 +167,22 @@ let tests: [Target] = [
             product("NIOPosix", "swift-nio"),
         ]),
     .testTarget(
+        name: "PacingTests",
+        dependencies: [
+            "Pacing", product("NIOConcurrencyHelpers", "swift-nio"), product("NIOCore", "swift-nio"),
+            product("NIOEmbedded", "swift-nio"),
+        ]),
+    .testTarget(
         name: "TransportTests",
         dependencies: [
-            "Configuration", "Names", "Transport", "Raft", product("Logging", "swift-log"),
-            product("NIOCore", "swift-nio"),
+            "Configuration", "Names", "Pacing", "Transport", "Raft", product("Logging", "swift-log"),
+            product("NIOCore", "swift-nio"), product("NIOEmbedded", "swift-nio"),
             product("NIOPosix", "swift-nio"), product("NIOSSL", "swift-nio-ssl"),
         ]),
     .testTarget(
         name: "HTTPTests",
         dependencies: [
-            "HTTP", product("Logging", "swift-log"), product("NIOConcurrencyHelpers", "swift-nio"),
+            "HTTP", "Pacing", product("Logging", "swift-log"), product("NIOConcurrencyHelpers", "swift-nio"),
             product("NIOCore", "swift-nio"), product("NIOEmbedded", "swift-nio"), product("NIOHTTP1", "swift-nio"),
             product("NIOPosix", "swift-nio"),
         ]),
@@ -210,7 +223,8 @@ let tests: [Target] = [
     .testTarget(
         name: "NodeTests",
         dependencies: [
-            "API", "Antelope", "Configuration", "GateRules", "HTTP", "Leadership", "Node", "ProducerHA", "Raft",
+            "API", "Antelope", "Configuration", "GateRules", "HTTP", "Leadership", "Node", "Pacing", "ProducerHA",
+            "Raft",
             "Repository", "Storage", "Transactions",
             "Transport", "Vocabulary", product("Logging", "swift-log"), product("NIOCore", "swift-nio"),
             product("NIOEmbedded", "swift-nio"),

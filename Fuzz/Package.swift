@@ -50,6 +50,7 @@ let package = Package(
         layer("Configuration", ["API", "Antelope", "CYAML", "Keys", "POSIX", "Vocabulary"]),
         layer("ProducerHA", ["Antelope", "Raft", "Vocabulary"]),
         layer("Names", ["POSIX", "Vocabulary"]),
+        layer("Pacing", []),
         // What reads bytes, without the links themselves, which would double the time to build.
         layer(
             "Transport", ["Configuration", "Names", "POSIX", "Raft", "Vocabulary"],
@@ -57,7 +58,7 @@ let package = Package(
                 "Calls.swift", "Connection.swift", "PeerLinks.swift", "ConnectionEvents.swift", "Dialing.swift",
                 "RemotePeer.swift",
             ]),
-        layer("HTTP", ["Names", "POSIX", "Vocabulary"]),
+        layer("HTTP", ["Names", "POSIX", "Pacing", "Vocabulary"]),
         layer("GateRules", ["Antelope", "Keys", "ProducerHA", "Raft", "Vocabulary"]),
         layer(
             "Gate",

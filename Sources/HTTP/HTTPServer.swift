@@ -12,6 +12,7 @@ import NIOHTTP1
 import NIOPosix
 import Names
 import POSIX
+import Pacing
 import Vocabulary
 
 /// TLS for `HTTPServer`. The caller supplies it, so that this module does not depend on a TLS library.

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import NIOCore
 import NIOHTTP1
+import Pacing
 import Vocabulary
 
 /// A request with its complete body.

@@ -2,6 +2,7 @@
 import Glibc
 import NIOCore
 import NIOHTTP1
+import Pacing
 
 /// The system's `struct ucred`.
 private struct SocketCredentials {

@@ -14,6 +14,7 @@ import Transport
 protocol Group: AnyObject {
     var id: PeerID { get }
     var eventLoop: any EventLoop { get }
+    var workers: Workers { get }
     var settings: NodeSettings { get }
     var logger: Logger { get }
     var events: EventStreams { get }

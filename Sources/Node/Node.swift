@@ -29,10 +29,11 @@ final class ReplicaBox {
 }
 
 /// The loop of one peer. It feeds timers, submitted work and the store's reports to the `Replica`, and carries out the
-/// resulting actions. One event loop owns it; only the store has a thread of its own.
+/// resulting actions. One event loop owns it; the store and the `Workers` have their own threads.
 final class Node: Group {
     let id: PeerID
     let eventLoop: any EventLoop
+    let workers: Workers
     let settings: NodeSettings
     let logger: Logger
     let events: EventStreams
@@ -55,6 +56,7 @@ final class Node: Group {
     init(eventLoop: any EventLoop, settings: NodeSettings, replica: Replica, store: StoreThread, logger: Logger) {
         id = settings.raft.id
         self.eventLoop = eventLoop
+        workers = Workers(beside: eventLoop)
         self.settings = settings
         replicaBox = ReplicaBox(replica)
         self.store = store

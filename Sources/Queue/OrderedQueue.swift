@@ -42,8 +42,22 @@ public struct OrderedQueue: Sendable {
         }
     }
 
+    /// A delivery whose body has been read. Reading may take tens of milliseconds, so it is not part of a step.
+    public struct ParsedDelivery: Hashable, Sendable {
+        /// Without its body.
+        let delivery: Delivery
+        let message: Result<QueueMessage, QueueMessage.Malformed>
+
+        public init(_ delivery: Delivery) {
+            var delivery = delivery
+            let body = delivery.body.take()
+            self.delivery = delivery
+            message = Result { () throws(QueueMessage.Malformed) in try QueueMessage(body) }
+        }
+    }
+
     public enum Event: Hashable, Sendable {
-        case delivered(Delivery)
+        case delivered(ParsedDelivery)
         /// The result of the latest `execute`.
         case outcome(TransactionTracker.Outcome)
         /// The next block of the chain: committed, or among other producers irreversible.
@@ -184,12 +198,12 @@ public struct OrderedQueue: Sendable {
 
     // MARK: - Messages
 
-    private mutating func accept(_ delivery: Delivery, _ now: Instant) {
+    private mutating func accept(_ parsed: ParsedDelivery, _ now: Instant) {
+        let delivery = parsed.delivery
         counters.delivered += 1
         if delivery.isRedelivered { counters.redelivered += 1 }
         do {
-            var delivery = delivery
-            let message = try QueueMessage(delivery.body.take())
+            let message = try parsed.message.get()
             let id = message.transaction.id
             // Two messages with one transaction, perhaps with other signatures, share its fate.
             let twins = items.indices.filter { items[$0].id == id }

@@ -11,11 +11,11 @@ import Transactions
 import Vocabulary
 
 /// A message with a transaction, in the form for nodeos.
-struct QueueMessage {
+struct QueueMessage: Hashable, Sendable {
     /// Longest message in bytes. nodeos accepts 2 MiB over HTTP, where each byte takes two digits.
     static let longest = 1_000_000
     /// The limit for all WebAuthn signatures of a message, which usually have a few hundred bytes each. Converting a
-    /// signature to text takes quadratic time, and blocks the event loop.
+    /// signature to text takes quadratic time.
     static let maxWebAuthnBytes = 8192
 
     let transaction: UnpackedTransaction

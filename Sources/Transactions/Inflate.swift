@@ -22,11 +22,13 @@ public enum Inflate {
 
 extension UnpackedTransaction {
     /// Reads a packed transaction, compressed or not.
-    public init?(_ bytes: ArraySlice<UInt8>, _ compression: PackedTransaction.Compression) {
+    /// - Parameter limit: the most bytes that are decompressed.
+    public init?(_ bytes: ArraySlice<UInt8>, _ compression: PackedTransaction.Compression, limit: Int = Inflate.maxSize)
+    {
         switch compression {
         case .none: self.init(unpacking: bytes)
         case .zlib:
-            guard let inflated = Inflate.inflate(bytes) else { return nil }
+            guard let inflated = Inflate.inflate(bytes, limit: limit) else { return nil }
             self.init(unpacking: inflated[...])
         }
     }

@@ -39,11 +39,14 @@ extension TransactionTracker {
         public var wait: Wait
         public var deadline: Instant
 
-        public init(ticket: Ticket, call: TransactionCall, body: [UInt8], wait: Wait, deadline: Instant) {
+        public init(
+            ticket: Ticket, call: TransactionCall, body: [UInt8], transaction: UnpackedTransaction?, wait: Wait,
+            deadline: Instant
+        ) {
             self.ticket = ticket
             self.call = call
             self.body = body
-            transaction = call.transaction(in: body)
+            self.transaction = transaction
             self.wait = wait
             self.deadline = deadline
         }

@@ -21,8 +21,9 @@ public enum TransactionCall: String, Hashable, Sendable, CaseIterable {
 
     /// Reads the transaction from a request body. Nil if the body is not in the packed form or cannot be read. Such a
     /// body is sent to nodeos all the same, and the id is taken from its response.
-    public func transaction(in body: [UInt8]) -> UnpackedTransaction? {
-        (try? packed(in: body)).flatMap { UnpackedTransaction($0.bytes[...], $0.compression) }
+    /// - Parameter limit: the most bytes that are decompressed.
+    public func transaction(in body: [UInt8], limit: Int = Inflate.maxSize) -> UnpackedTransaction? {
+        (try? packed(in: body)).flatMap { UnpackedTransaction($0.bytes[...], $0.compression, limit: limit) }
     }
 
     private typealias Packed = (compression: PackedTransaction.Compression, bytes: [UInt8])

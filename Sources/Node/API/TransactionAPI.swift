@@ -44,7 +44,7 @@ struct TransactionAPI: APISection {
             throw Rejection.malformed("timeout_ms is a number of milliseconds from \(least) to \(most)")
         }
         return transactions.handIn(
-            call, body, wait: wait, timeout: .milliseconds(timeout), over: request.over
+            call, body, from: request.origin, wait: wait, timeout: .milliseconds(timeout), over: request.over
         ).map { .other(Response($0)) }
     }
 
@@ -92,6 +92,7 @@ extension Forwarding {
 extension TransactionService {
     var document: StatusDocument.Transactions {
         var document = tracker.status
+        document.overloaded += unparsedCount
         document.queue = queue?.document
         return document
     }

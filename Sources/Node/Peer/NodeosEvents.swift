@@ -31,6 +31,7 @@ extension RunningPeer: NodeosObserver {
     func arrived(_ block: SignedBlockView) { transactions.arrived(block) }
 
     func submit(transaction: [UInt8], timeout: Duration) -> EventLoopFuture<TransactionTracker.Answer> {
-        transactions.handIn(.sendTransaction, transaction, wait: .committed, timeout: timeout, over: nil)
+        transactions.handIn(
+            .sendTransaction, transaction, from: .unknown, wait: .committed, timeout: timeout, over: nil)
     }
 }

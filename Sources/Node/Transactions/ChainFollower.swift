@@ -5,14 +5,13 @@ import Gate
 import HTTP
 import Keys
 import NIOCore
-import NIOPosix
 import Raft
 import Transactions
 import Vocabulary
 
 /// Reads the other producers' blocks that the local nodeos has accepted. `IrreversibleBlocks` decides which. Only
 /// nodeos names their ids; the bytes come from the p2p gate if they fit the id, and otherwise from nodeos. Runs on the
-/// node's event loop, but parses on a thread of its own, because a full block takes tens of milliseconds.
+/// node's event loop, but parses on the thread of `Parser`, because a full block takes tens of milliseconds.
 final class ChainFollower {
     struct Block: Sendable {
         let block: CommittedBlock
@@ -43,7 +42,7 @@ final class ChainFollower {
     private unowned let attachment: NodeosAttachment
     private let http: HTTPClient
     private let take: (IrreversibleBlocks.Step) -> Void
-    private let parser = NIOThreadPool(numberOfThreads: 1)
+    private let parser: Parser
     private var blocks = IrreversibleBlocks()
     private var shelf = BlockShelf<SignedBlockView>()
     private let steps = EventQueue<[IrreversibleBlocks.Step]>()
@@ -56,13 +55,10 @@ final class ChainFollower {
         self.attachment = attachment
         self.http = http
         self.take = take
-        parser.start()
+        parser = attachment.group.workers.parser
     }
 
-    func stop() {
-        isStopped = true
-        parser.shutdownGracefully { _ in }
-    }
+    func stop() { isStopped = true }
 
     /// The known blocks may not be part of the chain.
     func reset() { blocks = IrreversibleBlocks() }
@@ -92,21 +88,20 @@ final class ChainFollower {
         guard !isFetching, let id = blocks.wanted, pausedUntil.map({ Clock.now() >= $0 }) ?? true else { return }
         isFetching = true
         guard let offered = shelf.take(id) else { return fetch(id) }
-        parser.runIfActive(eventLoop: attachment.group.eventLoop) { Block(checking: offered.packed) }
+        parser.inOrder { Block(checking: offered.packed) }
             .assumeIsolated().whenSuccess { [weak self] found in
                 found == nil ? self?.fetch(id) : self?.fetched(id, .success(found))
             }
     }
 
     private func fetch(_ id: BlockID) {
-        let (loop, parser) = (attachment.group.eventLoop, parser)
         let call = HTTPCall(
             .POST, attachment.settings.http.appending("/v1/chain/get_raw_block"),
             headers: ["content-type": "application/json"],
             body: ByteBuffer(string: #"{"block_num_or_id":"\#(id.hex)"}"#),
             timeout: Self.timeout, maxAnswerBytes: SignedBlock.longestJSON, repetition: .harmless)
-        let block = http.send(call).flatMap { answer in
-            parser.runIfActive(eventLoop: loop) { try Self.read(answer, id) }
+        let block = http.send(call).flatMap { [parser] answer in
+            parser.inOrder { try Self.read(answer, id) }
         }
         block.assumeIsolated().whenComplete { [weak self] result in self?.fetched(id, result) }
     }

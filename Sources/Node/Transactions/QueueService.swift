@@ -140,7 +140,12 @@ final class QueueService {
             guard session?.isClosing == false else { return }
             failure = nil
             group.logger.notice("consumes the queue \(settings.queue) of \(settings.address)")
-        case .delivered(let delivery): handle(.delivered(delivery))
+        case .delivered(let delivery):
+            // The broker's prefetch limit bounds how many wait here.
+            let consumer = session?.consumer
+            group.workers.parser.inOrder { OrderedQueue.ParsedDelivery(delivery) }.assumeIsolated().whenSuccess {
+                if self.session?.consumer === consumer { self.handle(.delivered($0)) }
+            }
         case .repliesLost(let queues, let why):
             lostReplies += UInt64(queues.count)
             guard let queue = queues.last, lossWarnings.isDue(Clock.now()) else { return }

@@ -5,6 +5,7 @@ import Configuration
 import Gate
 import HTTP
 import NIOCore
+import Pacing
 import ProducerHA
 import Raft
 import Transactions
@@ -39,9 +40,12 @@ final class TransactionService {
     private var leader: TransactionTracker.Leader?
 
     private let events = EventQueue<TransactionTracker.Event>()
-    /// Applied blocks that are processed when the node has finished its current work, so that followers and nodeos get
-    /// a block before the clients get their responses.
-    private var applied: [[UInt8]] = []
+    /// The last applied block that the parser has not returned yet.
+    private var lastUnparsed: BlockID?
+    /// Counts the breaks in the sequence of applied blocks. Blocks from before a break are out of date.
+    private var breaks: UInt64 = 0
+    /// Transactions for which the parser had no room.
+    private(set) var unparsedCount: UInt64 = 0
     private var timer: (due: Instant, task: Scheduled<Void>)?
     private(set) var isStopped = false
     /// The index is being read from the log.
@@ -91,20 +95,36 @@ final class TransactionService {
     /// Accepts a client's transaction. Completes by the deadline.
     /// - Parameter over: completes when the client no longer waits.
     func handIn(
-        _ call: TransactionCall, _ body: [UInt8], wait: TransactionTracker.Wait, timeout: Duration,
-        over: EventLoopFuture<Void>?
+        _ call: TransactionCall, _ body: [UInt8], from origin: ClientOrigin, wait: TransactionTracker.Wait,
+        timeout: Duration, over: EventLoopFuture<Void>?
     ) -> EventLoopFuture<Answer> {
-        let ticket = nextTicket
+        let (ticket, deadline) = (nextTicket, Clock.now() + timeout)
         nextTicket += 1
+        let parsed = group.workers.parser.transaction(in: body, of: call, from: origin)
+        return parsed.assumeIsolated().flatMap { [self] result in
+            switch result {
+            case .success(let transaction):
+                let handIn = TransactionTracker.HandIn(
+                    ticket: ticket, call: call, body: body, transaction: transaction, wait: wait, deadline: deadline)
+                return track(handIn, over: over)
+            case .failure(let full):
+                unparsedCount += 1
+                return group.eventLoop.makeSucceededFuture(.overloaded(waiting: full.jobs, bytes: full.bytes))
+            }
+        }.nonisolated()
+    }
+
+    private func track(_ handIn: TransactionTracker.HandIn, over: EventLoopFuture<Void>?) -> EventLoopFuture<Answer> {
+        let ticket = handIn.ticket
         let promise = group.eventLoop.makePromise(of: Answer.self)
         promises[ticket] = promise
+        handle(.handedIn(handIn))
         over?.assumeIsolated().whenComplete { [weak self] _ in
             guard let self, promises[ticket] != nil else { return }
             handle(.gone(ticket))
             // Nobody reads this, but a promise must be completed.
             promises.removeValue(forKey: ticket)?.succeed(.overloaded(waiting: 0, bytes: 0))
         }
-        handle(.handedIn(.init(ticket: ticket, call: call, body: body, wait: wait, deadline: Clock.now() + timeout)))
         return promise.futureResult
     }
 
@@ -125,26 +145,31 @@ final class TransactionService {
     /// A block was committed and applied. Must be called in the order of the log.
     func applied(_ bytes: [UInt8]) {
         commitWaiters.resume(with: true)
-        applied.append(bytes)
-        guard applied.count == 1 else { return }
-        group.eventLoop.assumeIsolated().execute { [weak self] in self?.takeApplied() }
+        let (id, breaksBefore) = ((try? BlockHeader(parsingPrefixOf: bytes))?.id, breaks)
+        lastUnparsed = id
+        let parsed = group.workers.parser.inOrder { ChainFollower.Block(packed: bytes) }
+        parsed.assumeIsolated().whenSuccess { [weak self] found in
+            guard let self, follower != nil || breaks == breaksBefore else { return }
+            if lastUnparsed == id { lastUnparsed = nil }
+            takeApplied(found)
+        }
     }
 
     /// A block came through the p2p gate for the first time. Nobody has verified it yet.
     func arrived(_ block: SignedBlockView) { follower?.offer(block) }
 
-    private func takeApplied() {
-        let blocks = applied
-        applied = []
-        for bytes in blocks {
-            guard let follower else {
-                take(CommittedBlock(packed: bytes).map { .block($0) } ?? .gap)
-                continue
-            }
-            guard let found = ChainFollower.Block(packed: bytes) else { continue }
-            queue?.ownBlockCommitted(found.block)
-            follower.add(found)
-        }
+    private func takeApplied(_ found: ChainFollower.Block?) {
+        guard let follower else { return take(found.map { .block($0.block) } ?? .gap) }
+        guard let found else { return }
+        queue?.ownBlockCommitted(found.block)
+        follower.add(found)
+    }
+
+    /// A gap in the applied blocks. It takes effect at once, so the blocks that are still with the parser are dropped.
+    private func breakOff(_ event: TransactionTracker.Event) {
+        breaks += 1
+        lastUnparsed = nil
+        gap(event)
     }
 
     private func take(_ step: IrreversibleBlocks.Step) {
@@ -155,25 +180,24 @@ final class TransactionService {
 
     /// The region was superseded, or continues from another block.
     func applied(_ turn: ChainTurn) {
-        takeApplied()
         if turn.lostFrom != nil {
-            gap(.orphaned)
+            breakOff(.orphaned)
             follower?.reset()
         }
+        let last = lastUnparsed ?? tracker.index.last?.id
         guard follower == nil, let base = turn.base, let header = try? BlockHeader(parsingPrefixOf: base),
-            header.id != tracker.index.last?.id
+            header.id != last
         else { return }
-        if header.previous != tracker.index.last?.id { gap(.orphaned) }
+        if header.previous != last { breakOff(.orphaned) }
         applied(base)
     }
 
     /// The state came from a snapshot.
     func restored() {
-        takeApplied()
         guard follower == nil else { return }
         let state = group.replica.state
         // Another region may have superseded this one in between.
-        gap(group.replica.regions.others.isEmpty ? .gap : .orphaned)
+        breakOff(group.replica.regions.others.isEmpty ? .gap : .orphaned)
         if state.region.superseded == nil, let head = state.head { applied(head.bytes) }
     }
 
@@ -189,8 +213,7 @@ final class TransactionService {
     }
 
     /// Adds a block from the log that is older than all known ones. Returns false if there is no room for it.
-    func prepend(_ bytes: [UInt8]) -> Bool {
-        guard let block = CommittedBlock(packed: bytes) else { return false }
+    func prepend(_ block: CommittedBlock) -> Bool {
         guard let first = tracker.index.first, block.reference.number < first.number else { return true }
         return tracker.load(block)
     }

@@ -28,7 +28,8 @@ extension Peer {
 
     func handIn(_ transaction: Transaction) {
         let handIn = TransactionTracker.HandIn(
-            ticket: UInt64(transaction.number), call: .sendTransaction, body: transaction.body, wait: .committed,
+            ticket: UInt64(transaction.number), call: .sendTransaction, body: transaction.body,
+            transaction: TransactionCall.sendTransaction.transaction(in: transaction.body), wait: .committed,
             deadline: now + .seconds(60))
         track(.handedIn(handIn))
     }

@@ -3,6 +3,7 @@ import API
 import Foundation
 import HTTP
 import NIOCore
+import Pacing
 import Raft
 import Testing
 

@@ -18,6 +18,7 @@ import Vocabulary
 /// A group without store, links or timer: peer 1 of three, which knows no leader. It records what is proposed to it.
 final class FakeGroup: Group {
     let loop = EmbeddedEventLoop()
+    private(set) lazy var workers = Workers(beside: loop) { _ in loop }
     let settings: NodeSettings
     let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     let events: EventStreams

@@ -129,15 +129,16 @@ extension QueueReply {
     var text: String { String(decoding: body, as: UTF8.self) }
 }
 
-extension OrderedQueue.Delivery {
+extension OrderedQueue.ParsedDelivery {
     init(
         tag: UInt64, body: [UInt8]?, isRedelivered: Bool = false, replyTo: String? = nil,
         correlationID: String? = nil, blockQueue: String? = nil
     ) {
-        self.init(tag: tag, isRedelivered: isRedelivered)
-        self.body = body
-        self.replyTo = replyTo
-        self.correlationID = correlationID
-        self.blockQueue = blockQueue
+        var delivery = OrderedQueue.Delivery(tag: tag, isRedelivered: isRedelivered)
+        delivery.body = body
+        delivery.replyTo = replyTo
+        delivery.correlationID = correlationID
+        delivery.blockQueue = blockQueue
+        self.init(delivery)
     }
 }

@@ -29,10 +29,9 @@ final class Stage {
         _ ticket: UInt64, _ transaction: UnpackedTransaction?, body: [UInt8]? = nil,
         wait: TransactionTracker.Wait = .committed, timeout: Duration = .seconds(30)
     ) -> [TransactionTracker.Action] {
-        var handIn = TransactionTracker.HandIn(
+        let handIn = TransactionTracker.HandIn(
             ticket: ticket, call: .sendTransaction, body: body ?? transaction.map(bodyOf) ?? [],
-            wait: wait, deadline: now + timeout)
-        handIn.transaction = transaction
+            transaction: transaction, wait: wait, deadline: now + timeout)
         return step(.handedIn(handIn))
     }
 

@@ -1,0 +1,78 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import NIOCore
+import Pacing
+import Transactions
+
+/// Inflates, unpacks and hashes on a thread of its own. A transaction of 2 kB can inflate to 1 MiB and take 20 ms,
+/// which the node's loop cannot spare. Every result arrives on the node's loop.
+struct Parser: Sendable {
+    /// There was no room for a caller's transaction, because so many wait. Nothing was done with it.
+    struct Full: Error, Equatable {
+        var jobs: Int
+        var bytes: Int
+    }
+
+    /// Nil if the body cannot be read.
+    typealias Parsed = Result<UnpackedTransaction?, Full>
+
+    /// A transaction is first read as an ordinary one, which inflates to no more than its body or this many bytes.
+    static let ordinaryBytes = 4 << 10
+    /// One for each connection of the API. The bytes are about half a second of work at worst.
+    static let ordinaryLimits = Lane.Limits(
+        jobs: 4096, bytes: 32 << 20, share: TimeShare(oneIn: 2, burst: .milliseconds(100)))
+    /// The others are read again in a lane of their own, where each counts as `Inflate.maxSize`. So a flood of them
+    /// displaces no ordinary transaction.
+    static let inflatingLimits = Lane.Limits(bytes: 32 << 20, share: TimeShare(oneIn: 4, burst: .milliseconds(100)))
+    /// What the tracker does with callers' transactions, on the node's loop.
+    private static let trackingLimits = Lane.Limits(
+        jobs: 4096, bytes: 64 << 20, share: TimeShare(oneIn: 3, burst: .milliseconds(10)))
+
+    private let ordered: Lane
+    private let ordinary: Lane
+    private let inflating: Lane
+    private let orderedResults: Lane
+    private let tracking: Lane
+
+    init(on thread: WorkQueue, answeringOn node: WorkQueue) {
+        ordered = thread.lane(Lane.Limits())
+        ordinary = thread.lane(Self.ordinaryLimits)
+        inflating = thread.lane(Self.inflatingLimits)
+        orderedResults = node.lane(Lane.Limits())
+        tracking = node.lane(Self.trackingLimits)
+    }
+
+    /// For blocks, and whatever else must not be refused. Results arrive in the order of the calls, and each waits for
+    /// at most two transactions of callers.
+    func inOrder<Value: Sendable>(_ work: @escaping @Sendable () throws -> Value) -> EventLoopFuture<Value> {
+        let promise = orderedResults.eventLoop.makePromise(of: Value.self)
+        let never: @Sendable () -> Void = { preconditionFailure("a lane without limits refused a job") }
+        ordered.add(
+            run: {
+                let result = Result { try work() }
+                orderedResults.add(run: { promise.completeWith(result) }, refuse: never)
+            }, refuse: never)
+        return promise.futureResult
+    }
+
+    /// Reads a caller's transaction, if there is room for it.
+    func transaction(in body: [UInt8], of call: TransactionCall, from origin: ClientOrigin) -> EventLoopFuture<Parsed> {
+        let promise = tracking.eventLoop.makePromise(of: Parsed.self)
+        @Sendable func add(to lane: Lane, bytes: Int, _ work: @escaping @Sendable () -> Void) {
+            lane.add(from: Sender(origin), bytes: bytes, run: work) {
+                let (jobs, bytes) = lane.waiting
+                promise.succeed(.failure(Full(jobs: jobs, bytes: bytes)))
+            }
+        }
+        @Sendable func deliver(_ transaction: UnpackedTransaction?) {
+            add(to: tracking, bytes: body.count) { promise.succeed(.success(transaction)) }
+        }
+        let bytes = max(body.count, Self.ordinaryBytes)
+        add(to: ordinary, bytes: bytes) {
+            if let found = call.transaction(in: body, limit: min(bytes, Inflate.maxSize)) { return deliver(found) }
+            add(to: inflating, bytes: body.count + Inflate.maxSize) { deliver(call.transaction(in: body)) }
+        }
+        return promise.futureResult
+    }
+}

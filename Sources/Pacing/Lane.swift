@@ -1,0 +1,79 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import NIOCore
+
+/// Whose job it is. Senders take turns in a lane, and the jobs of one sender keep their order.
+public struct Sender: Hashable, Sendable {
+    public var origin: ClientOrigin
+    /// Tells apart the kinds of work from one origin, which may be a proxy with many clients.
+    public var topic: String
+
+    public init(_ origin: ClientOrigin = .unknown, topic: String = "") {
+        self.origin = origin
+        self.topic = topic
+    }
+}
+
+/// One kind of job in a `WorkQueue`, with bounds of its own. May be used from any thread.
+public struct Lane: Sendable {
+    /// By default nothing is limited.
+    public struct Limits: Sendable {
+        /// Jobs that wait, and their bytes.
+        public var jobs: Int
+        public var bytes: Int
+        public var share: TimeShare?
+        /// Jobs that have run and have not called `close` yet. Nil if the lane's jobs do not call it.
+        public var openJobs: Int?
+
+        public init(jobs: Int = .max, bytes: Int = .max, share: TimeShare? = nil, openJobs: Int? = nil) {
+            self.jobs = jobs
+            self.bytes = bytes
+            self.share = share
+            self.openJobs = openJobs
+        }
+    }
+
+    let queue: WorkQueue
+    let index: Int
+
+    public var eventLoop: any EventLoop { queue.eventLoop }
+
+    /// The jobs that wait, and their bytes.
+    public var waiting: (jobs: Int, bytes: Int) {
+        queue.state.withLockedValue { ($0.lanes[index].waiting.count, $0.lanes[index].waiting.bytes) }
+    }
+
+    /// Queues a job. Exactly one of the two functions is called: `run` on the queue's loop, or `refuse` within this or
+    /// a later call of `add`, on that caller's thread.
+    public func add(
+        from sender: Sender = Sender(), bytes: Int = 0, run: @escaping @Sendable () -> Void,
+        refuse: @escaping @Sendable () -> Void
+    ) {
+        let job = WorkQueue.Job(run: run, refuse: refuse)
+        let refused = queue.state.withLockedValue { $0.lanes[index].waiting.add(job, bytes: bytes, from: sender) }
+        for job in refused { job.refuse() }
+        queue.wake()
+    }
+
+    /// Runs `work` at once if no job waits and the lane has time left. Returns whether it did. Call it on the loop.
+    public func runNow(_ work: () -> Void) -> Bool {
+        eventLoop.preconditionInEventLoop()
+        let now = eventLoop.now
+        let isFree = queue.state.withLockedValue {
+            $0.lanes[index].waiting.isEmpty && $0.lanes[index].share?.readyAt ?? now <= now
+        }
+        if isFree { queue.run(work, for: index) }
+        return isFree
+    }
+
+    /// Ends an open job.
+    /// - Parameter cost: the time that it has taken since it ran, which counts against the lane's share.
+    public func close(cost: TimeAmount) {
+        let now = eventLoop.now
+        queue.state.withLockedValue { state in
+            state.lanes[index].openings? += 1
+            state.lanes[index].share?.charge(cost, at: now)
+        }
+        queue.wake()
+    }
+}
