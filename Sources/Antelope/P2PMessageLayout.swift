@@ -13,6 +13,9 @@ public struct P2PMessageLayout {
 
     /// Far more than the kinds that exist. nodeos refuses a repeated kind, and a long list would occupy the gate.
     private static let mostExtensions: UInt32 = 64
+    /// nodeos allows 125 producers in a header's `new_producers` (`config.hpp`, `max_producers`), and cannot be built for
+    /// more than these, because it counts confirmations in 8 bits (`block_header_state_legacy.cpp`).
+    private static let mostProducers: UInt32 = 382
 
     private let bytes: UnsafeRawBufferPointer
     private var offset = 0
@@ -20,8 +23,8 @@ public struct P2PMessageLayout {
     private var rewritten: [UInt8] = []
     private var rewrittenUpTo = 0
 
-    /// Allocates nothing for a message in its shortest form. A kind that Spring 1.x does not know is not examined: nodeos
-    /// closes the link.
+    /// Allocates nothing for a message in its shortest form. An unknown kind is not examined, and so must not be passed
+    /// on.
     /// - Parameter content: the frame after its length and kind.
     /// - Returns: the content with all numbers in their shortest form; nil if it has that form already.
     public static func shortened(_ content: UnsafeRawBufferPointer, of type: P2PMessageType) throws(P2PStreamError)
@@ -53,7 +56,7 @@ public struct P2PMessageLayout {
         case .vote:
             try skip(32 + 1)  // block, strength
             try byteStrings(2)  // key, signature
-        case .blockNack: try skip(32)
+        case .blockNack, .transactionNotice: try skip(32)
         case .blockNotice: try skip(32 + 32)
         case .producerGossip:
             for _ in 0..<(try count()) {
@@ -81,7 +84,7 @@ public struct P2PMessageLayout {
         try skip(4 + 8 + 2 + 3 * 32 + 4)  // from the timestamp to the schedule's version
         if try byte() != 0 {
             try skip(4)  // version of the new producers
-            for _ in 0..<(try count()) {
+            for _ in 0..<(try count(atMost: Self.mostProducers)) {
                 try skip(8)
                 try publicKey()
             }

@@ -7,12 +7,14 @@ public enum P2PMessageType: Hashable, Sendable {
     case vote
     /// Since Spring 1.2.
     case blockNack, blockNotice, producerGossip
-    /// A kind of a later version, 13 or more. It is passed on unchanged.
+    /// Since Spring 1.3.
+    case transactionNotice
+    /// A kind of a later version, 14 or more.
     case unknown(UInt32)
 
     private static let known: [P2PMessageType] = [
         .handshake, .chainSize, .goAway, .time, .notice, .request, .syncRequest, .signedBlock, .packedTransaction,
-        .vote, .blockNack, .blockNotice, .producerGossip,
+        .vote, .blockNack, .blockNotice, .producerGossip, .transactionNotice,
     ]
 
     public init(code: UInt32) {

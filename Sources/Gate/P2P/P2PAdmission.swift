@@ -29,19 +29,30 @@ struct P2PAdmission {
         }
     }
 
-    /// Why a connection from `host` is refused; nil if it is accepted.
+    enum Decision: Hashable {
+        /// In a place of the group or of a configured peer.
+        case reserved
+        case stranger
+        case refused(String)
+    }
+
+    /// Decides about a connection from `host`.
     /// - Parameters:
     ///   - linked: the host of each link that was accepted before and still exists.
     ///   - admitsStrangers: false for `group_listen`.
-    func refusal(of host: String, linked: [String], admitsStrangers: Bool) -> String? {
-        guard admitsStrangers || members.contains(host) else { return "nodeos.p2p.group_listen is for the group only" }
+    func decision(on host: String, linked: [String], admitsStrangers: Bool) -> Decision {
+        guard admitsStrangers || members.contains(host) else {
+            return .refused("nodeos.p2p.group_listen is for the group only")
+        }
         // The links of each host beyond its own places. Negative if some of those are free.
         var excess = reserved.mapValues { -$0 }
         for host in linked { excess[owners[host] ?? host, default: 0] += 1 }
         let own = excess[owners[host] ?? host, default: 0]
-        if own < 0 { return nil }
-        guard admitsStrangers else { return "its places at nodeos.p2p.group_listen are taken" }
-        guard excess.values.reduce(0, { $0 + max($1, 0) }) < maxLinks else { return "all \(maxLinks) links are taken" }
-        return own < maxLinksPerAddress ? nil : "it has \(maxLinksPerAddress) links already"
+        if own < 0 { return .reserved }
+        guard admitsStrangers else { return .refused("its places at nodeos.p2p.group_listen are taken") }
+        guard excess.values.reduce(0, { $0 + max($1, 0) }) < maxLinks else {
+            return .refused("all \(maxLinks) links are taken")
+        }
+        return own < maxLinksPerAddress ? .stranger : .refused("it has \(maxLinksPerAddress) links already")
     }
 }

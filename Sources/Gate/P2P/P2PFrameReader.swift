@@ -9,10 +9,12 @@ struct P2PFrameReader {
     /// Size of the length field before each message.
     static let lengthBytes = 4
 
-    enum Verdict: Equatable {
+    enum Verdict {
         case pass, swallow
         /// Another frame passes in its place.
         case replace(ByteBuffer)
+        /// It needs more than the reader's judge can give at once.
+        case queue(P2PBacklog.Item)
     }
 
     typealias Judge = (P2PFrame) throws(P2PLinkError) -> Verdict
@@ -26,6 +28,8 @@ struct P2PFrameReader {
     private let longFrames: P2PLongFrames
     /// Takes the place of `partial` for a long frame.
     private var long: P2PLongFrames.Reception?
+    /// The long frame that the last read has continued or completed.
+    private(set) var longFrame: P2PLongFrames.Footprint?
 
     /// - Parameter longFrames: shared by the readers that receive the same frames.
     init(maxFrameBytes: Int, longFrames: P2PLongFrames = P2PLongFrames()) {
@@ -35,25 +39,29 @@ struct P2PFrameReader {
 
     var bufferedBytes: Int { long?.count ?? partial.readableBytes }
 
-    /// Reads the next part of the stream, and calls `judge` for each complete frame. Before a block or vote is judged,
-    /// all earlier frames are given to `pass`. After an error the link must be closed.
-    mutating func read(_ chunk: ByteBuffer, judge: Judge, pass: (ByteBuffer) -> Void) throws(P2PLinkError) {
+    /// Reads the next part of the stream, and calls `judge` for each complete frame. `pass` and `queue` are called in the
+    /// order of the stream. After an error the link must be closed.
+    mutating func read(
+        _ chunk: ByteBuffer, judge: Judge, pass: (ByteBuffer) -> Void, queue: (P2PBacklog.Item) -> Void = { _ in }
+    ) throws(P2PLinkError) {
         var chunk = chunk
+        let frame = long?.read(from: &chunk)
+        longFrame = long?.footprint
         if long != nil {
-            guard let frame = long?.read(from: &chunk) else { return }
+            guard let frame else { return }
             long = nil
-            _ = try readFrames(frame, judge, pass)
+            _ = try readFrames(frame, judge, pass, queue)
         }
-        try readShort(chunk, judge, pass)
+        try readShort(chunk, judge, pass, queue)
         guard bufferedBytes >= P2PLongFrames.keyBytes, let size = try frameSize(partial), size >= P2PLongFrames.shortest
         else { return }
         long = longFrames.begin(size: size, beginning: partial)
         partial = ByteBuffer()
     }
 
-    private mutating func readShort(_ chunk: ByteBuffer, _ judge: Judge, _ pass: (ByteBuffer) -> Void)
-        throws(P2PLinkError)
-    {
+    private mutating func readShort(
+        _ chunk: ByteBuffer, _ judge: Judge, _ pass: (ByteBuffer) -> Void, _ queue: (P2PBacklog.Item) -> Void
+    ) throws(P2PLinkError) {
         var chunk = chunk
         while bufferedBytes > 0 {
             let missing = try (frameSize(partial) ?? Self.lengthBytes) - bufferedBytes
@@ -62,14 +70,14 @@ struct P2PFrameReader {
                 return
             }
             partial.writeImmutableBuffer(piece)
-            partial = try readFrames(partial, judge, pass)
+            partial = try readFrames(partial, judge, pass, queue)
         }
-        partial = try readFrames(chunk, judge, pass)
+        partial = try readFrames(chunk, judge, pass, queue)
     }
 
     /// Handles the complete frames in `buffer`, and returns a copy of the rest.
     private mutating func readFrames(
-        _ buffer: ByteBuffer, _ judge: Judge, _ pass: (ByteBuffer) -> Void
+        _ buffer: ByteBuffer, _ judge: Judge, _ pass: (ByteBuffer) -> Void, _ queue: (P2PBacklog.Item) -> Void
     ) throws(P2PLinkError) -> ByteBuffer {
         var unread = buffer
         var unsent = buffer
@@ -83,7 +91,6 @@ struct P2PFrameReader {
         while let size = try frameSize(unread), let bytes = unread.readSlice(length: size) {
             let frame = try P2PFrame(bytes)
             if frame.type == .handshake { maxEarlyFrameBytes = nil }
-            if frame.type == .signedBlock || frame.type == .vote { passPermitted() }
             switch try judge(frame) {
             case .pass: permittedBytes += size
             case .swallow:
@@ -93,6 +100,10 @@ struct P2PFrameReader {
                 passPermitted()
                 unsent = unread
                 pass(other)
+            case .queue(let item):
+                passPermitted()
+                unsent = unread
+                queue(item)
             }
         }
         return unread.readableBytes == 0 ? ByteBuffer() : ByteBuffer(buffer: unread)
@@ -109,7 +120,7 @@ struct P2PFrameReader {
 }
 
 /// A complete p2p message. The layouts are those of nodeos's `net_plugin/protocol.hpp`.
-struct P2PFrame {
+struct P2PFrame: Sendable {
     let type: P2PMessageType
     /// The whole frame: length, type and content.
     let bytes: ByteBuffer
@@ -166,6 +177,21 @@ struct P2PFrame {
 
     /// The content of a vote; nil if it is malformed.
     var vote: FinalizerVote? { content.withUnsafeReadableBytes { try? FinalizerVote(parsing: $0) } }
+
+    /// The last bytes of a vote, which belong to its signature.
+    var signatureEnd: UInt64 { content.getInteger(at: max(0, content.writerIndex - 8)) ?? 0 }
+
+    /// The block that a block notice names after its parent; nil if the notice is malformed.
+    var noticedBlock: BlockID? {
+        guard content.readableBytes == 2 * 32 else { return nil }
+        return Checksum256(content.readableBytesView.suffix(32)).map { BlockID($0) }
+    }
+
+    /// The digest of a transaction in the form in which it is packed; nil if it is malformed.
+    var transactionDigest: Checksum256? {
+        // A message of the queue begins with its type: 0 is packed_transaction_v0.
+        try? TransactionMessage(parsing: [0] + content.readableBytesView).packedDigest
+    }
 }
 
 /// Why a link must be closed. The reason appears in log and status.

@@ -10,8 +10,8 @@ import NIOPosix
 import Names
 import Raft
 
-/// The gate between the local nodeos and other nodes: listeners, links and the release of blocks. Confined to one event
-/// loop.
+/// The gate between the local nodeos and other nodes: listeners, links and the release of blocks. Confined to an event
+/// loop of its own; the owner uses `P2PGateHandle`.
 ///
 /// Depending on the settings (`nodeos.p2p`), the two ends of a link are connected in one of these ways:
 /// - Another node connects to `listen` or `groupListen`. After its handshake the gate connects to `node`.
@@ -21,7 +21,7 @@ import Raft
 /// - nodeos connects to `localListen` (its `p2p-peer-address`). The gate then connects to the first of `peers` without
 ///   a link. nodeos accepts each address only once, so for n peers it needs n spellings (127.0.0.1, 127.0.0.2, ...). If
 ///   `node` is given, this only fills gaps.
-public final class P2PGate {
+final class P2PGate {
     var settings: NodeosSettings.P2P
     /// Signs the gate's own handshakes with the local nodeos.
     let key: PrivateKey?
@@ -30,8 +30,12 @@ public final class P2PGate {
     /// Milliseconds since 1970.
     let wallClock: () -> Int64
     /// The clock of `latestVotes`.
-    package var now: () -> Instant = { Instant(.now()) }
-    private(set) weak var owner: (any P2PGateOwner)?
+    let now: () -> Instant
+    private let owner: NIOLoopBound<P2POwnerCalls>
+    /// As of the owner's last answer.
+    private(set) var facts = P2POwnerCalls.Facts()
+    private(set) var mayWithholdTransactions = false
+    let workload: P2PWorkload
     let logger: Logger
 
     private enum State { case idle, starting, running, stopped }
@@ -46,20 +50,26 @@ public final class P2PGate {
     private(set) var listeners: [(entrance: Entrance, channel: any Channel)] = []
     private var stopped: EventLoopFuture<Void>?
     private var sweeper: Scheduled<Void>?
+    /// The owner has not answered the last report yet.
+    private var isReporting = false
 
     /// All open connections, with or without a link.
     private(set) var ends: [ObjectIdentifier: P2PLinkEnd] = [:]
     private(set) var links: [P2PLink] = []
     private var lastNumber: UInt64 = 0
-    private var heldIDs: RecentIDs<BlockID>
+    var namedBlocks: P2PNamedBlocks
     var votes = P2PVotes()
-    let longFrames = P2PLongFrames()
+    private var reportedVotes = LatestVotes()
+    /// Separate, so that the outside cannot displace what nodeos sends over all links.
+    let longFrames = (outside: P2PLongFrames(), local: P2PLongFrames())
+    /// Read from strangers since their memory was checked.
+    private var uncheckedBytes = 0
     /// From the local nodeos's last handshake.
-    var localNodeID: [UInt8]?
+    var localNodeID: P2PNodeID?
     var counters = StatusDocument.P2P()
-    public private(set) var withheldTransactions: UInt64 = 0
-    /// Connections that were closed before they became a link: above a limit, invalid or too slow.
-    public private(set) var turnedAway: UInt64 = 0
+    private(set) var turnedAway: UInt64 = 0
+    /// Why hosts were refused since the last sweep or the end of a link. A flood then costs only the system's calls.
+    private var refusals: [Entrance: [String: String]] = [:]
     private lazy var warnings = WarningLimiter(interval: limits.warningInterval)
     /// By how much nodeos's clock was ahead, and when that was measured.
     private var nodeosClock: (ahead: Int64, at: NIODeadline)?
@@ -68,11 +78,10 @@ public final class P2PGate {
     var nodeos = P2PNodeosState()
     var names: P2PHostNames
 
-    /// `wallClock` returns milliseconds since 1970. The gate does not retain its owner; without an owner it passes no
-    /// blocks.
-    public init(
-        eventLoop: any EventLoop, settings: NodeosSettings.P2P, key: PrivateKey? = nil, limits: P2PLimits = P2PLimits(),
-        owner: any P2PGateOwner, logger: Logger, wallClock: @escaping () -> Int64
+    init(
+        eventLoop: any EventLoop, settings: NodeosSettings.P2P, key: PrivateKey?, limits: P2PLimits,
+        owner: NIOLoopBound<P2POwnerCalls>, logger: Logger, now: @escaping () -> Instant,
+        wallClock: @escaping () -> Int64
     ) {
         precondition((1...ChainLimits.frameSize).contains(limits.maxFrameBytes), "maxFrameBytes")
         precondition(limits.maxQueuedBytes >= limits.maxFrameBytes && limits.pauseBytes > 0, "maxQueuedBytes")
@@ -84,7 +93,9 @@ public final class P2PGate {
         self.owner = owner
         self.logger = logger
         self.wallClock = wallClock
-        heldIDs = RecentIDs(limit: limits.maxRememberedBlocks)
+        self.now = now
+        workload = P2PWorkload(eventLoop: eventLoop, owner: owner, limits: limits)
+        namedBlocks = P2PNamedBlocks(limit: limits.maxRememberedBlocks)
         peers = settings.peers.map { P2PGatePeer($0, pause: limits.redialPause.lowerBound) }
         names = P2PHostNames(settings)
     }
@@ -95,12 +106,12 @@ public final class P2PGate {
 
     // MARK: - Starting and stopping
 
-    /// Listens, then connects to the peers. Fails with a `PlainError`, and then nothing is running. Call it once.
-    public func start() -> EventLoopFuture<Void> {
-        eventLoop.preconditionInEventLoop()
+    func start(_ facts: P2POwnerCalls.Facts, mayWithholdTransactions: Bool) -> EventLoopFuture<Void> {
         precondition(state == .idle, "the p2p gate is started twice")
         state = .starting
-        var listening = eventLoop.makeSucceededVoidFuture()
+        self.facts = facts
+        self.mayWithholdTransactions = mayWithholdTransactions
+        var listening = workload.turns.start()
         var entrances: [(Entrance, HostPort?)] = settings.listeners.map { (.anybody($0.traffic), $0.address) }
         entrances += [(.group, settings.groupListen), (.nodeos, settings.localListen)]
         for (entrance, address) in entrances {
@@ -148,14 +159,11 @@ public final class P2PGate {
         .init(low: max(1, limits.pauseBytes / 2), high: limits.pauseBytes)
     }
 
-    /// Closes everything. The owner is not called any more. Completes when all connections are closed.
-    public func stop() -> EventLoopFuture<Void> {
-        eventLoop.preconditionInEventLoop()
+    func stop() -> EventLoopFuture<Void> {
         if let stopped { return stopped }
         state = .stopped
-        owner = nil
         sweeper?.cancel()
-        var closing = listeners.map { $0.channel.closeFuture }
+        var closing = listeners.map { $0.channel.closeFuture } + [workload.stop()]
         for listener in listeners { listener.channel.close(promise: nil) }
         listeners = []
         stopDialling()
@@ -177,21 +185,25 @@ public final class P2PGate {
 
     private func accept(_ channel: any Channel, _ entrance: Entrance) throws {
         guard isRunning else { throw P2PGate.stoppedError }
-        let end = P2PLinkEnd(side: entrance == .nodeos ? .local : .outside, gate: self)
         guard entrance != .nodeos else {
+            let end = P2PLinkEnd(side: .local, gate: self)
             try channel.pipeline.syncOperations.addHandler(end)
             return eventLoop.assumeIsolated().execute { self.acceptNodeos(end) }
         }
         let host = channel.remoteAddress?.plainHost ?? ""
+        if let reason = refusals[entrance]?[host] { return try turnAway(reason, host) }
         let linked = links.filter { $0.direction == .dialedIn }.compactMap { $0.outside?.host }
         let admission = P2PAdmission(settings, addresses: names.addresses)
-        if let reason = admission.refusal(of: host, linked: linked, admitsStrangers: entrance != .group) {
+        let decision = admission.decision(on: host, linked: linked, admitsStrangers: entrance != .group)
+        if case .refused(let reason) = decision {
+            refusals[entrance, default: [:]][host] = reason
             return try turnAway(reason, host)
         }
         guard settings.node != nil else { return try turnAway("nodeos.p2p.node is not given", host) }
+        let end = P2PLinkEnd(side: .outside, gate: self)
         try channel.pipeline.syncOperations.addHandler(end)
         let traffic: P2PEndpoint.Traffic = if case .anybody(let traffic) = entrance { traffic } else { .all }
-        add(.dialedIn, nil, end, traffic: traffic)
+        add(.dialedIn, nil, end, traffic: traffic, isStranger: decision == .stranger)
     }
 
     private func turnAway(_ reason: String, _ host: String) throws {
@@ -201,12 +213,14 @@ public final class P2PGate {
     }
 
     @discardableResult
-    func add(_ direction: P2PLink.Direction, _ peer: P2PGatePeer?, _ end: P2PLinkEnd, traffic: P2PEndpoint.Traffic)
-        -> P2PLink
-    {
+    func add(
+        _ direction: P2PLink.Direction, _ peer: P2PGatePeer?, _ end: P2PLinkEnd, traffic: P2PEndpoint.Traffic,
+        isStranger: Bool = false
+    ) -> P2PLink {
         lastNumber += 1
         let link = P2PLink(
-            number: lastNumber, direction: direction, peer: peer?.address, traffic: traffic, first: end, gate: self)
+            number: lastNumber, direction: direction, peer: peer?.address, traffic: traffic, isStranger: isStranger,
+            first: end, gate: self)
         links.append(link)
         peer?.state = .linked(link)
         return link
@@ -223,9 +237,10 @@ public final class P2PGate {
         let address = link.outsideAddress
         guard link.shut(by: cause) else { return }
         links.removeAll { $0 === link }
+        refusals = [:]
         if wasUp {
             logger.info("p2p link \(link.number) (\(link.direction.rawValue)) to \(address) ended: \(reason)")
-            if cause == .local, !links.contains(where: \.isUp) { owner?.nodeosLeft() }
+            if cause == .local, !links.contains(where: \.isUp) { callOwner { calls, _ in calls.owner?.nodeosLeft() } }
         } else if link.direction == .dialedIn, !isDuplicate(link) {
             turnedAway += 1
             warn(kind: "before", "p2p: no link with \(address): \(reason)")
@@ -240,52 +255,74 @@ public final class P2PGate {
             || link.outsideNodeID != nil && links.contains { $0.isUp && $0.outsideNodeID == link.outsideNodeID }
     }
 
+    func readFromStranger(bytes: Int) {
+        uncheckedBytes += bytes
+        guard uncheckedBytes >= limits.maxStrangerFrameBytes / 16 else { return }
+        uncheckedBytes = 0
+        let frames = links.filter(\.isStranger).compactMap { link in link.longFrame.map { (link: link, frame: $0) } }
+        for link in P2PWorkload.excess(frames, limit: limits.maxStrangerFrameBytes) {
+            link.fail(.outside, "had the oldest of too many long messages")
+        }
+    }
+
     private func sweep() {
         let now = NIODeadline.now()
         for link in links { link.sweep(at: now) }
-        dialPeers()
+        refusals = [:]
         guard isRunning else { return }
+        sendReport()
         names.refresh(at: now, every: limits.lookUpInterval, on: eventLoop)
         sweeper = eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(limits.sweepInterval)) {
             self.sweep()
         }
     }
 
-    // MARK: - Blocks
+    // MARK: - The owner
+
+    /// Runs `body` on the owner's loop.
+    func callOwner(_ body: @escaping @Sendable (P2POwnerCalls, NIOLoopBound<P2PGate>) -> Void) {
+        let gate = NIOLoopBound(self, eventLoop: eventLoop)
+        owner.eventLoop.execute { [owner] in body(owner.value, gate) }
+    }
+
+    /// Reads `facts` anew, and then calls `next` unless the gate has stopped.
+    func refreshFacts(then next: @escaping () -> Void) {
+        let next = NIOLoopBound(next, eventLoop: eventLoop)
+        callOwner { calls, gate in
+            calls.tellGate { [facts = calls.facts] in
+                gate.value.facts = facts
+                if gate.value.isRunning { next.value() }
+            }
+        }
+    }
+
+    private func sendReport() {
+        guard !isReporting else { return }
+        isReporting = true
+        callOwner { [report, latest = votes.latest] calls, _ in (calls.report, calls.latestVotes) = (report, latest) }
+        refreshFacts {
+            self.isReporting = false
+            self.dialPeers()
+        }
+    }
+
+    // MARK: - Blocks and votes
 
     /// In bytes: about 80 transfers, which a node checks within a millisecond or two.
     static let longestRepeatedBlock = 16 << 10
 
-    /// Sends a committed block over every link that needs it. Must be called in the chain's order. `block` is a packed
-    /// signed_block.
-    /// - Parameter isFirstSender: false if another peer's gate has just sent the block. A node that gets several copies at
-    ///   once checks each of them, so a long block is then left to the local nodeos, which relays it as any node does.
-    public func release(_ block: [UInt8], isFirstSender: Bool = true) throws(MalformedBlock) {
-        eventLoop.preconditionInEventLoop()
-        let header = try BlockHeader(parsingPrefixOf: block)
-        counters.released += 1
-        defer { for link in links { link.settleVotes(header.id) } }
+    func release(_ bytes: [UInt8], _ header: BlockHeader, isFirstSender: Bool) {
         guard !links.isEmpty else { return }
-        guard block.count <= ChainLimits.blockSize else {
-            throw MalformedBlock(reading: "block", offset: 0, problem: .tooLong(block.count))
-        }
-        let frame = P2PSessionOpening.frame(.signedBlock, ByteBuffer(bytes: block))
-        let sendsEverywhere = isFirstSender || block.count <= Self.longestRepeatedBlock
-        for link in links where sendsEverywhere || link.hasHeld(header.id) {
-            link.release(header.id, parent: header.previous, frame: frame)
-        }
+        let block = P2PReleasedBlock(
+            id: header.id, parent: header.previous,
+            frame: P2PSessionOpening.frame(.signedBlock, ByteBuffer(bytes: bytes)),
+            isForEveryLink: isFirstSender || bytes.count <= Self.longestRepeatedBlock)
+        for link in links where !link.isStranger { link.release(block) }
+        for link in links where link.isStranger { link.release(block) }
     }
-
-    func isFirstHeld(_ id: BlockID) -> Bool {
-        guard heldIDs.insert(id) else { return false }
-        counters.held += 1
-        return true
-    }
-
-    /// Considers the last `P2PLimits.maxRememberedBlocks` blocks.
-    func wasHeld(_ id: BlockID) -> Bool { heldIDs.contains(id) }
 
     func sentVote(_ vote: FinalizerVote, signatureEnd: UInt64, link: UInt64) {
+        defer { reportVotes() }
         guard let key = votes.sent(vote, signatureEnd: signatureEnd, link: link, at: now()) else { return }
         logger.error(
             """
@@ -294,41 +331,21 @@ public final class P2PGate {
             """, metadata: ["finalizer_key": "\(key)"])
     }
 
-    func sawNodeosTime(unixMilliseconds time: Int64) { nodeosClock = (time - wallClock(), .now()) }
-
-    /// Whether a transaction from the local nodeos must not leave this machine. One that cannot be read did not come
-    /// from the message queue.
-    func withholds(_ frame: P2PFrame) -> Bool {
-        guard let owner, owner.mayWithholdTransactions else { return false }
-        // A message of the queue begins with its type: 0 is packed_transaction_v0.
-        guard let transaction = try? TransactionMessage(parsing: [0] + frame.content.readableBytesView),
-            owner.withholds(packed: transaction.packedDigest)
-        else { return false }
-        withheldTransactions += 1
-        return true
+    private func reportVotes() {
+        func isNews(_ time: KeyPath<LatestVotes, Instant?>) -> Bool {
+            guard let new = votes.latest[keyPath: time] else { return false }
+            return reportedVotes[keyPath: time].map { new - $0 >= limits.voteResolution } ?? true
+        }
+        guard isNews(\.ofGroup) || isNews(\.ofOthers) else { return }
+        reportedVotes = votes.latest
+        callOwner { [reportedVotes] calls, _ in calls.latestVotes = reportedVotes }
     }
 
     // MARK: - Status
 
-    public var status: StatusDocument.P2P {
-        eventLoop.preconditionInEventLoop()
-        var status = counters
-        status.links = links.map(\.status)
-        status.peers = peers.map(\.status)
-        return status
-    }
+    func sawNodeosTime(unixMilliseconds time: Int64) { nodeosClock = (time - wallClock(), .now()) }
 
-    /// By how many milliseconds the local nodeos's clock is ahead of this machine's. nodeos sends its time every 10 s;
-    /// nil after a minute without it. For display only, because a delayed message makes the clock appear late.
-    public var nodeosClockOffset: Int64? { nodeosClock.flatMap { .now() - $0.at < .minutes(1) ? $0.ahead : nil } }
-
-    /// The finalizer keys with which the local nodeos has voted since the gate started.
-    public var finalizers: [StatusDocument.Finalizer] { votes.own.map { $0.status(at: now()) } }
-    public var ownFinalizerKeys: [FinalizerKey] { votes.own.map(\.key) }
-    public var latestVotes: LatestVotes { votes.latest }
-
-    /// Votes with these keys are the group's, although they come from other nodes.
-    public func setPeerFinalizerKeys(_ keys: Set<FinalizerKey.Fingerprint>) { votes.peerKeys = keys }
+    var nodeosClockOffset: Int64? { nodeosClock.flatMap { .now() - $0.at < .minutes(1) ? $0.ahead : nil } }
 
     /// Logs a warning, but each kind only once in `P2PLimits.warningInterval`.
     func warn(kind: String, _ message: String) {

@@ -62,7 +62,7 @@ extension P2PGate {
 
     /// Connects to every peer that is idle.
     func dialPeers() {
-        guard isRunning, settings.node != nil, owner?.chainID != nil else { return }
+        guard isRunning, settings.node != nil, facts.chainID != nil else { return }
         for peer in peers {
             guard case .idle = peer.state else { continue }
             if !nodeos.isReachable { peer.state = .waitingForNodeos } else { dial(peer) }
@@ -203,7 +203,7 @@ extension P2PGate {
 
     private func join(_ link: P2PLink, _ local: P2PLinkEnd) {
         guard link.direction == .dialedOut else { return link.join(local, opening: nil) }
-        guard let chainID = owner?.chainID else {
+        guard let chainID = facts.chainID else {
             local.close()
             return end(link, reason: "the chain's id is not known", by: nil)
         }
@@ -215,7 +215,7 @@ extension P2PGate {
     /// A nodeos that catches up asks for blocks as soon as it has a link. If the gate had to drop one of them, Spring
     /// would ask again only after ten seconds.
     func waitForNodeosAtStart() {
-        guard let node = settings.node, owner?.isNodeosReady == false else { return }
+        guard let node = settings.node, !facts.isNodeosReady else { return }
         nodeos.isFirstWait = true
         beginProbing(node)
     }
@@ -254,7 +254,9 @@ extension P2PGate {
                     let since = self.nodeos.backSince ?? .now()
                     self.nodeos.backSince = since
                     let mayWait = NIODeadline.now() - since < TimeAmount(self.limits.readyTime)
-                    if mayWait, self.owner?.isNodeosReady == false { self.probe(node) } else { self.nodeosIsBack() }
+                    self.refreshFacts {
+                        if mayWait, !self.facts.isNodeosReady { self.probe(node) } else { self.nodeosIsBack() }
+                    }
                 }
             }
         }

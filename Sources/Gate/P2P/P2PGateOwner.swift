@@ -1,18 +1,21 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-// The p2p gate. nodeos reaches other nodes only through its prodha, which relays p2p streams frame by frame and reads
-// two kinds of messages: blocks, and finalizers' votes for them. Blocks that the group has not committed are held back.
-// Everything else passes, except transactions from a message queue, and messages that do not end with their frame.
+// The p2p gate. nodeos reaches other nodes only through its prodha, which relays p2p streams frame by frame. It reads
+// blocks, and the votes and notices that name them, and lets them leave only if its owner permits it. Everything else
+// passes, except transactions from a message queue, unknown kinds, and messages that do not end with their frame.
 //
-// Read in this order: P2PGateOwner, P2PGateRule, P2PGate, P2PLink, P2PLinkEnd, P2PFrameReader, P2PSessionOpening.
+// Anybody can send to the gate, so it has an event loop of its own. The owner stays on the loop that renews the lease:
+// it commands the gate through `P2PGateHandle`, and the gate asks it through `P2PQuestions`.
 //
-// Other nodes can still learn number and id of a held block, because nodeos's handshakes and notices name its head.
-// They cannot get the block's content before it is released.
+// Read in this order: P2PGateOwner, P2PGateHandle, P2PGate, P2PLink, P2PLinkReading, P2PBacklog, P2PLinkDelivery,
+// P2PWorkload.
+//
+// Other nodes can still learn number and id of a held block, because nodeos's handshakes name its head. They cannot get
+// the block's content before it is released.
 import Antelope
 import NIOCore
 
-/// Decides what may pass. All methods are called on the event loop while a socket is being read, so they must decide
-/// from memory. Those about blocks and votes may call `P2PGate.release`.
+/// Decides what may pass. Everything is called on the owner's event loop, and may call `P2PGateHandle.release`.
 public protocol P2PGateOwner: AnyObject {
     /// The chain's id (nodeos's get_info); nil until it is known. Until then the gate does not connect to
     /// `nodeos.p2p.peers`, because the first message of a p2p session contains it.
@@ -20,20 +23,22 @@ public protocol P2PGateOwner: AnyObject {
     /// nodeos is known to be paused or to produce. Before that it gets no blocks from outside, and therefore no links:
     /// it would ask for the blocks that it lacks, and some of them would be dropped.
     var isNodeosReady: Bool { get }
-    /// A block from the local nodeos. Called for each copy, and nodeos sends one over every link.
-    func outgoing(block: SignedBlockView) -> P2POutgoingVerdict
-    /// A vote from the local nodeos. `wasHeld`: nodeos sent the block that it names, and the gate held it back. A vote
-    /// may come before its block.
-    func outgoing(voteFor id: BlockID, wasHeld: Bool) -> P2PVoteVerdict
+    /// Returns one verdict for each block of a run that the local nodeos sent over one link, in its order. nodeos sends
+    /// a copy over every link. A link has one run in flight, and its later messages wait. A failure ends the link.
+    func outgoing(blocks: [SignedBlockView]) -> EventLoopFuture<[P2POutgoingVerdict]>
+    /// Whether the local nodeos's votes and notices for a block may leave. Completes with true once the block is proved,
+    /// for an own block after its release, or with false within 5 s. The gate has one question open for each id, and
+    /// remembers the latest ids that got true.
+    func mayName(_ id: BlockID) -> EventLoopFuture<Bool>
     /// A block from outside. Nobody has checked its signature yet.
     func incoming(block: SignedBlockView) -> P2PIncomingVerdict
-    /// Some transactions of the local nodeos may have to be held back: see `withholds`.
+    /// Some transactions of the local nodeos may have to be held back: see `withholds`. Read once, at the gate's start.
     var mayWithholdTransactions: Bool { get }
     /// A transaction from the local nodeos must never leave this machine. `packed`: the digest of the packed
     /// transaction as it is in the message, compressed or not.
     func withholds(packed: Checksum256) -> Bool
-    /// A block was held back. Called once for each id, as far as the last `P2PLimits.maxRememberedBlocks` ids are
-    /// concerned. Only `P2PGate.release` sends the block.
+    /// A block got the verdict `hold`. Called once for each id, as far as the last `P2PLimits.maxRememberedBlocks` ids
+    /// are concerned. Only `P2PGateHandle.release` sends the block.
     func held(block: SignedBlockView)
     /// The local nodeos has closed an established link, and there is none left. A stranger can cause that, so it is
     /// only a reason to look whether nodeos still runs.
@@ -42,6 +47,9 @@ public protocol P2PGateOwner: AnyObject {
 
 /// A block that passes through the gate. Only its header has been parsed.
 public struct SignedBlockView: Sendable {
+    /// Enough for a header without a new schedule or finalizer policy, in bytes.
+    private static let usualHeaderBytes = 512
+
     public let header: BlockHeader
     /// The packed block. Shares its memory with what the socket delivered.
     private let content: ByteBuffer
@@ -49,6 +57,8 @@ public struct SignedBlockView: Sendable {
     init(_ frame: P2PFrame) throws(P2PLinkError) {
         content = frame.content
         header = try content.withUnsafeReadableBytes { bytes throws(P2PLinkError) in
+            // The parser copies what it is given.
+            if let header = try? BlockHeader(parsingPrefixOf: bytes.prefix(Self.usualHeaderBytes)) { return header }
             do throws(MalformedBlock) { return try BlockHeader(parsingPrefixOf: bytes) } catch {
                 throw .badBlock(error)
             }

@@ -12,9 +12,7 @@ extension NodeosSettings.P2P {
 }
 
 extension P2PGate {
-    /// Connects to new peers, and ends the links that it has made to former ones. All other links continue.
-    public func setPeers(_ endpoints: [P2PEndpoint], memberHosts: [String]) {
-        eventLoop.preconditionInEventLoop()
+    func setPeers(_ endpoints: [P2PEndpoint], memberHosts: [String]) {
         guard endpoints != settings.peers || memberHosts != settings.memberHosts else { return }
         (settings.peers, settings.memberHosts) = (endpoints, memberHosts)
         names = P2PHostNames(settings)
@@ -30,10 +28,7 @@ extension P2PGate {
         dialPeers()
     }
 
-    /// Ends all links and connects again at once. After the new handshakes, nodeos asks for the blocks that it lacks,
-    /// also for those that the gate has dropped.
-    public func relink() {
-        eventLoop.preconditionInEventLoop()
+    func relink() {
         for link in links { end(link, reason: "nodeos is to ask for blocks again", by: nil) }
         for peer in peers {
             guard case .pausing(let timer) = peer.state else { continue }

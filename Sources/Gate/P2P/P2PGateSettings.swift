@@ -1,12 +1,14 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
+import NIOCore
 
 /// The size and time limits of the p2p gate. Only tests change them.
 public struct P2PLimits: Sendable {
     /// The longest message including its kind, in bytes. At most `ChainLimits.frameSize`, which is nodeos's limit.
     var maxFrameBytes = ChainLimits.frameSize
-    /// The longest message of another node before its handshake. A handshake has 400 to 600 bytes plus two texts.
+    /// The longest handshake of another node, and the longest message before it. A handshake has 400 to 600 bytes plus
+    /// two texts.
     var maxHandshakeBytes = 16 << 10
     /// How many messages another node may send before its handshake. Leap 5 and Spring send one, with their time.
     var maxEarlyFrames: UInt64 = 8
@@ -19,6 +21,33 @@ public struct P2PLimits: Sendable {
     var maxWaitingBlocks = 16
     /// Remembered block ids: those held by the gate, and for each link those sent over it.
     var maxRememberedBlocks = 256
+    /// How far a connection is read ahead of its link. NIO reads at most 64 KiB at a time.
+    var readAhead = (bytes: 64 << 10, pieces: 4)
+    /// The local nodeos is not read while so many of its messages, or `pauseBytes`, wait behind a verdict. It is also
+    /// the longest run of blocks.
+    var maxBacklogItems = 1000
+    /// A link's votes and notices that wait for their block: three seconds of the votes of 21 finalizers.
+    var maxMessagesAside = 128
+
+    /// A batch of questions for the owner ends when it has this `P2PQuestion.weight`.
+    var batchWeight = 64
+    /// The share of the owner's loop for the questions of all strangers. The other links together have the same again.
+    var ownerBudget = WorkBudget(onePartIn: 5, burst: .milliseconds(5))
+    /// The share of the gate's loop for what all strangers send.
+    var readingBudget = WorkBudget(onePartIn: 3, burst: .milliseconds(250))
+    /// A turn of strangers on the gate's loop ends with the first read after this time.
+    var turnTime = TimeAmount.microseconds(500)
+    /// A stranger's longer frame is examined on another thread, within `examinationBudget`. Its header has no limit of
+    /// its own, because a finalizer policy may fill a frame (Spring's `config.hpp`, `max_finalizers`).
+    var maxInlineFrameBytes = 128 << 10
+    var examinationBudget = WorkBudget(onePartIn: 4, burst: .milliseconds(250))
+    /// The memory for the long frames of all strangers, in bytes. It is checked after each sixteenth of it is read.
+    var maxStrangerFrameBytes = 128 << 20
+    /// How much is still read of a stranger that has closed its connection, in bytes.
+    var maxStrangerTailBytes = 256 << 10
+    /// The owner learns the time of a vote at once, unless it is less than this after the previous one.
+    var voteResolution: Duration = .milliseconds(10)
+
     /// Limit for establishing a connection.
     var connectTimeout: Duration = .seconds(2)
     /// Limit for the handshake of a node that connected to us.
@@ -30,7 +59,7 @@ public struct P2PLimits: Sendable {
     var handshakeTimeout: Duration = .seconds(30)
     /// How long a side may pause in the middle of a frame.
     var frameTimeout: Duration = .seconds(10)
-    /// How long a side may accept nothing while bytes wait for it.
+    /// How long a side may accept nothing while bytes wait for it, and how long a message may wait for its verdict.
     var stallTimeout: Duration = .seconds(30)
     /// How long a side may be silent. nodeos sends something every 10 s, older versions every 32 s.
     var silenceTimeout: Duration = .seconds(120)
@@ -50,7 +79,7 @@ public struct P2PLimits: Sendable {
     var readyTime: Duration = .seconds(5)
     /// How often the names of members and peers are looked up.
     var lookUpInterval: Duration = .seconds(10)
-    /// How often these limits are checked.
+    /// How often these limits are checked, and the gate reports to its owner.
     var sweepInterval: Duration = .milliseconds(250)
     /// Each kind of warning is logged once in this time.
     var warningInterval: Duration = .seconds(60)

@@ -1,10 +1,11 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+import DequeModule
 import HTTP
 import NIOCore
 import Vocabulary
 
-/// One of the two connections of a link. It reads only on demand, and tracks the bytes that wait to be sent. Confined
-/// to the event loop.
+/// One of the two connections of a link. It reads only a little ahead of its link, and tracks the bytes that wait to
+/// be sent. Confined to the gate's event loop.
 final class P2PLinkEnd: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
     typealias OutboundOut = ByteBuffer
@@ -15,17 +16,26 @@ final class P2PLinkEnd: ChannelInboundHandler {
     private let limits: P2PLimits
     private weak var gate: P2PGate?
     /// Receives the events of this connection.
-    weak var link: P2PLink?
+    private(set) weak var link: P2PLink?
     private var context: ChannelHandlerContext?
+    /// What the socket has delivered and the link has not taken yet, one piece for each read.
+    private var unread: Deque<ByteBuffer> = []
+    private var unreadBytes = 0
     private var isReading = false
     private var isEnding = false
     private var failure: String?
+    /// How the connection was lost, as the rest of a sentence about this side; nil while it exists.
+    private(set) var loss: String?
 
     var reader: P2PFrameReader
+    var backlog = P2PBacklog()
+    let readingAccount = P2PWorkQueue.Account()
+    let examinationAccount = P2PWorkQueue.Account()
+    let questionAccount = P2PWorkQueue.Account()
     /// `1.2.3.4:5`, if known.
     private(set) var address = "an unknown address"
     private(set) var host = ""
-    /// When something was read last, or reading was resumed.
+    /// When something was last read or taken.
     private var lastRead = NIODeadline.now()
     /// Bytes given to the channel, how many of them had been sent at the last check, and since when that has not
     /// changed.
@@ -37,7 +47,8 @@ final class P2PLinkEnd: ChannelInboundHandler {
         self.side = side
         limits = gate.limits
         self.gate = gate
-        reader = P2PFrameReader(maxFrameBytes: limits.maxFrameBytes, longFrames: gate.longFrames)
+        let longFrames = side == .outside ? gate.longFrames.outside : gate.longFrames.local
+        reader = P2PFrameReader(maxFrameBytes: limits.maxFrameBytes, longFrames: longFrames)
     }
 
     var isOpen: Bool { context != nil && !isEnding }
@@ -60,14 +71,13 @@ final class P2PLinkEnd: ChannelInboundHandler {
     func handlerRemoved(context: ChannelHandlerContext) {
         self.context = nil
         gate?.closed(self)
-        link?.lost(self, reason: failure)
-        link = nil
+        noteLoss()
     }
 
     func channelActive(context: ChannelHandlerContext) {
         connected(context)
         // Earlier requests to read were forgotten.
-        if isReading { context.read() }
+        readAhead()
         context.fireChannelActive()
     }
 
@@ -78,15 +88,21 @@ final class P2PLinkEnd: ChannelInboundHandler {
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-        guard !isEnding else { return }
+        guard isReading else { return }
+        // Once the other side has closed, NIO reads all that the kernel holds, which can be megabytes.
+        if side == .outside, link?.isStranger == true, unreadBytes > limits.maxStrangerTailBytes {
+            isReading = false
+            return context.close(promise: nil)
+        }
+        let piece = unwrapInboundIn(data)
+        unread.append(piece)
+        unreadBytes += piece.readableBytes
         lastRead = .now()
-        link?.read(unwrapInboundIn(data), from: self)
+        gate?.workload.turns.notePoll()
+        link?.proceed(self)
     }
 
-    func channelReadComplete(context: ChannelHandlerContext) {
-        link?.flush()
-        if isReading, !isEnding { context.read() }
-    }
+    func channelReadComplete(context: ChannelHandlerContext) { readAhead() }
 
     func channelWritabilityChanged(context: ChannelHandlerContext) {
         link?.writabilityChanged(self)
@@ -94,11 +110,14 @@ final class P2PLinkEnd: ChannelInboundHandler {
     }
 
     func channelInactive(context: ChannelHandlerContext) {
-        // A failed write closes the channel within the owner's own call, so the rest waits for the next turn of the
-        // loop.
-        let reason = failure
-        context.eventLoop.assumeIsolated().execute { self.link?.lost(self, reason: reason) }
+        // A failed write closes the channel within the link's own call, so the rest waits for the next turn of the loop.
+        context.eventLoop.assumeIsolated().execute { self.noteLoss() }
         context.fireChannelInactive()
+    }
+
+    private func noteLoss() {
+        loss = loss ?? failure.map { "was lost: \($0)" } ?? "closed the link"
+        link?.proceed(self)
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
@@ -108,14 +127,34 @@ final class P2PLinkEnd: ChannelInboundHandler {
 
     // MARK: - Reading and writing
 
-    func resume() {
-        guard !isReading, !isEnding else { return }
-        isReading = true
+    func begin(in link: P2PLink) {
+        self.link = link
+        if link.isStranger { try? context?.channel.syncOptions?.setOption(.maxMessagesPerRead, value: 1) }
+        isReading = !isEnding
         lastRead = .now()
+        readAhead()
+    }
+
+    var hasUnread: Bool { !unread.isEmpty }
+
+    func takePiece() -> ByteBuffer? {
+        guard let piece = unread.popFirst() else { return nil }
+        unreadBytes -= piece.readableBytes
+        lastRead = .now()
+        readAhead()
+        return piece
+    }
+
+    /// Discards what has not been taken, and all that follows.
+    func stopReading() { (isReading, unread, unreadBytes) = (false, [], 0) }
+
+    private func readAhead() {
+        guard isReading, unreadBytes < limits.readAhead.bytes, unread.count < limits.readAhead.pieces else { return }
         context?.read()
     }
 
-    func pause() { isReading = false }
+    /// The link has taken everything, so any silence is that of the other side.
+    private var isListening: Bool { isReading && unread.isEmpty }
 
     /// Sent with the next `flush`.
     func write(_ bytes: ByteBuffer) {
@@ -132,7 +171,7 @@ final class P2PLinkEnd: ChannelInboundHandler {
     /// which takes at least 1.4 s.
     var isUnresponsive: Bool {
         let silence = NIODeadline.now() - lastRead
-        if isReading, silence > TimeAmount(limits.doubtAfter) { return true }
+        if isListening, silence > TimeAmount(limits.doubtAfter) { return true }
         guard silence > .seconds(1), let socket = context?.channel as? any SocketOptionProvider else { return false }
         var retransmissions = 0
         // On the event loop, the answer comes at once.
@@ -150,7 +189,7 @@ final class P2PLinkEnd: ChannelInboundHandler {
         } else if now - sentSince > TimeAmount(limits.stallTimeout) {
             return "accepted nothing for \(limits.stallTimeout) while \(queued) bytes waited"
         }
-        guard isReading else { return nil }
+        guard isListening else { return nil }
         if reader.bufferedBytes > 0, now - lastRead > TimeAmount(limits.frameTimeout) {
             return "stopped in the middle of a message for \(limits.frameTimeout)"
         }
@@ -160,18 +199,23 @@ final class P2PLinkEnd: ChannelInboundHandler {
 
     // MARK: - Ending
 
-    /// Closes the connection at once. Bytes that wait to be sent are lost.
-    func close() {
+    private func leaveLink() {
         isEnding = true
         link = nil
+        stopReading()
+        backlog = P2PBacklog()
+    }
+
+    /// Closes the connection at once. Bytes that wait to be sent are lost.
+    func close() {
+        leaveLink()
         context?.close(promise: nil)
     }
 
     /// Closes the connection when everything is sent, or after `P2PLimits.lingerTimeout`.
     func finish() {
         guard !isEnding else { return }
-        isEnding = true
-        link = nil
+        leaveLink()
         guard let context else { return }
         guard context.channel.isActive, queuedBytes > 0 else { return context.close(promise: nil) }
         let sent = context.eventLoop.makePromise(of: Void.self)

@@ -6,7 +6,7 @@ import NIOCore
 /// 250 links would otherwise need 250 MB for a block of 1 MB.
 ///
 /// Each link's bytes are compared with the shared ones, and a link whose bytes differ gets a copy of its own. So a link
-/// always receives exactly the frame that was sent over it. Confined to the event loop.
+/// always receives exactly the frame that was sent over it. Confined to the gate's event loop.
 final class P2PLongFrames {
     /// Shorter frames are cheaper to copy than to keep. In bytes.
     static let shortest = 64 << 10
@@ -15,7 +15,17 @@ final class P2PLongFrames {
     /// A frame is recognized by so many of its first bytes. They hold its length, and most of a block's header.
     static let keyBytes = 128
 
+    /// The memory that a link holds for a long frame.
+    struct Footprint {
+        /// The same for all links that share it.
+        var assembly: UInt64
+        var bytes: Int
+        /// When this link began to receive the frame.
+        var since: NIODeadline
+    }
+
     fileprivate final class Assembly {
+        let identity = UInt64.random(in: .min ... .max)
         let size: Int
         /// As much of the frame as the fastest link has received.
         var bytes = ByteBuffer()
@@ -30,6 +40,11 @@ final class P2PLongFrames {
     struct Reception {
         fileprivate var assembly: Assembly
         private(set) var count = 0
+        private let since = NIODeadline.now()
+
+        var footprint: Footprint {
+            Footprint(assembly: assembly.identity, bytes: assembly.bytes.readableBytes, since: since)
+        }
 
         fileprivate init(_ assembly: Assembly) { self.assembly = assembly }
 

@@ -17,6 +17,10 @@ enum P2PSessionOpening {
     /// The versions of EOSIO 2.1, whose blocks have another format and another kind of message (`net_plugin.cpp`,
     /// `proto_pruned_types` to `proto_dup_node_id_goaway`).
     static let unknownVersions: ClosedRange<UInt16> = 1208...1211
+    /// The latest version whose messages the gate knows: Spring 1.3 and 2.0 (`proto_version_t::trx_notice`).
+    static let latestVersion: UInt16 = 1217
+    /// nodeos takes a number above `net_version_base` + `net_version_range` for the earliest version.
+    private static let highestVersion: UInt16 = 1311
     /// The packed sizes of K1 and R1 keys and signatures, including the byte for the curve.
     private static let keyBytes = 34
     private static let signatureBytes = 66
@@ -63,6 +67,17 @@ enum P2PSessionOpening {
         frame.writeInteger(UInt8(truncatingIfNeeded: type.code))
         frame.writeImmutableBuffer(content)
         return frame
+    }
+
+    /// A handshake that announces no later version than the gate knows. nodeos sends a kind of message only to nodes
+    /// whose version has it, so two later nodes do not rely on messages that the gate would drop.
+    static func limitingVersion(of handshake: P2PFrame) throws(P2PLinkError) -> P2PFrame {
+        var content = handshake.content
+        guard let version = content.peekInteger(endianness: .little, as: UInt16.self),
+            version > latestVersion, version <= highestVersion
+        else { return handshake }
+        content.setInteger(latestVersion, at: content.readerIndex, endianness: .little)
+        return try P2PFrame(frame(.handshake, content))
     }
 
     /// Throws if the local nodeos is of a version whose blocks the gate cannot recognize.

@@ -8,28 +8,27 @@ import NIOCore
 // address in the handshake (`net_plugin.cpp`, `set_connection_type`), and drops what they send nevertheless.
 
 extension P2PEndpoint.Traffic {
-    /// Spring's `transaction_notice_message`.
-    private static let transactionNotice = P2PMessageType.unknown(13)
-
+    /// No link carries a kind that the gate does not know, because it might hold or name a block.
     func carries(_ type: P2PMessageType) -> Bool {
-        switch self {
+        if case .unknown = type { return false }
+        return switch self {
         case .all: true
-        case .blocks: type != .packedTransaction && type != Self.transactionNotice
+        case .blocks: type != .packedTransaction && type != .transactionNotice
         case .transactions: type != .signedBlock && type != .vote
         }
     }
 
-    /// The verdict on a handshake, which passes with the suffix of this kind of link. Its signature covers only its time.
-    func marking(handshake: P2PFrame) -> P2PFrameReader.Verdict {
+    /// A handshake's frame with the suffix of this kind of link. Its signature covers only its time.
+    func marking(handshake: P2PFrame) -> ByteBuffer {
         var rest = handshake.content
         guard self != .all, var content = rest.readSlice(length: P2PSessionOpening.addressOffset),
             let address = rest.readAddress(), let marked = marking(address: address)
-        else { return .pass }
+        else { return handshake.bytes }
         let count = marked.utf8.count
         content.writeBytes(count < 0x80 ? [UInt8(count)] : [UInt8(count & 0x7f) | 0x80, UInt8(count >> 7)])
         content.writeString(marked)
         content.writeBuffer(&rest)
-        return .replace(P2PSessionOpening.frame(.handshake, content))
+        return P2PSessionOpening.frame(.handshake, content)
     }
 
     /// `host:port - id` becomes `host:port:blk - id`. Nil if it has no port, or asks for one kind of traffic itself.

@@ -2,6 +2,7 @@
 
 import Antelope
 import Gate
+import NIOCore
 import ProducerHA
 
 // Supplies the facts on which the signature gate and the p2p gate decide. All of them come from memory.
@@ -28,11 +29,20 @@ extension NodeosAttachment: P2PGateOwner {
 
     var isNodeosReady: Bool { takesBlocksFromOutside }
 
-    func outgoing(block: SignedBlockView) -> P2POutgoingVerdict {
-        judgeOutgoing(block.header, signature: block.signature)
+    func outgoing(blocks: [SignedBlockView]) -> EventLoopFuture<[P2POutgoingVerdict]> {
+        group.eventLoop.makeSucceededFuture(blocks.map { judgeOutgoing($0.header, signature: $0.signature) })
     }
 
-    func outgoing(voteFor id: BlockID, wasHeld: Bool) -> P2PVoteVerdict { judgeOutgoing(voteFor: id, wasHeld: wasHeld) }
+    func mayName(_ id: BlockID) -> EventLoopFuture<Bool> {
+        mayName(id, wasHeld: false, until: .now() + .seconds(5))
+    }
+
+    private func mayName(_ id: BlockID, wasHeld: Bool, until deadline: NIODeadline) -> EventLoopFuture<Bool> {
+        let verdict = judgeOutgoing(voteFor: id, wasHeld: wasHeld)
+        guard verdict == .hold, .now() < deadline else { return group.eventLoop.makeSucceededFuture(verdict == .pass) }
+        return group.eventLoop.scheduleTask(in: .milliseconds(1)) {}.futureResult.assumeIsolated()
+            .flatMap { self.mayName(id, wasHeld: true, until: deadline) }.nonisolated()
+    }
 
     func incoming(block: SignedBlockView) -> P2PIncomingVerdict {
         if mayBeOfSurvivor(height: block.number) { observer?.wasOffered(height: block.number, at: now) }

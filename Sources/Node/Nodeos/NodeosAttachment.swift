@@ -7,6 +7,7 @@ import HTTP
 import Keys
 import Leadership
 import NIOCore
+import NIOPosix
 import ProducerHA
 import Raft
 
@@ -26,7 +27,7 @@ final class NodeosAttachment: NodeosDriverOwner {
         eventLoop: group.eventLoop, client: client, producers: settings.producers, owner: self, now: Clock.now,
         wallClock: Clock.unixMilliseconds)
     private(set) var signatures: SignatureGate?
-    private(set) var p2p: P2PGate?
+    private(set) var p2p: P2PGateHandle?
     var signingServer: HTTPServer?
 
     private var orders = NodeosOrders()
@@ -87,11 +88,10 @@ final class NodeosAttachment: NodeosDriverOwner {
             signatures?.isCommitting = { [unowned self] in isCommitting }
         }
         if let settings = settings.p2p {
-            p2p = P2PGate(
-                eventLoop: group.eventLoop, settings: settings, key: self.settings.p2pKey, owner: self,
-                logger: group.logger,
+            p2p = P2PGateHandle(
+                gateLoop: MultiThreadedEventLoopGroup(numberOfThreads: 1).next(), ownerLoop: group.eventLoop,
+                settings: settings, key: self.settings.p2pKey, owner: self, logger: group.logger, now: Clock.now,
                 wallClock: Clock.unixMilliseconds)
-            p2p?.now = Clock.now
         }
         finalizerActivation = settings.finalizer.map { FinalizerActivation($0, attachment: self) }
     }
@@ -183,7 +183,10 @@ final class NodeosAttachment: NodeosDriverOwner {
             if signatures.gave(signature) { observer?.queue?.overtaking.ownBlockCommitted() }
             signatures.committed(signature)
         }
-        halt?.at(.released)
+        if let halt {
+            let sent = p2p?.commandsReceived() ?? group.eventLoop.makeSucceededVoidFuture()
+            sent.whenSuccess { halt.at(.released) }
+        }
         resumeDrains()
     }
 

@@ -164,7 +164,7 @@ enum NodeosAnswers {
             }
             let hasShakenHands = lastHandshake.nodeId.contains { $0 != "0" }
             guard hasShakenHands, lastHandshake.agent != "prodha",
-                !gated.contains(P2PGate.shortID(lastHandshake.nodeId))
+                !gated.contains(P2PNodeID.short(lastHandshake.nodeId))
             else { return nil }
             return printable(String(lastHandshake.p2pAddress.prefix { $0 != " " }), limit: 80)
         }

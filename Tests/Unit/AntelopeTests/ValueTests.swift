@@ -156,7 +156,7 @@ import struct Raft.SplitMix64
 
     @Test func everyKindOfMessageHasItsNumber() {
         for code: UInt32 in 0..<20 { #expect(P2PMessageType(code: code).code == code) }
-        #expect(P2PMessageType(code: 7) == .signedBlock && P2PMessageType(code: 13) == .unknown(13))
+        #expect(P2PMessageType(code: 7) == .signedBlock && P2PMessageType(code: 14) == .unknown(14))
         #expect(P2PMessageType(code: 0) == .handshake && P2PMessageType(code: 8) == .packedTransaction)
     }
 }

@@ -20,7 +20,7 @@ import Testing
         settings.memberHosts = ["10.0.0.2", "2001:DB8:0::3", "bp4.example.org", "unknown.example.org"]
         let admission = P2PAdmission(settings, addresses: ["bp4.example.org": ["2001:db8::4", "10.0.0.4"]])
         func admits(_ host: String, after linked: [String], strangers: Bool = true) -> Bool {
-            admission.refusal(of: host, linked: linked, admitsStrangers: strangers) == nil
+            [.reserved, .stranger].contains(admission.decision(on: host, linked: linked, admitsStrangers: strangers))
         }
         let full = ["a", "a", "b"]
         #expect(!admits("c", after: full) && !admits("a", after: ["a", "a"]))
@@ -29,6 +29,9 @@ import Testing
         #expect(!admits("10.0.0.2", after: full + ["10.0.0.2", "10.0.0.2"]))
         // All addresses of one host name share that host's connection slots.
         #expect(admits("10.0.0.4", after: full) && !admits("10.0.0.4", after: full + ["10.0.0.4", "2001:db8::4"]))
+        #expect(admission.decision(on: "10.0.0.2", linked: [], admitsStrangers: true) == .reserved)
+        #expect(
+            admission.decision(on: "10.0.0.2", linked: ["10.0.0.2", "10.0.0.2"], admitsStrangers: true) == .stranger)
         // Members do not use up the slots of strangers either.
         #expect(admits("b", after: ["a", "a", "10.0.0.2", "10.0.0.2"]))
         #expect(admits("10.0.0.2", after: [], strangers: false) && !admits("a", after: [], strangers: false))

@@ -20,6 +20,7 @@ import Testing
             Frames.frame(8, transaction), Frames.frame(8, [1] + webAuthn + [0, 0, 0]), Frames.syncRequest,
             Frames.frame(10, [UInt8](repeating: 1, count: 32)), Frames.frame(11, [UInt8](repeating: 1, count: 64)),
             Frames.frame(12, [1, 1] + [UInt8](repeating: 1, count: 8) + [2, 5, 5] + webAuthn),
+            Frames.frame(13, [UInt8](repeating: 1, count: 32)),
         ]
 
     private func shortened(_ frame: [UInt8]) throws(P2PLinkError) -> [UInt8]? {
@@ -27,7 +28,7 @@ import Testing
     }
 
     @Test func realMessagesPassUnchangedButNotWithAByteMoreOrLess() throws {
-        #expect(Set(Self.frames.map { $0[4] }) == Set(0...12))
+        #expect(Set(Self.frames.map { $0[4] }) == Set(0...13))
         for frame in Self.frames {
             #expect(try shortened(frame) == nil)
             let (kind, content) = (frame[4], Array(frame.dropFirst(5)))
@@ -67,7 +68,9 @@ import Testing
         #expect(shortenings > 20)
     }
 
-    @Test(arguments: [Frames.time(1), Frames.vote(.zero, key: 1), Frames.block(0)])
+    @Test(arguments: [
+        Frames.time(1), Frames.vote(.zero, key: 1), Frames.block(0), Frames.frame(13, Checksum256.zero.bytes),
+    ])
     func aBlockThatHidesBehindAMessageDoesNotReachNodeos(cover: [UInt8]) async throws {
         let node = try await FakeNode.start()
         try await TestGate.run(node: node.port) { gate in
@@ -78,6 +81,47 @@ import Testing
             #expect(local.bytes == Frames.handshake(1))
         }
         await node.stop()
+    }
+
+    @Test func anUnknownKindPassesInNeitherDirectionAndCostsNoLink() async throws {
+        let node = try await FakeNode.start()
+        try await TestGate.run(node: node.port) { gate in
+            let (outside, local) = try await gate.link(node)
+            let notice = Frames.frame(13, Checksum256.zero.bytes)
+            for wire in [outside, local] { try await wire.send(Frames.frame(14, Frames.block(1)) + notice) }
+            try await local.receives(Frames.handshake(1) + notice)
+            try await outside.receives(Frames.handshake(2) + notice)
+        }
+        await node.stop()
+    }
+
+    /// nodeos takes 1312 for the earliest version.
+    @Test(arguments: [(1217, 1217), (1218, 1217), (1311, 1217), (1312, 1312)] as [(UInt16, UInt16)])
+    func neitherSideHearsOfALaterVersionThanTheGateKnows(sent: UInt16, heard: UInt16) async throws {
+        let node = try await FakeNode.start()
+        try await TestGate.run(node: node.port) { gate in
+            let outside = try await Wire.dial(gate.port)
+            try await outside.send(Frames.handshake(1, version: sent))
+            let local = try await node.wire(0)
+            try await local.receives(Frames.handshake(1, version: heard))
+            try await local.send(Frames.handshake(2, version: sent))
+            try await outside.receives(Frames.handshake(2, version: heard))
+        }
+        await node.stop()
+    }
+
+    @Test func aHeaderListsNoMoreProducersThanAnyNodeosAllows() throws {
+        func block(producers count: [UInt8], _ number: Int) -> [UInt8] {
+            var block = Frames.blocks[1]
+            // The flag of new producers follows 114 bytes of fixed size.
+            block.replaceSubrange(114...114, with: [1, 0, 0, 0, 0] + count + [UInt8](repeating: 0, count: 42 * number))
+            return Frames.frame(7, block)
+        }
+        let longest = try P2PIncomingMessage(P2PFrame(ByteBuffer(bytes: block(producers: [0xfe, 2], 382))))
+        #expect(longest.block?.header.newProducers?.producers.count == 382)
+        #expect(throws: P2PLinkError.badStream(.misframed(.signedBlock))) {
+            try shortened(block(producers: [0xff, 2], 383))
+        }
     }
 
     @Test func aBlockWithALongNumberReachesNodeosInItsShortestFormAndCanLeaveIt() async throws {

@@ -46,6 +46,7 @@ import Testing
             let before = Frames.time(1) + Frames.time(2)
             try await one.outside.receives(Frames.handshake(11) + before)
             try await two.outside.receives(Frames.handshake(21) + before)
+            try await eventually("the owner is told") { !gate.owner.heldBlocks.isEmpty }
             #expect(gate.owner.heldBlocks == [Frames.id(Frames.blocks[0])])
             #expect(gate.owner.state.withLockedValue(\.heldBytes) == [Frames.blocks[0]])
             try await gate.release(0)
@@ -79,9 +80,7 @@ import Testing
             let long = Frames.blocks[1] + [UInt8](repeating: 0, count: P2PGate.longestRepeatedBlock)
             try await one.local.send(Frames.frame(7, long) + Frames.time(1))
             try await one.outside.receives(Frames.handshake(11) + Frames.time(1))
-            try await gate.on {
-                for block in [Frames.blocks[0], long] { try $0.release(block, isFirstSender: false) }
-            }
+            for block in [Frames.blocks[0], long] { try await gate.release(block, isFirstSender: false) }
             try await one.outside.receives(
                 Frames.handshake(11) + Frames.time(1) + Frames.block(0) + Frames.frame(7, long))
             // On the other link, nodeos relays it later.
@@ -167,7 +166,7 @@ import Testing
             try await outside.receives(Frames.notice(1) + Frames.time(1), "nothing before the handshake")
             try await local.send(Frames.handshake(2) + Frames.time(2))
             try await outside.receives(
-                Frames.notice(1) + Frames.time(1) + Frames.handshake(2) + Frames.time(2) + Frames.block(0))
+                Frames.notice(1) + Frames.time(1) + Frames.handshake(2) + Frames.block(0) + Frames.time(2))
         }
         await node.stop()
     }
@@ -176,7 +175,7 @@ import Testing
         let node = try await FakeNode.start()
         try await TestGate.run(node: node.port) { gate in
             let (outside, local) = try await gate.link(node)
-            let bound = gate.gate
+            let bound = gate.handle
             gate.owner.state.withLockedValue {
                 $0.hold = { block in
                     guard block.number == 4 else { return false }
@@ -184,9 +183,8 @@ import Testing
                     return true
                 }
             }
-            try await local.send(Frames.time(1) + Frames.block(0) + Frames.block(2) + Frames.time(2))
-            try await outside.receives(
-                Frames.handshake(2) + Frames.time(1) + Frames.block(0) + Frames.block(1) + Frames.time(2))
+            try await local.send(Frames.time(1) + Frames.block(0) + Frames.block(2))
+            try await outside.receives(Frames.handshake(2) + Frames.time(1) + Frames.block(0) + Frames.block(1))
         }
         await node.stop()
     }
@@ -382,7 +380,7 @@ import Testing
             for number in 0..<200 where !local.isClosed {
                 // Each block is padded with 200 kB, which the gate does not parse.
                 let block = Array(Frames.blocks[number]) + [UInt8](repeating: 0, count: 200_000)
-                try await gate.on { try $0.release(block) }
+                try await gate.release(block)
                 most = max(most, try await gate.status.links.first?.queuedBytes ?? 0)
             }
             try await local.closes()

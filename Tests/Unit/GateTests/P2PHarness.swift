@@ -7,6 +7,7 @@ import Logging
 import NIOConcurrencyHelpers
 import NIOCore
 import NIOPosix
+import Raft
 import Testing
 
 @testable import Configuration
@@ -68,6 +69,9 @@ enum Frames {
         var content = block.checksum.bytes + [1, 96] + [UInt8](repeating: key, count: 96)
         content += [0xc0, 1] + [UInt8](repeating: 7, count: 192)
         return frame(9, content)
+    }
+    static func blockNotice(_ block: BlockID) -> [UInt8] {
+        frame(11, [UInt8](repeating: 0, count: 32) + block.checksum.bytes)
     }
     static let syncRequest = frame(6, [1, 0, 0, 0, 2, 0, 0, 0])
 
@@ -209,22 +213,55 @@ final class FakeOwner: P2PGateOwner, Sendable {
         var chainID: Checksum256? = .zero
         var isNodeosReady = true
         var withheld: Set<Checksum256>?
-        /// Blocks that were signed here and have not come out of nodeos yet.
-        var signed: Set<BlockID> = []
+        /// Blocks that may be named only when a test says so, and the open questions about them.
+        var unproved: Set<BlockID> = []
+        var naming: [BlockID: EventLoopPromise<Bool>] = [:]
+        var namingQuestions: [BlockID] = []
+        /// Runs that begin with such a block get their verdicts only when a test gives them.
+        var isSlow: @Sendable (SignedBlockView) -> Bool = { _ in false }
+        var slowRuns: [(blocks: [BlockID], verdicts: EventLoopPromise<[P2POutgoingVerdict]>)] = []
     }
+    let loop: any EventLoop
     let state = NIOLockedValueBox(State())
     var heldBlocks: [BlockID] { state.withLockedValue(\.heldBlocks) }
 
+    init(loop: any EventLoop) { self.loop = loop }
+
+    /// Waits until the gate has asked about so many slow runs, and returns the last of them.
+    func slowRun(_ count: Int) async throws -> (blocks: [BlockID], verdicts: EventLoopPromise<[P2POutgoingVerdict]>) {
+        try await eventually("run \(count) is asked about") { self.state.withLockedValue(\.slowRuns.count) >= count }
+        return state.withLockedValue { $0.slowRuns[count - 1] }
+    }
+
+    /// Waits until the gate has asked whether it may name an unproved block, and answers.
+    func answer(_ mayName: Bool, about id: BlockID) async throws {
+        try await eventually("the gate asks") { self.state.withLockedValue { $0.naming[id] != nil } }
+        let promise = try #require(state.withLockedValue { $0.naming.removeValue(forKey: id) })
+        try await loop.submit { promise.succeed(mayName) }.get()
+    }
+
     var chainID: Checksum256? { state.withLockedValue(\.chainID) }
     var isNodeosReady: Bool { state.withLockedValue(\.isNodeosReady) }
-    func outgoing(block: SignedBlockView) -> P2POutgoingVerdict {
-        state.withLockedValue { $0.hold }(block) ? .hold : .pass
+    func outgoing(blocks: [SignedBlockView]) -> EventLoopFuture<[P2POutgoingVerdict]> {
+        loop.preconditionInEventLoop()
+        let (hold, isSlow) = state.withLockedValue { ($0.hold, $0.isSlow) }
+        guard isSlow(blocks[0]) else { return loop.makeSucceededFuture(blocks.map { hold($0) ? .hold : .pass }) }
+        let verdicts = loop.makePromise(of: [P2POutgoingVerdict].self)
+        state.withLockedValue { $0.slowRuns.append((blocks.map(\.id), verdicts)) }
+        return verdicts.futureResult
     }
-    func outgoing(voteFor id: BlockID, wasHeld: Bool) -> P2PVoteVerdict {
-        state.withLockedValue { wasHeld || $0.signed.contains(id) } ? .hold : .pass
+    func mayName(_ id: BlockID) -> EventLoopFuture<Bool> {
+        state.withLockedValue {
+            $0.namingQuestions.append(id)
+            guard $0.unproved.contains(id) else { return loop.makeSucceededFuture(true) }
+            let promise = loop.makePromise(of: Bool.self)
+            $0.naming[id] = promise
+            return promise.futureResult
+        }
     }
     func incoming(block: SignedBlockView) -> P2PIncomingVerdict {
-        state.withLockedValue { $0.drop }(block).map { .drop($0) } ?? .pass
+        loop.preconditionInEventLoop()
+        return state.withLockedValue { $0.drop }(block).map { .drop($0) } ?? .pass
     }
     var mayWithholdTransactions: Bool { state.withLockedValue { $0.withheld != nil } }
     func withholds(packed: Checksum256) -> Bool { state.withLockedValue { $0.withheld?.contains(packed) ?? false } }
@@ -237,10 +274,11 @@ final class FakeOwner: P2PGateOwner, Sendable {
     }
 }
 
-/// A gate on a thread of its own, with a fake nodeos behind it.
+/// A gate and its owner, each on a thread of its own, with a fake nodeos behind it.
 struct TestGate {
     let owner: FakeOwner
-    let gate: NIOLoopBound<P2PGate>
+    let handle: NIOLoopBound<P2PGateHandle>
+    let gate: NIOLoopBoundBox<P2PGate?>
     let loop: any EventLoop
     let port: Int
     let groupPort: Int
@@ -252,9 +290,8 @@ struct TestGate {
         traffic: P2PEndpoint.Traffic = .all, members: [String] = [], isNodeosReady: Bool = true,
         _ body: (TestGate) async throws -> Void
     ) async throws {
-        let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
-        let loop = group.next()
-        let owner = FakeOwner()
+        let group = MultiThreadedEventLoopGroup(numberOfThreads: 2)
+        let (loop, owner) = (group.next(), FakeOwner(loop: group.next()))
         owner.state.withLockedValue {
             $0.chainID = chainID
             $0.withheld = withheld
@@ -268,35 +305,52 @@ struct TestGate {
             peers: peers.map { P2PEndpoint(HostPort(host: "127.0.0.1", port: $0), traffic: traffic) },
             maxLinks: maxLinks,
             maxLinksPerAddress: maxPerAddress, memberHosts: members)
-        let gate = try await loop.submit {
-            NIOLoopBound(
-                P2PGate(
-                    eventLoop: loop, settings: settings, limits: limits, owner: owner,
-                    logger: Logger(label: "test", factory: { _ in SwiftLogNoOpLogHandler() }), wallClock: { 0 }),
-                eventLoop: loop)
+        let (handle, gate) = try await owner.loop.submit {
+            let handle = P2PGateHandle(
+                gateLoop: loop, ownerLoop: owner.loop, settings: settings, limits: limits, owner: owner,
+                logger: Logger(label: "test", factory: { _ in SwiftLogNoOpLogHandler() }), now: { Instant(.now()) },
+                wallClock: { 0 })
+            return (NIOLoopBound(handle, eventLoop: owner.loop), handle.gate)
         }.get()
-        try await loop.flatSubmit { gate.value.start() }.get()
+        try await owner.loop.flatSubmit { handle.value.start() }.get()
         let ports = try await loop.submit {
-            gate.value.listeners.map { $0.channel.localAddress?.port ?? 0 }
+            gate.value?.listeners.map { $0.channel.localAddress?.port ?? 0 } ?? []
         }.get()
         let test = TestGate(
-            owner: owner, gate: gate, loop: loop, port: ports[0], groupPort: ports[1], localPort: ports[2])
+            owner: owner, handle: handle, gate: gate, loop: loop, port: ports[0], groupPort: ports[1],
+            localPort: ports[2])
         do {
             try await body(test)
         } catch {
             Issue.record(error)
         }
-        try await loop.flatSubmit { gate.value.stop() }.get()
+        try await owner.loop.flatSubmit { handle.value.stop() }.get()
         #expect(try await test.openConnections == 0, "connections outlive the gate")
         try await group.shutdownGracefully()
     }
 
     func on<Result: Sendable>(_ body: @escaping @Sendable (P2PGate) throws -> Result) async throws -> Result {
-        try await loop.submit { try body(gate.value) }.get()
+        try await loop.submit { try body(try #require(gate.value)) }.get()
     }
-    var status: StatusDocument.P2P { get async throws { try await on(\.status) } }
+    func onHandle<Result: Sendable>(_ body: @escaping @Sendable (P2PGateHandle) throws -> Result) async throws -> Result
+    {
+        try await owner.loop.submit { try body(handle.value) }.get()
+    }
+    /// Without the delay of the gate's reports.
+    var status: StatusDocument.P2P {
+        get async throws {
+            var status = try await on(\.report.status)
+            (status.held, status.released) = try await onHandle { ($0.status.held, $0.status.released) }
+            return status
+        }
+    }
     var openConnections: Int { get async throws { try await on(\.ends.count) } }
-    func release(_ index: Int) async throws { try await on { try $0.release(Frames.blocks[index]) } }
+    func release(_ index: Int) async throws { try await release(Frames.blocks[index]) }
+    /// Returns when the gate has the block.
+    func release(_ block: [UInt8], isFirstSender: Bool = true) async throws {
+        try await onHandle { try $0.release(block, isFirstSender: isFirstSender) }
+        try await onHandle { $0.commandsReceived() }.get()
+    }
 
     /// An outside node that dialled, the local end that the gate dialled for it, past both handshakes.
     func link(_ node: FakeNode, _ mark: UInt8 = 1) async throws -> (outside: Wire, local: Wire) {

@@ -103,7 +103,7 @@ import Testing
                 try await outside.send(Frames.frame(8, kept))
                 try await local.receives(Frames.handshake(mark) + Frames.frame(8, kept))
             }
-            #expect(try await gate.on(\.withheldTransactions) == 4)
+            #expect(try await gate.onHandle(\.withheldTransactions) == 4)
         }
         await node.stop()
     }
@@ -136,6 +136,7 @@ import Testing
         try await TestGate.run(node: node.port, peers: [peer.port], limits: quick()) { gate in
             _ = try await peer.wire(0)
             gate.owner.state.withLockedValue { $0.chainID = nil }
+            try await eventually("the gate knows it") { try await gate.on(\.facts.chainID) == nil }
             let before = peer.count
             try await peer.wire(0).close()
             try await eventually("the link is gone") { try await gate.openConnections == 0 }

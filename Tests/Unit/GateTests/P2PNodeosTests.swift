@@ -33,7 +33,7 @@ struct P2PNodeosTests {
                     #expect(try await other.head().number == next, "a held block got out")
                     let block = first.owner.state.withLockedValue { $0.heldBytes[next - 1] }
                     released.withLockedValue { $0 = UInt32(next + 1) }
-                    try await first.on { try $0.release(block) }
+                    try await first.release(block)
                     try await eventually("block \(next + 1) is there") { try await other.head().number == next + 1 }
                 }
                 #expect(try await links() == joined, "a link was lost")

@@ -22,7 +22,13 @@ import Testing
             let local = try await node.wire(0)
             try await local.receives(dialler)
             try await local.send(dialled)
-            try await outside.receives(dialled)
+            try await eventually("everything passes") { outside.bytes.count >= dialled.count }
+            // Votes and notices wait aside until the owner has answered.
+            func isNaming(_ frame: [UInt8]) -> Bool { frame[4] == 9 || frame[4] == 11 }
+            let (sent, received) = (Frames.split(dialled), Frames.split(outside.bytes))
+            let isInOrder = sent.filter { !isNaming($0) } == received.filter { !isNaming($0) }
+            let isComplete = Set(sent) == Set(received) && sent.count == received.count
+            #expect(isInOrder && isComplete)
             #expect(try await gate.status.links.first?.up == true)
         }
         await node.stop()
@@ -43,39 +49,49 @@ import Testing
         await node.stop()
     }
 
-    @Test func aVoteLeavesAfterItsBlockWhicheverCameFirst() async throws {
+    @Test func votesAndNoticesLeaveAfterTheirBlockWhicheverCameFirst() async throws {
         let node = try await FakeNode.start()
         try await TestGate.run(node: node.port, hold: true) { gate in
             let one = try await gate.link(node, 10)
             let two = try await gate.link(node, 20)
-            gate.owner.state.withLockedValue { $0.signed = [block] }
-            let vote = Frames.vote(block, key: 1)
+            gate.owner.state.withLockedValue { $0.unproved = [block] }
+            let naming = Frames.vote(block, key: 1) + Frames.blockNotice(block)
             let other = Frames.vote(Frames.id(Frames.blocks[9]), key: 2)
-            try await one.local.send(vote + Frames.block(0) + other)
-            try await two.local.send(Frames.block(0) + vote + other)
-            // Votes for other blocks pass at once.
+            try await one.local.send(naming + Frames.block(0) + other)
+            try await two.local.send(Frames.block(0) + naming + other)
+            // Votes for other blocks do not wait for it.
             try await one.outside.receives(Frames.handshake(11) + other)
             try await two.outside.receives(Frames.handshake(21) + other)
             try await gate.release(0)
-            try await one.outside.receives(Frames.handshake(11) + other + Frames.block(0) + vote)
-            try await two.outside.receives(Frames.handshake(21) + other + Frames.block(0) + vote)
+            try await gate.owner.answer(true, about: block)
+            try await one.outside.receives(Frames.handshake(11) + other + Frames.block(0) + naming)
+            try await two.outside.receives(Frames.handshake(21) + other + Frames.block(0) + naming)
+            try await two.local.send(naming)
+            try await two.outside.receives(Frames.handshake(21) + other + Frames.block(0) + naming + naming)
+            #expect(gate.owner.state.withLockedValue(\.namingQuestions).count { $0 == block } == 1)
         }
         await node.stop()
     }
 
-    @Test func aVoteForABlockThatLostIsDropped() async throws {
+    @Test func votesAndNoticesThatAreUnprovedOrUnreadableNeverLeave() async throws {
         let node = try await FakeNode.start()
         try await TestGate.run(node: node.port) { gate in
             let (outside, local) = try await gate.link(node)
-            let height = block.blockNumber
-            let lost = BlockID(number: height, digest: .zero)
-            gate.owner.state.withLockedValue { $0.signed = [lost] }
-            try await local.send(Frames.vote(lost, key: 1) + Frames.time(1))
-            try await outside.receives(Frames.handshake(2) + Frames.time(1))
-            for index in 0..<3 { try await gate.release(index) }
-            let blocks = (0..<3).flatMap { Frames.block($0) }
-            try await local.send(Frames.time(2))
-            try await outside.receives(Frames.handshake(2) + Frames.time(1) + blocks + Frames.time(2))
+            let lost = BlockID(number: block.blockNumber, digest: .zero)
+            gate.owner.state.withLockedValue { $0.unproved = [lost] }
+            let unreadable = Frames.frame(9, block.checksum.bytes) + Frames.frame(11, block.checksum.bytes)
+            var expected = Frames.handshake(2)
+            // A refusal is not remembered as a proof.
+            for mark in 1...UInt8(2) {
+                try await local.send(
+                    Frames.vote(lost, key: 1) + Frames.blockNotice(lost) + unreadable + Frames.time(mark))
+                expected += Frames.time(mark)
+                try await outside.receives(expected)
+                try await gate.owner.answer(false, about: lost)
+                try await gate.release(Int(mark) - 1)
+                expected += Frames.block(Int(mark) - 1)
+                try await outside.receives(expected)
+            }
         }
         await node.stop()
     }
@@ -87,7 +103,8 @@ import Testing
             let two = try await gate.link(node, 20)
             let three = try await gate.link(node, 30)
             func keys() async throws -> [UInt8: Bool] {
-                let (keys, finalizers) = (try await gate.on(\.ownFinalizerKeys), try await gate.on(\.finalizers))
+                let report = try await gate.on(\.report)
+                let (keys, finalizers) = (report.ownFinalizerKeys, report.finalizers)
                 return Dictionary(uniqueKeysWithValues: zip(keys, finalizers).map { ($0.bytes[0], $1.shared) })
             }
             // nodeos sends its own vote on all links, and the vote comes back as an echo.
@@ -106,7 +123,7 @@ import Testing
             try await one.local.send(passed)
             try await one.outside.receives(Frames.handshake(11) + own + passed)
             #expect(try await keys() == [1: false])
-            #expect(try await gate.on(\.latestVotes).ofOthers != nil)
+            #expect(try await gate.onHandle(\.latestVotes).ofOthers != nil)
             // A vote arrives from outside, and nodeos then sends the same vote on all links. So this nodeos has that
             // key too.
             let shared = Frames.vote(block, key: 3)

@@ -1,0 +1,108 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import HTTP
+import NIOCore
+
+/// The part of the p2p gate that runs on the owner's event loop: it calls the owner, and keeps the gate's last report.
+final class P2POwnerCalls {
+    /// What the gate needs to know before it connects.
+    struct Facts {
+        var chainID: Checksum256?
+        var isNodeosReady = false
+    }
+
+    /// Runs on the gate's loop. `cost` is the processor time of a batch; nil for an answer that follows its batch.
+    typealias Reply = @Sendable (_ answers: [P2PAnswer], _ cost: TimeAmount?) -> Void
+
+    private(set) weak var owner: (any P2PGateOwner)?
+    private let ownerLoop: any EventLoop
+    private let gateLoop: any EventLoop
+    private var heldIDs: RecentIDs<BlockID>
+    /// Collected while a batch is being answered.
+    private var batch: (answers: [P2PAnswer], held: [SignedBlockView])?
+
+    var report = P2PReport()
+    var latestVotes = LatestVotes()
+    var released: UInt64 = 0
+    private(set) var held: UInt64 = 0
+    private(set) var withheldTransactions: UInt64 = 0
+
+    init(_ owner: any P2PGateOwner, ownerLoop: any EventLoop, gateLoop: any EventLoop, limits: P2PLimits) {
+        self.owner = owner
+        self.ownerLoop = ownerLoop
+        self.gateLoop = gateLoop
+        heldIDs = RecentIDs(limit: limits.maxRememberedBlocks)
+    }
+
+    func stop() { owner = nil }
+
+    var facts: Facts { Facts(chainID: owner?.chainID, isNodeosReady: owner?.isNodeosReady ?? false) }
+
+    /// Answers travel in one queue with the handle's commands, so the gate sees both in the order in which they arose.
+    func tellGate(_ body: @escaping @Sendable () -> Void) {
+        if owner != nil { gateLoop.execute(body) }
+    }
+
+    func mayName(_ id: BlockID, reply: @escaping @Sendable (Bool) -> Void) {
+        owner?.mayName(id).hop(to: ownerLoop).assumeIsolated().whenComplete { result in
+            let isProved = (try? result.get()) ?? false
+            self.tellGate { reply(isProved) }
+        }
+    }
+
+    func answer(_ questions: [P2PQuestion], reply: @escaping Reply) {
+        guard let owner else { return }
+        let start = TimeAmount.threadTime
+        batch = ([], [])
+        for question in questions {
+            var answer = P2PAnswer(ticket: question.ticket)
+            switch question.side {
+            case .outside:
+                answer.blocks = question.blocks.map { P2PRuling(owner.incoming(block: $0)) }
+                batch?.answers.append(answer)
+            case .local:
+                answer.transactions = question.transactions.map { owner.withholds(packed: $0) ? .withhold : .pass }
+                withheldTransactions += UInt64(answer.transactions.count { $0 == .withhold })
+                let verdicts =
+                    question.blocks.isEmpty
+                    ? ownerLoop.makeSucceededFuture([]) : owner.outgoing(blocks: question.blocks)
+                verdicts.hop(to: ownerLoop).assumeIsolated().whenComplete { [answer] in
+                    self.complete(answer, $0, on: question.blocks, reply: reply)
+                }
+            }
+        }
+        let (answers, held) = batch ?? ([], [])
+        batch = nil
+        let cost = .threadTime - start
+        tellGate { reply(answers, cost) }
+        reportHeld(held)
+    }
+
+    private func complete(
+        _ answer: P2PAnswer, _ result: Result<[P2POutgoingVerdict], any Error>, on blocks: [SignedBlockView],
+        reply: @escaping Reply
+    ) {
+        var answer = answer
+        switch result {
+        case .success(let verdicts) where verdicts.count == blocks.count: answer.blocks = verdicts.map(P2PRuling.init)
+        case .success(let verdicts): answer.failure = "\(blocks.count) blocks got \(verdicts.count) verdicts"
+        case .failure(let error): answer.failure = plainReason(error)
+        }
+        let held = zip(blocks, answer.blocks).filter { $1 == .hold }.map(\.0)
+        guard batch == nil else {
+            batch?.answers.append(answer)
+            batch?.held += held
+            return
+        }
+        tellGate { [answer] in reply([answer], nil) }
+        reportHeld(held)
+    }
+
+    private func reportHeld(_ blocks: [SignedBlockView]) {
+        for block in blocks where heldIDs.insert(block.id) {
+            held += 1
+            owner?.held(block: block)
+        }
+    }
+}

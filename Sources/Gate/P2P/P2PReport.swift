@@ -1,0 +1,56 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import API
+import Antelope
+import Configuration
+import Keys
+import Raft
+import Vocabulary
+
+/// What the gate tells its owner about itself. `P2PGateHandle` explains the members.
+struct P2PReport: Sendable {
+    var status = StatusDocument.P2P()
+    var turnedAway: UInt64 = 0
+    var nodeosClockOffset: Int64?
+    var localNode: String?
+    var outsideNodes: (all: [String], withBlocks: [String]) = ([], [])
+    var finalizers: [StatusDocument.Finalizer] = []
+    var ownFinalizerKeys: [FinalizerKey] = []
+}
+
+/// The id in a node's handshakes. nodeos chooses it anew at each start.
+public struct P2PNodeID: Hashable {
+    private let bytes: [UInt8]
+    let short: String
+
+    init(_ bytes: [UInt8]) {
+        self.bytes = bytes
+        short = Self.short(Hex.encode(Array(bytes.prefix(8))))
+    }
+
+    /// The start of a node id in hex: enough to tell the nodes of a chain apart.
+    public static func short(_ hex: String) -> String { String(hex.prefix(12)) }
+}
+
+extension P2PGate {
+    var report: P2PReport {
+        var status = counters
+        status.links = links.map(\.status)
+        status.peers = peers.map(\.status)
+        let working = links.filter {
+            $0.isUp && $0.traffic.carries(.signedBlock) && $0.outside?.isUnresponsive == false
+        }
+        return P2PReport(
+            status: status, turnedAway: turnedAway, nodeosClockOffset: nodeosClockOffset, localNode: localNodeID?.short,
+            outsideNodes: (links.compactMap(\.outsideNodeID?.short), working.compactMap(\.outsideNodeID?.short)),
+            finalizers: votes.own.map { $0.status(at: now()) }, ownFinalizerKeys: votes.own.map(\.key))
+    }
+}
+
+extension P2PVotes.Own {
+    fileprivate func status(at now: Instant) -> StatusDocument.Finalizer {
+        .init(
+            publicKey: key.description, lastVoteBlockNum: block.blockNumber, lastVoteMS: Milliseconds(now - at),
+            shared: isShared(at: now))
+    }
+}
