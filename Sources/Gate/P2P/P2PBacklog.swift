@@ -17,7 +17,8 @@ struct P2PReleasedBlock {
 /// verdict. Everything leaves in the order in which it came.
 ///
 /// A release queues here, too. A verdict from before a commit is on a copy that the gate read before the release, so it
-/// takes effect first, however late it arrives: a link cannot swallow a block after it has missed its release.
+/// takes effect first, however late it arrives: a link cannot swallow a block after it has missed its release. Once the
+/// copy is swallowed, its release waits no longer, because the block's child may be next.
 struct P2PBacklog {
     enum Item {
         /// Frames that need no verdict.
@@ -35,6 +36,8 @@ struct P2PBacklog {
         /// The stream cannot be read any further.
         case garbage(P2PLinkError)
 
+        fileprivate var release: P2PReleasedBlock? { if case .release(let block) = self { block } else { nil } }
+
         fileprivate var bytes: Int {
             switch self {
             case .frames(let frame), .handshake(let frame), .block(_, let frame), .transaction(_, let frame),
@@ -49,6 +52,7 @@ struct P2PBacklog {
 
     private var items: Deque<Item> = []
     private var rulings: (blocks: Deque<P2PRuling>, transactions: Deque<P2PRuling>) = ([], [])
+    private var releases = 0
     private(set) var bytes = 0
     /// Since when the first item waits for its verdict or examination; nil if none has been asked for.
     var askedAt: NIODeadline?
@@ -60,6 +64,7 @@ struct P2PBacklog {
     mutating func append(_ item: Item) {
         items.append(item)
         bytes += item.bytes
+        if item.release != nil { releases += 1 }
     }
 
     /// Adds the first undecided messages to a question.
@@ -87,6 +92,16 @@ struct P2PBacklog {
         if let item { items.prepend(item) }
     }
 
+    /// Removes the release of a block, if it is here, and the releases before it.
+    mutating func removeReleases(through id: BlockID) -> [P2PReleasedBlock] {
+        guard releases > 0, let last = items.firstIndex(where: { $0.release?.id == id }) else { return [] }
+        let blocks = items[...last].compactMap(\.release)
+        items.replaceSubrange(...last, with: items[...last].filter { $0.release == nil })
+        releases -= blocks.count
+        bytes -= blocks.reduce(0) { $0 + $1.frame.readableBytes }
+        return blocks
+    }
+
     /// Removes the first item, unless it waits.
     mutating func popDecided() -> (item: Item, ruling: P2PRuling)? {
         guard let item = items.first else { return nil }
@@ -100,6 +115,7 @@ struct P2PBacklog {
         guard let ruling else { return nil }
         items.removeFirst()
         bytes -= item.bytes
+        if item.release != nil { releases -= 1 }
         return (item, ruling)
     }
 }

@@ -52,7 +52,7 @@ extension P2PLink {
         guard ruling == .pass else {
             counters.held += 1
             swallowed.insert(block.id)
-            return
+            return sendQueuedReleases(through: block.id)
         }
         // nodeos has passed these heights and will not send those blocks any more.
         expectedCopies.removeAll { $0.blockNumber <= block.number }
@@ -73,9 +73,14 @@ extension P2PLink {
     func release(_ block: P2PReleasedBlock) {
         guard traffic.carries(.signedBlock), phase == .joined, let local else { return }
         local.backlog.append(.release(block))
+        if swallowed.contains(block.id) { sendQueuedReleases(through: block.id) }
         deliver(from: local)
         guard local.backlog.bytes > limits.maxQueuedBytes else { return }
         gate.end(self, reason: "\(local.backlog.bytes) bytes waited for a verdict", by: nil)
+    }
+
+    private func sendQueuedReleases(through id: BlockID) {
+        for block in local?.backlog.removeReleases(through: id) ?? [] { send(block) }
     }
 
     /// Sends a released block to the other node, unless it has the block or may lack its parent. A Spring that is

@@ -59,6 +59,26 @@ import Vocabulary
         await node.stop()
     }
 
+    @Test(arguments: [true, false])
+    func aHeldBlockLeavesBeforeAChildThatWaitedWhenItWasReleased(isHeldBeforeItsRelease: Bool) async throws {
+        let node = try await FakeNode.start()
+        try await TestGate.run(node: node.port) { gate in
+            let (outside, local) = try await gate.link(node)
+            gate.owner.state.withLockedValue { $0.isSlow = { _ in true } }
+            try await local.send(Frames.block(3))
+            let parent = try await gate.owner.slowRun(1)
+            try await local.send(Frames.block(4))
+            try await eventually("the child is read") { try await backlogs(gate) == [2] }
+            if !isHeldBeforeItsRelease { try await gate.release(3) }
+            parent.verdicts.succeed([.hold])
+            let child = try await gate.owner.slowRun(2)
+            if isHeldBeforeItsRelease { try await gate.release(3) }
+            child.verdicts.succeed([.pass])
+            try await outside.receives(Frames.handshake(2) + Frames.block(3) + Frames.block(4))
+        }
+        await node.stop()
+    }
+
     @Test func nodeosIsNotReadBeyondABoundWhileAVerdictIsOpen() async throws {
         let node = try await FakeNode.start()
         try await TestGate.run(node: node.port, limits: quick { $0.maxBacklogItems = 5 }) { gate in
