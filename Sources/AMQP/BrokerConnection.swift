@@ -88,8 +88,9 @@ final class BrokerConnection {
 
     private func makeTLSSocket() throws(AMQPCloseReason) -> OpaquePointer {
         guard let tls = settings.tls else { throw .cannotConnect("amqps needs amqp.root_cert_file") }
-        guard let socket = amqp_ssl_socket_new(state) else { throw .cannotConnect("OpenSSL cannot be used") }
-        crabbitmq_refuse_passphrase(socket)
+        guard let socket = amqp_ssl_socket_new(state), crabbitmq_refuse_passphrase(socket) == 1 else {
+            throw .cannotConnect("OpenSSL cannot be used")
+        }
         amqp_ssl_socket_set_ssl_versions(socket, AMQP_TLSv1_2, AMQP_TLSvLATEST)
         amqp_ssl_socket_set_verify_peer(socket, 1)
         // librabbitmq compares only names with the certificate. OpenSSL compares IP addresses.

@@ -1,9 +1,17 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+// Use only what librabbitmq 0.10 has, the version of Ubuntu 22.04. Its headers moved in 0.12.
+#if __has_include(<rabbitmq-c/amqp.h>)
+#include <rabbitmq-c/amqp.h>
+#include <rabbitmq-c/framing.h>
+#include <rabbitmq-c/ssl_socket.h>
+#include <rabbitmq-c/tcp_socket.h>
+#else
 #include <amqp.h>
 #include <amqp_framing.h>
 #include <amqp_ssl_socket.h>
 #include <amqp_tcp_socket.h>
+#endif
 #include <dlfcn.h>
 #include <sys/eventfd.h>
 #include <sys/prctl.h>
@@ -50,22 +58,31 @@ static inline amqp_rpc_reply_t crabbitmq_login(
         state, vhost, 1, AMQP_DEFAULT_FRAME_SIZE, heartbeat_s, &table, AMQP_SASL_METHOD_PLAIN, user, password);
 }
 
-/// A key that needs a passphrase is refused. Without this OpenSSL asks for it at the terminal, and waits.
-static inline void crabbitmq_refuse_passphrase(amqp_socket_t *socket) {
-    amqp_ssl_socket_set_key_passwd(socket, "");
+/// A function of the OpenSSL that librabbitmq is linked to, whichever version that is; NULL if there is none.
+static inline void *crabbitmq_openssl(const char *name) {
+    void *program = dlopen(NULL, RTLD_LAZY);
+    if (program == NULL) return NULL;
+    void *function = dlsym(program, name);
+    dlclose(program);
+    return function;
 }
 
-/// Has the broker's certificate checked for this IP address. librabbitmq compares DNS names only, so OpenSSL, which it is
-/// linked to, does it with the rest of the verification. 0: it cannot.
-static inline int crabbitmq_expect_ip_address(amqp_socket_t *socket, const char *address) {
-    void *program = dlopen(NULL, RTLD_LAZY);
-    if (program == NULL) return 0;
-    void *(*parameters)(void *) = (void *(*)(void *))dlsym(program, "SSL_CTX_get0_param");
-    int (*set)(void *, const char *) = (int (*)(void *, const char *))dlsym(program, "X509_VERIFY_PARAM_set1_ip_asc");
+/// Has a key that needs a passphrase refused. Without this OpenSSL asks for it at the terminal, and waits. 0: it cannot.
+static inline int crabbitmq_refuse_passphrase(amqp_socket_t *socket) {
+    void (*set)(void *, void *) = (void (*)(void *, void *))crabbitmq_openssl("SSL_CTX_set_default_passwd_cb_userdata");
     void *context = amqp_ssl_socket_get_context(socket);
-    int done = parameters != NULL && set != NULL && context != NULL && set(parameters(context), address) == 1;
-    dlclose(program);
-    return done;
+    if (set == NULL || context == NULL) return 0;
+    set(context, (void *)"");
+    return 1;
+}
+
+/// Has the broker's certificate checked for this IP address. librabbitmq compares DNS names only, so OpenSSL does it with the
+/// rest of the verification. 0: it cannot.
+static inline int crabbitmq_expect_ip_address(amqp_socket_t *socket, const char *address) {
+    void *(*parameters)(void *) = (void *(*)(void *))crabbitmq_openssl("SSL_CTX_get0_param");
+    int (*set)(void *, const char *) = (int (*)(void *, const char *))crabbitmq_openssl("X509_VERIFY_PARAM_set1_ip_asc");
+    void *context = amqp_ssl_socket_get_context(socket);
+    return parameters != NULL && set != NULL && context != NULL && set(parameters(context), address) == 1;
 }
 
 /// What a thread that polls a broker's socket is woken by; -1: see errno.
