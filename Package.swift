@@ -145,7 +145,7 @@ let layers: [Target] = [
     .executableTarget(
         name: "prodha",
         dependencies: [
-            "API", "Configuration", "Console", "Lab", "Node", "Operations", "POSIX",
+            "API", "Checks", "Configuration", "Console", "Lab", "Node", "Operations", "POSIX",
             product("ArgumentParser", "swift-argument-parser"),
         ], plugins: ["CommitStamp"]),
 ]
@@ -294,7 +294,7 @@ let tests: [Target] = [
     .testTarget(
         name: "OperationsTests",
         dependencies: [
-            "API", "Configuration", "Failover", "HTTP", "Operations", "StatusFixtures", "Vocabulary",
+            "API", "Checks", "Configuration", "Failover", "HTTP", "Operations", "StatusFixtures", "Vocabulary",
             product("Logging", "swift-log"),
             product("NIOConcurrencyHelpers", "swift-nio"), product("NIOCore", "swift-nio"),
             product("NIOHTTP1", "swift-nio"), product("NIOPosix", "swift-nio"),

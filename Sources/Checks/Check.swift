@@ -56,7 +56,7 @@ public struct Check: Sendable {
     public let promise: String
     /// `{peer}` stands for the peer's id, and `{service}` for its systemd unit.
     let remedyTemplate: String
-    /// Nil if only a command, which asks all peers, can make the check.
+    /// Nil if only a command, which asks all peers, can make the check, or if it is a note for `doctor` alone.
     public let alert: Alert?
     let evaluate: @Sendable (Facts) -> Outcome
 

@@ -129,6 +129,19 @@ extension Check {
             }
         },
         Check(
+            "nodeos_tried", .note, label: "untried nodeos",
+            promise: "nodeos is not newer than the versions that prodha was tried with",
+            remedy: "try a failover on a test chain, and look for a newer prodha", alert: nil
+        ) { facts in
+            facts.withChain { _, chain in
+                guard let text = chain.version else { return .skipped("not known yet") }
+                let newest = NodeosVersion.newestTried
+                if let version = NodeosVersion(text), version <= newest { return .passed }
+                return .failed(
+                    "its nodeos is \(text), and prodha was tried only up to \(newest.name).\(newest.patch)")
+            }
+        },
+        Check(
             "nodeos_branch", .fault, label: "diverged", promise: "nodeos is on the group's branch",
             remedy: "if this lasts, restore nodeos from a snapshot of the chain", alert: Alert("ProdhaNodeosDiverged")
         ) { facts in

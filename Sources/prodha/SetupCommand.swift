@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import ArgumentParser
+import Checks
 import Operations
 
 struct SetupCommand: Command {
@@ -120,7 +121,7 @@ struct SetupCommand: Command {
         }
         if let nodeosVersion, NodeosVersion(nodeosVersion) == nil {
             throw ValidationError(
-                "--nodeos-version \(nodeosVersion) is not supported: write 4.x or 5.x for Leap, 1.x for Spring")
+                "--nodeos-version \(nodeosVersion) is not supported: write 4.x or 5.x for Leap, 1.x or 2.x for Spring")
         }
     }
 

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import API
+import Checks
 import Configuration
 import FoundationEssentials
 import HTTP
@@ -8,29 +9,17 @@ import NIOCore
 import NIOPosix
 import Vocabulary
 
-/// A version of nodeos, such as `v5.0.3`, `4.0` or `1.2.2`.
-public struct NodeosVersion: Hashable, Sendable {
-    private let major: Int
-    private let minor: Int
-
-    /// Nil unless it is a supported one: Leap 4 or 5, or Spring.
-    public init?(_ text: String) {
-        let numbers = text.trimmingPrefix("v").split(separator: ".").map { Int($0.prefix(while: \.isNumber)) }
-        guard let major = numbers.first ?? nil, [1, 4, 5].contains(major) else { return nil }
-        self.major = major
-        minor = numbers.dropFirst().first.flatMap { $0 } ?? 0
-    }
-
+extension NodeosVersion {
     /// Whether it has `http-category-address`, which came after Leap 4.0.
-    var hasHTTPCategories: Bool { major != 4 || minor > 0 }
-
-    var name: String { "\(major == 1 ? "Spring" : "Leap") \(major).\(minor)" }
+    var hasHTTPCategories: Bool { (family, major, minor) != (.leap, 4, 0) }
 
     /// Whether this version does not start with a line that another supported version, or a later one, may accept.
     func refuses(_ entry: NodeosConfigFile.Entry) -> Bool {
         let option = entry.name
-        // The table of options is that of Spring 1.2.
-        if major == 1 { return NodeosOptions.isOfLeapOnly(option) || minor == 2 && !NodeosOptions.isOption(option) }
+        if family == .spring {
+            // The table of options is that of Spring 1.2. Other versions may have more.
+            return NodeosOptions.isOfLeapOnly(option) || (major, minor) == (1, 2) && !NodeosOptions.isOption(option)
+        }
         let isFinalizerKey =
             option == "signature-provider" && NodeosSignatureProvider(entry.value)?.isFinalizer == true
         if isFinalizerKey || NodeosOptions.sinceSpring.contains(option) { return true }
@@ -49,10 +38,18 @@ public struct RunningNodeos: Hashable, Sendable {
     /// The producers of the active, the pending and the proposed schedule.
     var producers: Set<String>
 
-    public static func ask(at address: String) throws(CommandError) -> RunningNodeos {
-        struct Info: Decodable {
-            var serverVersionString: String?
+    /// The answer to `get_info`.
+    struct Info: Decodable {
+        var serverVersionString: String?
+        /// EOSIO lacks it, and has the same version numbers as Spring.
+        var earliestAvailableBlockNum: UInt32?
+
+        var version: NodeosVersion? {
+            earliestAvailableBlockNum == nil ? nil : serverVersionString.flatMap(NodeosVersion.init)
         }
+    }
+
+    public static func ask(at address: String) throws(CommandError) -> RunningNodeos {
         struct Schedules: Decodable {
             struct Schedule: Decodable {
                 struct Producer: Decodable { var producerName: String }
@@ -68,8 +65,7 @@ public struct RunningNodeos: Hashable, Sendable {
             let info: Info = try call(url.appending("/v1/chain/get_info"))
             let schedules: Schedules = try call(url.appending("/v1/chain/get_producer_schedule"))
             let all = [schedules.active, schedules.pending, schedules.proposed].flatMap { $0?.producers ?? [] }
-            return RunningNodeos(
-                version: info.serverVersionString.flatMap(NodeosVersion.init), producers: Set(all.map(\.producerName)))
+            return RunningNodeos(version: info.version, producers: Set(all.map(\.producerName)))
         } catch {
             let reason = error is DecodingError ? "its answer is not that of a nodeos" : plainReason(error)
             throw .unreachable(

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Checks
 import Foundation
 import Testing
 import Vocabulary
@@ -229,6 +230,29 @@ private func refusal(_ body: () throws -> Outcome) -> String {
             let outcome = try Outcome(line) { $0.version = NodeosVersion(version) }
             #expect(outcome.consents.contains(.nodeosErrors) == refusing.contains(version), "\(version)")
         }
+    }
+
+    @Test(arguments: [
+        ("v5.0.3wax02", ["vote-threads", "cpu-effort-percent"]),
+        ("v4.0.6wax01", ["vote-threads", "sync-peer-limit"]),
+        ("v1.3.0wax01", ["producer-threads", "cpu-effort-percent"]),
+        ("v1.4.1", ["producer-threads", "cpu-effort-percent"]),
+        ("v2.0.0-dev1", ["producer-threads", "cpu-effort-percent"]),
+    ])
+    func aForkOrALaterSpringGetsTheRulesOfItsFamily(_ text: String, _ refused: [String]) throws {
+        let version = try #require(NodeosVersion(text))
+        for option in [
+            "producer-threads", "vote-threads", "sync-peer-limit", "cpu-effort-percent", "wholly-unheard-of",
+        ] {
+            let outcome = try Outcome("\(option) = 2") { $0.version = version }
+            #expect(outcome.consents.contains(.nodeosErrors) == refused.contains(option), "\(option)")
+        }
+    }
+
+    @Test func eosioIsNotTakenForTheSpringOfTheSameNumber() {
+        #expect(RunningNodeos.Info(serverVersionString: "v2.0.13").version == nil)
+        let spring = RunningNodeos.Info(serverVersionString: "v2.0.0", earliestAvailableBlockNum: 1)
+        #expect(spring.version?.name == "Spring 2.0")
     }
 
     @Test(arguments: ["max-clients = 0x10", "p2p-max-nodes-per-host = many", "pause-on-startup = maybe"])
