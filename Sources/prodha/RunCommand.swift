@@ -46,6 +46,19 @@ struct RunCommand: ParsableCommand {
         completion: .directory)
     var dataDir: String?
 
+    /// For tests: lets `PRODHA_HALT_AT` suspend the peer. A debug build always allows that.
+    @Flag(help: .private)
+    var allowTestHalt = false
+
+    /// A variable that a service has inherited by accident must not be able to stop a producer.
+    private var environment: [String: String] {
+        var environment = Invocation.current.environment
+        #if !DEBUG
+            if !allowTestHalt { environment["PRODHA_HALT_AT"] = nil }
+        #endif
+        return environment
+    }
+
     /// Loads the configuration and prints its diagnostics. Returns nil if it has errors.
     func load() throws -> Configuration? { load(try file()) }
 
@@ -64,7 +77,7 @@ struct RunCommand: ParsableCommand {
         let file = try file()
         guard let configuration = load(file) else { throw ExitCode.badConfiguration }
         let code = Daemon.run(
-            configuration, environment: Invocation.current.environment, versions: Build.versions, overrides: overrides
+            configuration, environment: environment, versions: Build.versions, overrides: overrides
         ) { load(file) }
         throw ExitCode(code)
     }

@@ -90,7 +90,8 @@ final class Peer: Sendable {
         _ arguments: [String] = [], environment: [String: String] = [:], program: String? = nil
     ) async throws {
         try #require(!runs)
-        let command = [try program ?? Program.path(), "run", "--config", configurationFile.path] + arguments
+        let halt = environment["PRODHA_HALT_AT"] == nil ? [] : ["--allow-test-halt"]
+        let command = [try program ?? Program.path(), "run", "--config", configurationFile.path] + halt + arguments
         let started = try await ChildProcess.start(
             command, in: directory, output: outputFile, errors: errorFile, environment: environment)
         process.withLock { $0 = started }
