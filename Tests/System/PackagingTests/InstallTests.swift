@@ -97,6 +97,11 @@ struct InstallTests {
 
             let verified = try await Finished.running([analyze, "verify", "--man=no", unit], in: directory)
             #expect(verified.ending == .exit(0) && verified.everything.isEmpty, "\(verified)")
+            // systemd 249, of Ubuntu 22.04, can rate only the units of a running system.
+            let version = try await Finished.running([analyze, "--version"], in: directory).output
+            guard try #require(version.split(separator: " ").dropFirst().first.flatMap { Int($0) }) >= 250 else {
+                return
+            }
             // The threshold is in tenths, so 15 means an exposure of 1.5 out of 10, which systemd rates as OK.
             let rated = try await Finished.running(
                 [analyze, "security", "--offline=true", "--threshold=15", "--no-pager", unit], in: directory)

@@ -1,0 +1,15 @@
+name: Install Swift
+description: Installs the toolchain from swift.org, so that the build does not depend on the one in the runner's image.
+runs:
+  using: composite
+  steps:
+    - shell: bash
+      env:
+        SWIFT_VERSION: 6.3.1
+      run: |
+        . /etc/os-release
+        release=swift-$SWIFT_VERSION-RELEASE
+        url=https://download.swift.org/swift-$SWIFT_VERSION-release/ubuntu${VERSION_ID/./}/$release/$release-ubuntu$VERSION_ID.tar.gz
+        mkdir "$RUNNER_TEMP/swift"
+        curl --fail --silent --show-error --location "$url" | tar -xz --strip-components=1 -C "$RUNNER_TEMP/swift"
+        echo "$RUNNER_TEMP/swift/usr/bin" >> "$GITHUB_PATH"

@@ -1,0 +1,93 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: true
+
+jobs:
+  test:
+    strategy:
+      fail-fast: false
+      matrix:
+        system: [ubuntu-22.04, ubuntu-24.04]
+    runs-on: ${{ matrix.system }}
+    timeout-minutes: 120
+    steps:
+      # The whole history: the choice of tests follows from the latest commits, and the releases are built from theirs.
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+      - uses: ./.github/actions/swift
+      # As root, because some tests make network namespaces and mounts.
+      - run: sudo git config --system --add safe.directory "$PWD"
+      - run: sudo env "PATH=$PATH" CI=true .ci/run
+      - run: sudo env "PATH=$PATH" CI=true make test-released
+
+  package:
+    strategy:
+      fail-fast: false
+      matrix:
+        system: [ubuntu-22.04, ubuntu-24.04]
+    runs-on: ${{ matrix.system }}
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+      - uses: ./.github/actions/swift
+      - run: make package
+      - uses: actions/upload-artifact@v4
+        with:
+          name: built-on-${{ matrix.system }}
+          include-hidden-files: true
+          if-no-files-found: error
+          path: |
+            .build-package/*.deb
+            .build-package/*.tar.gz
+            .build-package/SHA256SUMS
+
+  # The package of 22.04 is the one for all systems.
+  install:
+    needs: package
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - {built: ubuntu-22.04, system: ubuntu-22.04}
+          - {built: ubuntu-22.04, system: ubuntu-24.04}
+          - {built: ubuntu-24.04, system: ubuntu-24.04}
+    runs-on: ${{ matrix.system }}
+    timeout-minutes: 15
+    steps:
+      - uses: actions/download-artifact@v4
+        with:
+          name: built-on-${{ matrix.built }}
+      - run: sha256sum --check SHA256SUMS
+      - run: sudo apt-get update && sudo apt-get install -y ./prodha_*.deb
+      - run: prodha demo --duration 30
+      - name: Run three peers under systemd
+        run: |
+          sudo tee /etc/prodha/group.yaml << END
+          region: east
+          is_active_raft_cluster: true
+          leader_election_quorum_size: 2
+          peers:
+            - {id: 1, address: "127.0.0.1:8981", api: "127.0.0.1:9981"}
+            - {id: 2, address: "127.0.0.1:8982", api: "127.0.0.1:9982"}
+            - {id: 3, address: "127.0.0.1:8983", api: "127.0.0.1:9983"}
+          END
+          for peer in 1 2 3; do sudo systemctl start "prodha@$peer"; done
+          timeout 60 sh -c 'until sudo prodha status | grep "leads, 3 of 3 up"; do sleep 1; done'
+      - run: sudo apt-get purge -y prodha
+      - name: Install and remove the archive
+        run: |
+          tar -xf prodha-*.tar.gz
+          sudo prodha-*/install
+          /usr/local/bin/prodha --version
+          sudo prodha-*/install --uninstall
