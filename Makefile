@@ -1,9 +1,10 @@
 # The commands: `make demo` shows two regions at work, `make demo-sites` three sites, `make demo-nodeos` real nodeos; `make test` is for every change,
-# `make check AREA=Raft` for one module, `make test-all` has everything. All install the Debian packages they need where they
-# may (root or sudo), else they say which to install.
+# `make check AREA=Raft` for one module, `make test-all` has everything. All install the packages they need where they
+# may (apt, and root or sudo), else they say which to install.
 
-PACKAGES := libreadline-dev librabbitmq-dev libsecp256k1-dev libsqlite3-dev libyaml-dev zlib1g-dev
-TEST_PACKAGES := curl faketime fish groff-base man-db mandoc openssl prometheus python3 python3-venv rabbitmq-server strace systemd zsh
+# Ubuntu 22.04 and 24.04 and Debian 12 and 13 must all have a package under the name that is given here.
+PACKAGES := libreadline-dev librabbitmq-dev libsecp256k1-dev libsqlite3-dev libssl-dev libyaml-dev zlib1g-dev
+TEST_PACKAGES := curl faketime fish groff-base man-db mandoc openssl prometheus python3 python3-pip python3-venv rabbitmq-server strace systemd zsh
 SWIFT ?= swift
 # How much of what is random: seeds of the simulator, rounds of the tests, seconds of fuzzing. More by hand:
 # make test-all SEEDS=20000 ROUNDS=10 SECONDS=600
@@ -18,13 +19,15 @@ DEMO ?= --duration 60
 RELEASE := --scratch-path .build-release -c release
 # Nothing looks up the program's symbols, and their table would take 3 MB of each peer's memory.
 STATIC := --scratch-path .build-static -c release --static-swift-stdlib -Xlinker --no-export-dynamic
+# The C libraries that are linked into the static program.
+LINKED := $(CURDIR)/.build-static/linked
 CODE := Sources Tests Fuzz/Targets Fuzz/Package.swift Package.swift
 SOAK := .build-soak/release/soak
 
 export PRODHA_ROUNDS = $(ROUNDS)
 export PRODHA_SYSTEM_TESTS = 1
 
-.PHONY: demo demo-sites demo-nodeos test check test-all sanitize-thread sanitize-address simulate soak replay bugs bugs-units fuzz lint lint-python format man release static bench bench-nodeos clean packages test-packages
+.PHONY: demo demo-sites demo-nodeos test check test-all test-released sanitize-thread sanitize-address simulate soak replay bugs bugs-units fuzz lint lint-python format man release static bench bench-nodeos clean packages test-packages
 
 demo: packages
 	$(SWIFT) build --product prodha
@@ -36,6 +39,7 @@ demo-sites: packages
 
 # With your own nodeos: make demo-nodeos NODEOS=/usr/bin/nodeos. Otherwise it fetches one, once.
 demo-nodeos: packages
+	@$(if $(NODEOS),,$(call install,python3-pip))
 	$(SWIFT) build --product prodha
 	nodeos=$(if $(NODEOS),"$(NODEOS)",$$(Tests/System/Nodeos/get-nodeos)) && .build/debug/prodha demo --nodeos "$$nodeos" $(DEMO)
 
@@ -50,6 +54,11 @@ check:
 # Everything, or the parts with these words in their names: make test-all PARTS="Console simulate"
 test-all: test-packages
 	@SWIFT="$(SWIFT)" Tests/run all $(PARTS)
+
+# Upgrades from every release, and its data. The first run builds the releases from their commits.
+test-released: test-packages
+	released=$$(SWIFT="$(SWIFT)" Tests/System/Released/prepare) && \
+	    PRODHA_RELEASED=$$released SWIFT="$(SWIFT)" Tests/run all ReleasedVersionTests
 
 # The test targets under a sanitizer, in a folder of its own; those beside three real nodeos would take hours. A crash
 # would else wait for Swift's own report; a process in which a race is found ends, and so fails its test; XCTest and
@@ -103,7 +112,7 @@ PYTHON_LINTERS := ruff==0.17.8 mypy==2.5.0
 lint-python:
 	@[ -x .build-python/bin/pip ] || python3 -m venv .build-python
 	@.build-python/bin/pip install --quiet --disable-pip-version-check $(PYTHON_LINTERS)
-	Tests/lint-python .build-python/bin
+	.build-python/bin/python Tests/lint-python .build-python/bin
 
 format:
 	$(SWIFT) format --in-place --recursive $(CODE)
@@ -119,10 +128,13 @@ man: packages
 release: packages
 	$(SWIFT) build $(RELEASE) --product prodha
 
+# It is always linked again, because SwiftPM does not notice an update of the system's libraries.
 static: packages
-	$(SWIFT) build $(STATIC) --product prodha
+	Packaging/linked-libraries $(LINKED)
+	rm -f .build-static/release/prodha
+	$(SWIFT) build $(STATIC) -Xlinker -L$(LINKED) -Xlinker $(LINKED)/older-glibc.o --product prodha
 	strip -o .build-static/prodha .build-static/release/prodha
-	Packaging/notices .build-static/checkouts > .build-static/third-party-notices
+	Packaging/notices .build-static/checkouts $(LINKED)/archives > .build-static/third-party-notices
 
 # Beside etcd, from Debian's package, which may start one as a service too: make bench BENCH="--kills 30 --directory /var/lib"
 bench: static
@@ -147,7 +159,10 @@ test-packages: packages
 
 include Packaging/install.mk Packaging/package.mk
 
+# Without apt nothing can be checked or installed, so the command is tried with what the system has.
 define install
+if ! command -v apt-get >/dev/null || ! command -v dpkg-query >/dev/null; then \
+    echo "This system has no apt. Please make sure that it has what Debian calls: $(1)" >&2; exit 0; fi; \
 missing=$$(for p in $(1); do \
     dpkg-query -W -f='$${Status}' $$p 2>/dev/null | grep -q 'ok installed' || echo $$p; done); \
 if [ -z "$$missing" ]; then exit 0; fi; \

@@ -50,7 +50,7 @@ OUTSIDE = FOLLOWER + SIGNING + (
 
 def make_package(folder):
     subprocess.run(
-        ['make', '-s', '-C', PROJECT, 'deb', f'PROGRAM={PRODHA}', f'DEB_PLACE={folder}', 'LINTIAN=true',
+        ['make', '-s', '-C', PROJECT, 'deb', f'PROGRAM={PRODHA}', f'PACKAGE_PLACE={folder}',
          'PACKAGE_PACKAGES=debhelper fakeroot'],
         env={**os.environ, 'DPKG_DEB_COMPRESSOR_TYPE': 'none'}, check=True, capture_output=True)
     return next(folder.glob('prodha_*.deb'))
