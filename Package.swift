@@ -193,8 +193,8 @@ let tests: [Target] = [
     .target(
         name: "ChainSimulation",
         dependencies: [
-            "Antelope", "GateRules", "Keys", "Leadership", "ProducerHA", "Raft", "Simulation", "Transactions",
-            "Vocabulary",
+            "Antelope", "GateRules", "Keys", "Leadership", "NodeosFaults", "ProducerHA", "Raft", "Simulation",
+            "Transactions", "Vocabulary",
         ], path: "Tests/Simulation/Chain"),
     .testTarget(
         name: "SimulationTests", dependencies: ["ChainSimulation", "Simulation"],
@@ -218,8 +218,12 @@ let tests: [Target] = [
             product("NIOHTTP1", "swift-nio"), product("NIOPosix", "swift-nio"),
         ]),
     .testTarget(
-        name: "TransactionsTests", dependencies: ["API", "Antelope", "CZlib", "Raft", "Repository", "Transactions"]),
-    .testTarget(name: "QueueTests", dependencies: ["Antelope", "Keys", "Queue", "Raft", "Transactions", "Vocabulary"]),
+        name: "TransactionsTests",
+        dependencies: ["API", "Antelope", "CZlib", "NodeosFaults", "Raft", "Repository", "Transactions"]),
+    .testTarget(
+        name: "QueueTests",
+        dependencies: ["Antelope", "Keys", "NodeosFaults", "Queue", "Raft", "Transactions", "Vocabulary"]),
+    .target(name: "NodeosFaults", dependencies: ["Antelope"], path: "Tests/Support/NodeosFaults"),
     .testTarget(
         name: "NodeTests",
         dependencies: [
@@ -266,7 +270,8 @@ let tests: [Target] = [
     .testTarget(
         name: "NodeosTests",
         dependencies: [
-            "Antelope", "BrokerHarness", "Harness", "Keys", "Lab", "Repository", product("Crypto", "swift-crypto"),
+            "Antelope", "BrokerHarness", "Harness", "Keys", "Lab", "NodeosFaults", "Repository",
+            product("Crypto", "swift-crypto"),
         ],
         path: "Tests/System/Nodeos", exclude: ["README.md", "get-nodeos"]),
     .target(name: "CSimulatedDisk", dependencies: ["CSQLite"], path: "Tests/Support/CSimulatedDisk"),

@@ -49,9 +49,29 @@ public struct SignedBlock: Hashable, Sendable {
     /// `apply_block`). The header shows which kind of tree the chain uses.
     ///
     /// The id covers only the header. So a block with another root has the id of a valid block and other transactions.
-    public var transactionRoot: Checksum256 {
-        let leaves = receipts.map { $0.digest(in: bytes) }
-        return header.isSavanna ? Self.savannaRoot(of: leaves[...]) : Self.root(of: leaves)
+    public var transactionRoot: Checksum256 { root(over: leaves) }
+
+    /// Whether every valid block with this id has exactly these receipts. The root alone does not show that:
+    ///
+    /// | other bytes with the same root | why they do not pass |
+    /// |---|---|
+    /// | an id in place of a packed transaction, or the reverse | `TransactionReceipt.isOnlyOneWithItsDigest` |
+    /// | the last receipts twice, before Savanna | no digest may repeat; a valid block has no transaction twice |
+    /// | an inner node as a leaf | none exist: a leaf hashes 38 to 42 bytes, and a node 64 |
+    /// | the other kind of tree | the header decides the kind |
+    /// | another compression, context-free data or signatures of a transaction | the receipt's digest covers them |
+    ///
+    /// Nothing ties the producer's signature and the block's extensions to the id.
+    public var areReceiptsDeterminedByID: Bool {
+        guard receipts.allSatisfy({ $0.isOnlyOneWithItsDigest(in: bytes) }) else { return false }
+        let leaves = leaves
+        return Set(leaves).count == leaves.count && root(over: leaves) == header.transactionRoot
+    }
+
+    private var leaves: [Checksum256] { receipts.map { $0.digest(in: bytes) } }
+
+    private func root(over leaves: [Checksum256]) -> Checksum256 {
+        header.isSavanna ? Self.savannaRoot(of: leaves[...]) : Self.root(of: leaves)
     }
 
     /// The root before Savanna: an odd last leaf is used twice (`merkle.cpp`). Zeros without leaves.

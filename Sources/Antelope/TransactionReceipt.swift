@@ -59,6 +59,16 @@ public struct TransactionReceipt: Hashable, Sendable {
         }
     }
 
+    /// Whether no other receipt has this one's digest.
+    ///
+    /// The digest leaves out the kind. So an id may stand for a packed transaction with that digest, and a packed
+    /// transaction for an id, if the bytes that its digest is computed from are themselves a transaction.
+    func isOnlyOneWithItsDigest(in block: [UInt8]) -> Bool {
+        guard case .packed(let packed) = transaction else { return false }
+        let hashed = packed.hashedBytes(in: block)
+        return UnpackedTransaction(unpacking: hashed[...]).map { $0.id != .sha256(hashed) } ?? true
+    }
+
     /// Status, CPU, bandwidth, kind, and the shortest packed transaction.
     static let smallestSize = 1 + 4 + 1 + 1 + PackedTransaction.smallestSize
 }
@@ -87,12 +97,15 @@ public struct PackedTransaction: Hashable, Sendable {
         transaction = try reader.byteString("packed transaction").indices
     }
 
-    /// `transaction.cpp`, `packed_transaction::packed_digest`. It covers both byte strings with their lengths.
-    func digest(in block: [UInt8]) -> Checksum256 {
+    /// `transaction.cpp`, `packed_transaction::packed_digest`.
+    func digest(in block: [UInt8]) -> Checksum256 { .sha256(hashedBytes(in: block)) }
+
+    /// They cover both byte strings with their lengths, and the signatures.
+    fileprivate func hashedBytes(in block: [UInt8]) -> [UInt8] {
         let countedData = block[signatureList.upperBound + 1..<contextFreeData.upperBound]
         let countedTransaction = block[contextFreeData.upperBound..<transaction.upperBound]
         let prunable = Checksum256.sha256(parts: block[signatureList], countedData)
-        return .sha256(parts: [compression.rawValue], countedTransaction, prunable.bytes[...])
+        return [compression.rawValue] + Array(countedTransaction) + prunable.bytes
     }
 
     /// No signatures, the compression, two empty byte strings.

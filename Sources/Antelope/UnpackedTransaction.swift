@@ -1,23 +1,41 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-/// The id and expiration of a transaction (`transaction.hpp`).
+/// The id of a transaction, and the two ends of its life (`transaction.hpp`).
 public struct UnpackedTransaction: Hashable, Sendable {
+    /// The part of a block's id that a transaction names (`ref_block_num` and `ref_block_prefix`). Only descendants of
+    /// such a block can contain the transaction (`controller.cpp`, `validate_tapos`).
+    public struct ReferenceBlock: Hashable, Sendable {
+        /// The low 16 bits of the block's number.
+        public let number: UInt16
+        public let prefix: UInt32
+
+        init(number: UInt16, prefix: UInt32) { (self.number, self.prefix) = (number, prefix) }
+
+        /// `transaction.cpp`, `set_reference_block`.
+        public init(_ id: BlockID) {
+            number = UInt16(truncatingIfNeeded: id.blockNumber)
+            prefix = id.checksum.bytes[8..<12].reversed().reduce(0) { $0 << 8 | UInt32($1) }
+        }
+    }
+
     /// The digest of the transaction as nodeos packs it. A wallet's bytes may differ, because nodeos ignores bytes
     /// after the transaction and accepts numbers that are longer than necessary.
     public let id: TransactionID
     /// The last second, since 1970, of a block that may contain the transaction.
     public let expiration: UInt32
+    public let referenceBlock: ReferenceBlock
 
-    public init(id: TransactionID, expiration: UInt32) {
+    public init(id: TransactionID, expiration: UInt32, referenceBlock: ReferenceBlock) {
         self.id = id
         self.expiration = expiration
+        self.referenceBlock = referenceBlock
     }
 
     /// Reads an uncompressed packed transaction. Nil if the bytes end too early or exceed nodeos's limits.
     public init?(unpacking bytes: ArraySlice<UInt8>) {
         var packer = Repacker(reader: ByteReader(bytes))
-        guard let expiration = try? packer.transaction() else { return nil }
-        self.init(id: .sha256(packer.packed), expiration: expiration)
+        guard let (expiration, referenceBlock) = try? packer.transaction() else { return nil }
+        self.init(id: .sha256(packer.packed), expiration: expiration, referenceBlock: referenceBlock)
     }
 }
 
@@ -26,11 +44,12 @@ private struct Repacker {
     var reader: ByteReader
     var packed: [UInt8] = []
 
-    /// Returns the expiration.
-    mutating func transaction() throws -> UInt32 {
+    mutating func transaction() throws -> (expiration: UInt32, UnpackedTransaction.ReferenceBlock) {
         let expiration = try reader.integer(UInt32.self, "expiration of a transaction")
-        packed.append(littleEndian: expiration)
-        try copy(2 + 4)  // ref_block_num, ref_block_prefix
+        let reference = UnpackedTransaction.ReferenceBlock(
+            number: try reader.integer(UInt16.self, "reference block of a transaction"),
+            prefix: try reader.integer(UInt32.self, "reference block of a transaction"))
+        packed += reader.bytesRead(since: 0)
         _ = try number()  // max_net_usage_words
         try copy(1)  // max_cpu_usage_ms
         _ = try number()  // delay_sec
@@ -40,7 +59,7 @@ private struct Repacker {
             try copy(2)
             try copy(number(atMost: ChainLimits.byteStringSize))
         }
-        return expiration
+        return (expiration, reference)
     }
 
     private mutating func actions() throws {

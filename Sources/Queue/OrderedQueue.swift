@@ -72,8 +72,8 @@ public struct OrderedQueue: Sendable {
     public struct Facts {
         /// Looks up a transaction in the committed blocks.
         public var known: (TransactionID) -> CommittedTransaction?
-        /// Whether `known` finds every transaction that has this expiration and is in a block.
-        public var covers: (UInt32) -> Bool = { _ in false }
+        /// Whether it is proved that no block so far contains this transaction.
+        public var isInNoBlock: (UnpackedTransaction) -> Bool = { _ in false }
         /// What nodeos executes now goes into a block of the group.
         public var mayExecute = true
         /// The slot of the group's last block.
@@ -123,8 +123,9 @@ public struct OrderedQueue: Sendable {
         var body: [UInt8]
         let packed: Checksum256
         let since: Instant
-        /// In seconds since 1970.
-        let expiration: UInt32
+        let transaction: UnpackedTransaction
+        /// It is proved that no block so far contains it. The proof outlasts the eviction of old blocks from the index.
+        var isInNoBlock = false
         /// A nodeos may hold the transaction from another attempt, or a block may contain it.
         var mayBeElsewhere: Bool
         /// The latest slot whose block should contain it. Nil until nodeos has it.
@@ -135,8 +136,8 @@ public struct OrderedQueue: Sendable {
         var isAcknowledged = false
         /// nodeos reported a duplicate once, but none of the following blocks contained it.
         var wasDuplicate = false
-        /// It exceeded nodeos's time limit once.
-        var wasTooSlow = false
+        /// It was given to nodeos again after an error that may pass.
+        var wasRetried = false
         /// The block was committed before nodeos's response arrived.
         var place: CommittedTransaction?
         /// The id as nodeos computes it, because nodeos makes the block.
@@ -160,6 +161,7 @@ public struct OrderedQueue: Sendable {
     public private(set) var isOver = false
     var items: Deque<Item> = []
     private var replyBytes = 0
+    private var lastBlock: BlockID?
     var actions: [Action] = []
     /// Queues that were told about this block, so that each is told once.
     private var notified: (block: BlockID, queues: Set<String>)?
@@ -211,7 +213,7 @@ public struct OrderedQueue: Sendable {
             items.append(
                 Item(
                     delivery: delivery, body: message.body, packed: message.packed, since: now,
-                    expiration: message.transaction.expiration,
+                    transaction: message.transaction,
                     mayBeElsewhere: delivery.isRedelivered || !twins.isEmpty,
                     mayAcknowledge: mode == .received, id: id))
         } catch {
@@ -259,7 +261,6 @@ public struct OrderedQueue: Sendable {
         guard let index = items.firstIndex(where: { $0.phase == .sending }) else { return }
         switch outcome {
         case .notTaken(let why), .unknown(let why): return end(why: why)
-        case .answered(let reply) where reply.isBusy: return end(why: "nodeos is too busy: HTTP \(reply.status)")
         case .answered(let reply): answered(index, reply, now, facts)
         }
     }
@@ -267,7 +268,8 @@ public struct OrderedQueue: Sendable {
     private mutating func answered(_ index: Int, _ reply: NodeosReply, _ now: Instant, _ facts: Facts) {
         // One block may be on its way to the commit, and nodeos works on the next.
         let latestSlot = facts.lastOwnSlot.map { BlockTimestamp(slot: $0.slot &+ 2) }
-        switch NodeosVerdict(reply) {
+        let verdict = NodeosVerdict(reply)
+        switch verdict {
         case .executed(let id):
             items[index].id = id
             items[index].body = []
@@ -283,9 +285,9 @@ public struct OrderedQueue: Sendable {
             items[index].phase = .duplicate(blocks: 0)
             items[index].slot = latestSlot
             items[index].mayBeElsewhere = true
-        case .expired, .refused:
+        case .expired, .refused, .inconclusive:
             if let place = items[index].place { return commit(index, place, now) }
-            refused(index, reply, now)
+            if verdict == .inconclusive { inconclusive(index, reply) } else { refused(index, reply, now) }
         case .unclear: end(why: "nodeos's answer does not show whether it has the transaction: HTTP \(reply.status)")
         }
     }
@@ -302,6 +304,8 @@ public struct OrderedQueue: Sendable {
     private mutating func committed(_ block: CommittedBlock, _ now: Instant, _ facts: Facts) {
         guard block.isWhole else { return end(why: "block \(block.reference.number) cannot be read") }
         let places = Dictionary(block.transactions.map { ($0.receipt.id, $0) }) { first, _ in first }
+        let isLinked = block.previous == lastBlock
+        lastBlock = block.reference.id
         var index = 0
         while index < items.count {
             let count = items.count
@@ -309,6 +313,8 @@ public struct OrderedQueue: Sendable {
                 // nodeos's response with the trace will follow.
                 if items[index].phase == .sending { items[index].place = place } else { commit(index, place, now) }
             } else {
+                let wasInNoBlock = isLinked && items[index].isInNoBlock
+                items[index].isInNoBlock = wasInNoBlock || facts.isInNoBlock(items[index].transaction)
                 isMissing(index, from: block.reference, now, facts)
             }
             if items.count == count { index += 1 }
@@ -331,7 +337,8 @@ public struct OrderedQueue: Sendable {
             items[index].phase = isEnough ? .queued : .duplicate(blocks: blocks + 1)
             items[index].wasDuplicate = isEnough
         case .doubtful(let refusal): endDoubt(index, refusal, at: block, now, facts)
-        case .queued where !facts.mayExecute && block.isAfter(items[index].expiration): expire(index, now, facts)
+        case .queued where !facts.mayExecute && block.isAfter(items[index].transaction.expiration):
+            expire(index, now, facts)
         case .queued, .sending, .executed, .duplicate, .refused: break
         }
     }
@@ -365,9 +372,4 @@ public struct OrderedQueue: Sendable {
         items.remove(at: index)
         actions.append(.done(item.id, ending, after: now - item.since))
     }
-}
-
-extension NodeosReply {
-    /// nodeos has not processed it, because too many requests or bytes are in progress (`http_plugin`).
-    fileprivate var isBusy: Bool { status == 429 || status == 503 }
 }

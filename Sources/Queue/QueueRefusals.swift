@@ -9,7 +9,7 @@ import Transactions
 ///
 /// 1. The earlier messages are in the blocks into which nodeos executed them. Otherwise nodeos undid one, and may have
 ///    refused this one only for that reason.
-/// 2. No nodeos holds the transaction from an earlier delivery, or it has expired.
+/// 2. No nodeos holds the transaction from an earlier delivery, or it has expired and is in no block of its life.
 /// 3. The broker has deleted the message, so that no later leader executes it.
 extension OrderedQueue {
     /// How long a doubtful message waits for its expiration. RabbitMQ closes a channel that keeps a message for 30
@@ -24,9 +24,18 @@ extension OrderedQueue {
         // `tx_cpu_usage_exceeded` and `deadline_exception` often mean only that the machine stalled. A second attempt is
         // better than waiting for the expiration.
         let isTooSlow = [3_080_004, 3_080_006].contains(reply.errorCode)
-        let isRetried = isTooSlow && items[index].mayBeElsewhere && !items[index].wasTooSlow
-        items[index].wasTooSlow = isTooSlow
+        let isRetried = isTooSlow && items[index].mayBeElsewhere && !items[index].wasRetried
+        items[index].wasRetried = isTooSlow
         items[index].phase = isRetried ? .queued : .refused(reply)
+    }
+
+    /// nodeos may have kept the transaction, and then calls a second attempt a duplicate. If the error comes again, the
+    /// message becomes doubtful. Ending the session instead would let one such message stop the queue until it expires.
+    mutating func inconclusive(_ index: Int, _ reply: NodeosReply) {
+        items[index].mayBeElsewhere = true
+        items[index].slot = nil
+        items[index].phase = items[index].wasRetried ? .refused(reply) : .queued
+        items[index].wasRetried = true
     }
 
     /// Settles the refusals that no open message precedes.
@@ -58,21 +67,22 @@ extension OrderedQueue {
         _ index: Int, _ refusal: NodeosReply, at block: CommittedBlock.Reference, _ now: Instant, _ facts: Facts
     ) {
         let item = items[index]
-        guard block.isAfter(item.expiration) else {
+        guard block.isAfter(item.transaction.expiration) else {
             if now - item.since >= Self.longestDoubt { giveUp(index, refusal, now) }
             return
         }
-        // nodeos looks for a duplicate before it executes a transaction, but only after it checked the expiration.
-        let isInNoBlock = NodeosVerdict(refusal) == .refused || facts.covers(item.expiration)
-        if isInNoBlock { fail(index, refusal, now) } else { giveUp(index, refusal, now) }
+        if let place = facts.known(item.id) { return commit(index, place, now) }
+        // The refusal is no proof: nodeos raises some before it looks for a duplicate, and it may be on another branch.
+        if item.isInNoBlock { fail(index, refusal, now) } else { giveUp(index, refusal, now) }
     }
 
     /// The chain has passed the expiration of a message that waits for the group's turn.
     mutating func expire(_ index: Int, _ now: Instant, _ facts: Facts) {
         let item = items[index]
         if let place = facts.known(item.id) { return commit(index, place, now) }
-        guard !item.mayBeElsewhere || facts.covers(item.expiration) else { return giveUp(index, nil, now) }
-        fail(index, .expired(item.id, expiration: item.expiration, because: "before this producer's turn"), now)
+        guard item.isInNoBlock else { return giveUp(index, nil, now) }
+        let expiration = item.transaction.expiration
+        fail(index, .expired(item.id, expiration: expiration, because: "before this producer's turn"), now)
     }
 
     mutating func fail(_ index: Int, _ reply: NodeosReply, needsDeletion: Bool = false, _ now: Instant) {

@@ -24,6 +24,7 @@ public struct CommittedBlock: Hashable, Sendable {
     }
 
     public var reference: Reference
+    public var previous: BlockID
     public var receipts: [Receipt] = []
     /// False if the ids of some transactions could not be read.
     public var isWhole = true
@@ -33,11 +34,30 @@ public struct CommittedBlock: Hashable, Sendable {
 }
 
 extension CommittedBlock {
-    /// Reads a packed block. Nil if its header cannot be read.
+    /// Reads a block from the group's log, or one that nodeos has applied. Nil if its header cannot be read.
     public init?(packed bytes: [UInt8]) {
         let block = try? SignedBlock(parsing: bytes)
         guard let header = block?.header ?? (try? BlockHeader(parsingPrefixOf: bytes)) else { return nil }
+        self.init(header, block)
+    }
+
+    /// The most receipts of a copy that is checked. It bounds the hashing with which a stranger can delay the question
+    /// to nodeos. A block with the default limits has at most 2000.
+    static let mostReceiptsOfCopy = 8192
+
+    /// Reads bytes from anybody. Nil unless the id, which must come from nodeos, proves that they have the block's
+    /// receipts.
+    public init?(copy bytes: [UInt8], of id: BlockID) {
+        guard let block = try? SignedBlock(parsing: bytes), block.id == id,
+            block.receipts.count <= Self.mostReceiptsOfCopy, block.areReceiptsDeterminedByID
+        else { return nil }
+        self.init(block.header, block)
+    }
+
+    /// - Parameter block: nil if only the header can be read.
+    private init(_ header: BlockHeader, _ block: SignedBlock?) {
         reference = Reference(number: header.number, id: header.id, slot: header.timestamp)
+        previous = header.previous
         // The block has no transactions.
         if header.transactionRoot == .zero { return }
         guard let block else {
@@ -60,7 +80,10 @@ extension CommittedBlock {
         switch receipt.transaction {
         case .id(let id): return id
         case .packed(let packed):
-            return UnpackedTransaction(block.bytes[packed.transaction], packed.compression)?.id
+            // The chain has accepted it. If it could not be read, its sender would make every peer miss the block.
+            let bytes = block.bytes[packed.transaction]
+            return UnpackedTransaction(
+                unpacking: packed.compression == .zlib ? Inflate.start(of: bytes).bytes[...] : bytes)?.id
         }
     }
 }
@@ -106,13 +129,24 @@ public struct CommittedTransactions: Sendable {
         return CommittedTransaction(block: block.reference, receipt: block.receipts[place.receipt])
     }
 
-    /// Whether the blocks before `first` cannot contain a transaction with this expiration, because they are empty or
-    /// too old.
-    /// - Parameter maxLifetime: the longest time until expiration that the chain accepts, in seconds.
-    public func covers(_ expiration: UInt32, maxLifetime: UInt32) -> Bool {
-        guard let first else { return false }
-        return first.number <= 2 || first.slot.unixMilliseconds <= (Int64(expiration) - Int64(maxLifetime)) * 1000
+    /// Whether no block before `first` can contain a transaction with this reference block: the index begins with the
+    /// chain, or no later than directly after that block. The chain's `max_transaction_lifetime` plays no part, so it
+    /// may have any value, and change.
+    ///
+    /// A reference repeats its number every 65536 blocks. Like nodeos, this relies on the prefix to tell those apart.
+    /// The blocks must be consecutive.
+    func reachesBack(to reference: UnpackedTransaction.ReferenceBlock) -> Bool {
+        guard let first = blocks.first else { return false }
+        // Block 1 has no transactions.
+        if first.reference.number <= 2 { return true }
+        let distance = Int(reference.number &- UInt16(truncatingIfNeeded: first.previous.blockNumber))
+        guard distance <= blocks.count else { return false }
+        let id = distance == 0 ? first.previous : blocks[distance - 1].reference.id
+        return UnpackedTransaction.ReferenceBlock(id) == reference
     }
+
+    /// The id of the block before `first`.
+    var beforeFirst: BlockID? { blocks.first?.previous }
 
     /// Adds the block that was committed after `last`.
     public mutating func append(_ block: CommittedBlock) {

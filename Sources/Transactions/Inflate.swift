@@ -11,11 +11,19 @@ public enum Inflate {
     /// Nil if `bytes` are not a complete zlib stream, or contain more than `limit` bytes. Like nodeos, ignores bytes
     /// after the stream.
     public static func inflate(_ bytes: ArraySlice<UInt8>, limit: Int = maxSize) -> [UInt8]? {
+        let (output, isComplete) = start(of: bytes, limit: limit)
+        return isComplete ? output : nil
+    }
+
+    /// What can be decompressed before the limit or an error. nodeos overlooks both in the last part of a stream, and
+    /// reads the transaction from what it has until then (`transaction.cpp`, `zlib_decompress`).
+    static func start(of bytes: ArraySlice<UInt8>, limit: Int = maxSize) -> (bytes: [UInt8], isComplete: Bool) {
         // The buffer has one spare byte, because zlib does not detect the overflow of an empty one.
         withUnsafeTemporaryAllocation(of: UInt8.self, capacity: limit + 1) { output in
             var count = uLongf(limit + 1)
             let status = uncompress(output.baseAddress, &count, Array(bytes), uLong(bytes.count))
-            return status == Z_OK && count <= limit ? Array(output.prefix(Int(count))) : nil
+            guard status != Z_MEM_ERROR else { return ([], false) }
+            return (Array(output.prefix(min(Int(count), limit))), status == Z_OK && count <= limit)
         }
     }
 }

@@ -17,6 +17,8 @@ public struct IrreversibleBlocks: Sendable {
     public struct Bounds: Hashable, Sendable {
         /// Irreversible blocks that are still fetched after a delay: ten minutes. More are skipped.
         public var backlog: UInt32 = 1200
+        /// Errors of nodeos in a row after which a block counts as unavailable.
+        public var errors = 8
         /// Blocks that are kept until they are irreversible. nodeos stops at 3600 of one branch.
         public var blocks = 8192
         /// Their transactions: about 12 MB.
@@ -26,13 +28,14 @@ public struct IrreversibleBlocks: Sendable {
     }
 
     private let bounds: Bounds
-    private var known: [BlockID: (block: CommittedBlock, previous: BlockID)] = [:]
+    private var known: [BlockID: CommittedBlock] = [:]
     private var receiptCount = 0
     private var nodeos: (head: BlockID, irreversible: BlockID)?
     /// The end of the sequence so far.
     private var last: BlockID?
     /// Blocks that nodeos could not supply since its last report.
     private var unavailable: Set<BlockID> = []
+    private var errors = 0
     /// The block to read from nodeos next.
     public private(set) var wanted: BlockID?
 
@@ -47,9 +50,14 @@ public struct IrreversibleBlocks: Sendable {
         return advance()
     }
 
-    /// Takes a block from nodeos or from the group's log.
-    public mutating func add(_ block: CommittedBlock, previous: BlockID) -> [Step] {
-        if !isFull, known.updateValue((block, previous), forKey: block.reference.id) == nil {
+    /// nodeos's last report may be that of an earlier process. Nothing is wanted until the next one, because nodeos
+    /// vouches only for blocks that it has applied: it also shows a stranger's copy that waits in its fork database.
+    public mutating func nodeosLost() { (nodeos, wanted) = (nil, nil) }
+
+    /// Takes a block from nodeos, from the group's log, or from a copy that its id proves.
+    public mutating func add(_ block: CommittedBlock) -> [Step] {
+        if block.reference.id == wanted { errors = 0 }
+        if !isFull, known.updateValue(block, forKey: block.reference.id) == nil {
             receiptCount += block.receipts.count
         }
         return advance()
@@ -57,8 +65,15 @@ public struct IrreversibleBlocks: Sendable {
 
     /// nodeos does not have the block, or it cannot be read.
     public mutating func skip(_ id: BlockID) -> [Step] {
+        errors = 0
         unavailable.insert(id)
         return advance()
+    }
+
+    /// nodeos answered with an error that may pass, such as its time limit for a response.
+    public mutating func failed(_ id: BlockID) -> [Step] {
+        errors += 1
+        return errors < bounds.errors ? [] : skip(id)
     }
 
     private mutating func advance() -> [Step] {
@@ -86,7 +101,7 @@ public struct IrreversibleBlocks: Sendable {
         let gap: [Step] = end == last ? [] : [.gap]
         last = irreversible
         known = known.filter { $0.key.blockNumber > irreversible.blockNumber }
-        receiptCount = known.values.reduce(0) { $0 + $1.block.receipts.count }
+        receiptCount = known.values.reduce(0) { $0 + $1.receipts.count }
         return gap + blocks.reversed().map { .block($0) }
     }
 
@@ -95,7 +110,7 @@ public struct IrreversibleBlocks: Sendable {
         var blocks: [CommittedBlock] = []
         var id = top
         while id.blockNumber > floor, let found = known[id] {
-            blocks.append(found.block)
+            blocks.append(found)
             id = found.previous
         }
         return (blocks, id)

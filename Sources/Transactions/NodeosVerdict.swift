@@ -23,17 +23,17 @@ public enum NodeosVerdict: Hashable, Sendable {
     case duplicate
     /// It expires before nodeos's current block (3040005).
     case expired
-    /// nodeos did not keep it. Includes failures with a trace (202 with `processed.except`).
+    /// nodeos did not keep it: an error of `NodeosErrors`, or a failure with a trace (202 with `processed.except`).
     case refused
-    /// The response does not show whether nodeos has it.
+    /// nodeos raised another error while it handled the transaction, before or after it kept it. The same error may
+    /// come every time.
+    case inconclusive
+    /// The response is not about the transaction: nodeos was busy, or something else answered. nodeos may have it.
     case unclear
 
     public init(_ reply: NodeosReply) {
         let isSuccess = (200..<300).contains(reply.status)
-        // These statuses mean that a request was not processed, whoever sends them.
-        let wasTurnedAway = (400..<500).contains(reply.status) || reply.status == 503
-        let verdict = isSuccess ? try? Self.success(reply.body) : Self.failure(reply)
-        self = verdict ?? (wasTurnedAway ? .refused : .unclear)
+        self = isSuccess ? (try? Self.success(reply.body)) ?? .unclear : Self.failure(reply)
     }
 
     private static func success(_ body: [UInt8]) throws(InvalidJSON) -> NodeosVerdict {
@@ -58,29 +58,42 @@ public enum NodeosVerdict: Hashable, Sendable {
         return id.map { .executed($0) } ?? .unclear
     }
 
-    private static func failure(_ reply: NodeosReply) -> NodeosVerdict? {
-        switch reply.errorCode {
-        case 3_040_008: return .duplicate
-        case 3_040_005: return .expired
-        // `timeout_exception` and `abi_serialization_deadline_exception` can occur while the trace is written.
-        case 2, 3_015_010: return .unclear
-        // `tx_resource_exhaustion` is thrown after the transaction was queued (`unapplied_transaction_queue.hpp`).
-        case 3_040_018: return .unclear
-        case nil: return nil
-        default: return .refused
-        }
+    /// The statuses with which nodeos reports an exception (`http_plugin.cpp`, `handle_exception`).
+    private static let exceptionStatuses = [400, 401, 409, 422, 500]
+
+    private static func failure(_ reply: NodeosReply) -> NodeosVerdict {
+        guard exceptionStatuses.contains(reply.status), let (code, file) = reply.error else { return .unclear }
+        if code == NodeosErrors.duplicate { return .duplicate }
+        if code == NodeosErrors.expired { return .expired }
+        if NodeosErrors.isRaisedBeforeKeeping(code, in: file) { return .refused }
+        // nodeos also answers 400 if it does not accept the header `Host`.
+        return reply.status == 500 && !NodeosErrors.overloaded.contains(code) ? .inconclusive : .unclear
     }
 }
 
 extension NodeosReply {
     /// The member `error.code`.
-    public var errorCode: UInt64? {
+    public var errorCode: UInt64? { error?.code }
+
+    /// The error's code, and the source file of nodeos that raised it.
+    fileprivate var error: (code: UInt64, file: String?)? {
         var code: UInt64?
+        var file: String?
         var scanner = JSONScanner(body)
         try? scanner.member("error") { scanner throws(InvalidJSON) in
-            try scanner.member("code") { scanner throws(InvalidJSON) in code = try scanner.integer() }
+            try scanner.object { scanner, name throws(InvalidJSON) in
+                switch name {
+                case "code": code = try scanner.integer()
+                case "details":
+                    try scanner.array { scanner, position throws(InvalidJSON) in
+                        guard position == 0 else { return try scanner.skip() }
+                        try scanner.member("file") { scanner throws(InvalidJSON) in file = try scanner.string() }
+                    }
+                default: try scanner.skip()
+                }
+            }
         }
-        return code
+        return code.map { ($0, file) }
     }
 
     /// The slot of the block into which nodeos executed the transaction. Nil if the response has no trace.

@@ -106,10 +106,13 @@ extension TransactionTracker {
         case .executed(let id):
             // The body may be unreadable here, or nodeos may read it differently. nodeos's id counts, because nodeos
             // makes the block.
-            if entry.id != id { setID(id, of: key) }
+            if entry.id != id {
+                setID(id, of: key)
+                entries[key]?.transaction = nil
+            }
             keep(reply, for: key)
             entries[key]?.mayBeHandedIn = true
-            if hasBlocksBeforeIndex(nodeosOf: reply) { entries[key]?.wasNew = true }
+            if hasBlocksBeforeIndex(nodeosOf: reply) { entries[key]?.isInNoBlock = true }
             keep(nil, for: key, as: \.refusal)
             answerClients(of: key, .nodeos(reply), waitingFor: .executed)
             if let place = index[id] { return finish(key, in: place, now) }
@@ -119,11 +122,14 @@ extension TransactionTracker {
             entries[key]?.mayBeHandedIn = true
             if entry.id == nil { return finishWithoutID(key, reply, now) }
             scheduleResend(key, now)
-        case .unclear:
+        case .unclear, .inconclusive:
             entries[key]?.mayBeHandedIn = true
             keep(reply, for: key, as: \.refusal)
             scheduleResend(key, now)
-        case .expired, .refused: refused(key, reply, now)
+        case .expired:
+            if entry.call.mayAskForRetries(entry.body) { entries[key]?.mayBeHandedIn = true }
+            refused(key, reply, now)
+        case .refused: refused(key, reply, now)
         }
     }
 

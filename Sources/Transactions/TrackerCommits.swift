@@ -5,16 +5,30 @@ import Antelope
 import Raft
 
 /// Decides from committed blocks which waiting transactions are committed or expired.
+///
+/// A transaction is expired when a block is later than its expiration, and it is proved that no block up to that one
+/// contains it. The index is linked by ids and shows that for its own blocks. For those before it, there are two proofs:
+/// the index reaches back to the transaction's reference block, or a nodeos that had them executed the transaction.
 extension TransactionTracker {
     mutating func committed(_ block: CommittedBlock, _ now: Instant) {
+        guard block.reference != index.last else { return }
+        if source != .ownBlocks, let last = index.last, block.previous != last.id { resetIndex() }
         index.append(block)
         for place in block.transactions {
             for key in keys[place.receipt.id] ?? [] { finish(key, in: place, now) }
         }
         if !block.isWhole { noteMissedBlocks() }
         for (key, entry) in entries {
-            guard let id = entry.id, let expiration = entry.expiration, isPast(expiration) else { continue }
-            expire(entry, key: key, id: id, expiration: expiration, at: now)
+            guard let transaction = entry.transaction else { continue }
+            if !entry.isInNoBlock {
+                // `load` may have added its block since it came.
+                if let place = index[transaction.id] {
+                    finish(key, in: place, now)
+                    continue
+                }
+                if isInNoBlock(transaction) { entries[key]?.isInNoBlock = true }
+            }
+            if isPast(transaction.expiration) { expire(key, transaction, at: now) }
         }
     }
 
@@ -32,42 +46,42 @@ extension TransactionTracker {
 
     /// Missing blocks may contain any of the transactions.
     private mutating func noteMissedBlocks() {
-        for key in entries.keys { entries[key]?.wasNew = false }
+        for key in entries.keys { entries[key]?.isInNoBlock = false }
     }
 
-    /// Whether the nodeos that executed a transaction would have refused it if a block before the index contained it.
+    /// Whether the nodeos that executed a transaction is proved to have had the blocks before the index. It would have
+    /// refused the transaction if one of them contained it.
     ///
-    /// A sole producer's nodeos executes only on the group's head. Among other producers it may lag, and may have added
-    /// a turn of its own to an old block.
+    /// Its trace names a height, but no id. That suffices where the log has all blocks: below its head, which the group
+    /// may have abandoned, a nodeos has only committed ones. Among other producers it may be on any branch.
     func hasBlocksBeforeIndex(nodeosOf reply: NodeosReply) -> Bool {
-        guard source == .irreversibleBlocks else { return true }
-        guard let first = index.first, let pending = reply.blockNumber else { return false }
-        return pending > first.number && pending - first.number >= ProducerSchedule.turn
+        guard source == .wholeLog, let first = index.first, let pending = reply.blockNumber else { return false }
+        return pending > first.number
     }
 
     func isPast(_ expiration: UInt32) -> Bool { index.last?.isAfter(expiration) ?? false }
 
-    /// Whether the index reaches back far enough to show that no block contains a transaction with this expiration.
-    public func covers(_ expiration: UInt32) -> Bool {
-        source != .ownBlocks && index.covers(expiration, maxLifetime: bounds.maxLifetime)
+    /// Whether the index proves that no block so far contains the transaction.
+    public func isInNoBlock(_ transaction: UnpackedTransaction) -> Bool {
+        source != .ownBlocks && index.reachesBack(to: transaction.referenceBlock) && index[transaction.id] == nil
     }
 
-    /// Reports a transaction as expired only if no block that this peer has not seen can contain it.
-    private mutating func expire(_ entry: Entry, key: Key, id: TransactionID, expiration: UInt32, at now: Instant) {
-        guard let first = index.first, let last = index.last, source != .ownBlocks, entry.wasNew || covers(expiration)
-        else {
+    private mutating func expire(_ key: Key, _ transaction: UnpackedTransaction, at now: Instant) {
+        guard let entry = entries[key] else { return }
+        guard entry.isInNoBlock, let first = index.first, let last = index.last else {
             if entry.clients.isEmpty { finish(key, .unknown, nil, now) }
             return
         }
-        let fate = Expired(id: id, expiration: expiration, passedBy: last, since: first)
+        let id = transaction.id
+        let fate = Expired(id: id, expiration: transaction.expiration, passedBy: last, since: first)
         if expired.updateValue(fate, forKey: id) == nil { expiredInOrder.append(id) }
         if expiredInOrder.count > bounds.expired { expired[expiredInOrder.removeFirst()] = nil }
         finish(key, .expired, .expired(fate), now)
     }
 
-    /// The committed blocks whose transactions are known.
+    /// The heights at which the transactions of every block are known. The group's own blocks are not all of a range.
     var blocks: BlockRange? {
-        guard let first = index.first, let last = index.last else { return nil }
+        guard source != .ownBlocks, let first = index.first, let last = index.last else { return nil }
         return BlockRange(from: first.number, to: last.number, toTime: last.slot.instant)
     }
 

@@ -161,13 +161,11 @@ extension TransactionTracker {
         public var maxResendDelay = Duration.seconds(24)
         /// The time before a transaction is sent again if it is unknown whether a nodeos received it.
         public var resendDelayIfUnknown = Duration.milliseconds(250)
-        /// How long a transaction is kept if no block decides about it: `maxLifetime`, and ten minutes for a block to
-        /// become irreversible.
+        /// How long a transaction is kept if no block decides about it: the hour that most chains let it live, and
+        /// ten minutes for a block to become irreversible. Afterwards it is unknown.
         public var longestWait = Duration.seconds(4200)
         /// Remembered expired transactions.
         public var expired = 20_000
-        /// The longest time until expiration that the chain accepts, in seconds (`max_transaction_lifetime`).
-        public var maxLifetime: UInt32 = 3600
 
         public init() {}
     }

@@ -3,8 +3,8 @@
 // Transactions that wait until a committed block contains them. Only then does the client get its response. If the
 // leader changes, they are given to the new one again; the chain refuses duplicates.
 //
-// Read in this order: TransactionCall, NodeosVerdict, CommittedTransactions, TrackerEvents, TransactionTracker,
-// TrackerAttempts, TrackerCommits, IrreversibleBlocks, PeerCall.
+// Read in this order: TransactionCall, NodeosVerdict, NodeosErrors, CommittedTransactions, TrackerEvents,
+// TransactionTracker, TrackerAttempts, TrackerCommits, IrreversibleBlocks, BlockShelf, PeerCall.
 
 import Antelope
 
@@ -24,6 +24,25 @@ public enum TransactionCall: String, Hashable, Sendable, CaseIterable {
     /// - Parameter limit: the most bytes that are decompressed.
     public func transaction(in body: [UInt8], limit: Int = Inflate.maxSize) -> UnpackedTransaction? {
         (try? packed(in: body)).flatMap { UnpackedTransaction($0.bytes[...], $0.compression, limit: limit) }
+    }
+
+    /// Whether the body may ask nodeos to keep the transaction and relay it again (`retry_trx`). nodeos then reports an
+    /// expiration after it has executed the transaction (`trx_retry_db.cpp`, `clear_expired`).
+    func mayAskForRetries(_ body: [UInt8]) -> Bool {
+        guard self == .sendTransaction2 else { return false }
+        // This runs on the node's loop, so a long body is not read.
+        guard body.count <= 16 << 10 else { return true }
+        var asks = false
+        var scanner = JSONScanner(body)
+        do {
+            try scanner.object { scanner, name throws(InvalidJSON) in
+                guard name == "retry_trx" else { return try scanner.skip() }
+                if try scanner.bool() { asks = true }
+            }
+        } catch {
+            return true
+        }
+        return asks
     }
 
     private typealias Packed = (compression: PackedTransaction.Compression, bytes: [UInt8])

@@ -31,8 +31,8 @@ public struct TransactionTracker: Sendable {
     struct Entry {
         /// Nil until nodeos reports it, if the body cannot be read here.
         var id: TransactionID?
-        /// In seconds since 1970. Nil if the body cannot be read here.
-        let expiration: UInt32?
+        /// Nil if the body cannot be read here, or if nodeos reads another transaction from it.
+        var transaction: UnpackedTransaction?
         let call: TransactionCall
         let body: [UInt8]
         let since: Instant
@@ -40,14 +40,18 @@ public struct TransactionTracker: Sendable {
         var phase = Phase.queued
         var resendDelay: Duration
         var mayBeHandedIn = false
-        /// A nodeos that had all blocks before the index did not have it, and no block was missed since.
-        var wasNew = false
+        /// It is proved that no block up to the index's last contains it. The proof outlasts the eviction of old blocks
+        /// from the index, but not a missed block.
+        var isInNoBlock = false
         var reply: NodeosReply?
         /// nodeos's latest error, as long as it is not final.
         var refusal: NodeosReply?
         var trouble: String?
         /// It has waited for `Bounds.longestWait`.
         var isOverdue = false
+
+        /// In seconds since 1970.
+        var expiration: UInt32? { transaction?.expiration }
 
         /// A nodeos may have it, or may be receiving it now.
         var mayBeAtNodeos: Bool { if case .sending = phase { true } else { mayBeHandedIn } }
@@ -134,7 +138,9 @@ public struct TransactionTracker: Sendable {
     }
 
     /// Adds a block that was committed before all known ones. Returns false if no earlier block is needed.
-    public mutating func load(_ block: CommittedBlock) -> Bool { index.prepend(block) }
+    public mutating func load(_ block: CommittedBlock) -> Bool {
+        (source == .ownBlocks || block.reference.id == index.beforeFirst) && index.prepend(block)
+    }
 
     // MARK: - Clients
 
@@ -162,9 +168,10 @@ public struct TransactionTracker: Sendable {
         let key = nextKey
         nextKey += 1
         entries[key] = Entry(
-            expiration: handIn.transaction?.expiration, call: handIn.call, body: handIn.body, since: now,
+            transaction: handIn.transaction, call: handIn.call, body: handIn.body, since: now,
             resendDelay: bounds.resendDelay)
         setID(handIn.transaction?.id, of: key)
+        if let transaction = handIn.transaction, isInNoBlock(transaction) { entries[key]?.isInNoBlock = true }
         waitingBytes += handIn.body.count
         counters.handedIn += 1
         attach(handIn, to: key)

@@ -10,31 +10,24 @@ import Transactions
 import Vocabulary
 
 /// Reads the other producers' blocks that the local nodeos has accepted. `IrreversibleBlocks` decides which. Only
-/// nodeos names their ids; the bytes come from the p2p gate if they fit the id, and otherwise from nodeos. Runs on the
-/// node's event loop, but parses on the thread of `Parser`, because a full block takes tens of milliseconds.
+/// nodeos names their ids; the bytes come from the p2p gate if the id proves them, and otherwise from nodeos. Runs on
+/// the node's event loop, but parses on the thread of `Parser`, because a full block takes tens of milliseconds.
 final class ChainFollower {
-    struct Block: Sendable {
-        let block: CommittedBlock
-        let previous: BlockID
-
-        init?(packed bytes: [UInt8]) {
-            guard let block = CommittedBlock(packed: bytes), let header = try? BlockHeader(parsingPrefixOf: bytes)
-            else {
-                return nil
-            }
-            self.block = block
-            previous = header.previous
-        }
-
-        /// Nil if the transactions are not those of the header, which alone the id covers.
-        init?(checking bytes: [UInt8]) {
-            guard (try? SignedBlock(checking: bytes)) != nil else { return nil }
-            self.init(packed: bytes)
-        }
+    /// What nodeos answered when it was asked for a block.
+    private enum Reading: Sendable {
+        case block(CommittedBlock)
+        /// nodeos is busy, or did not answer.
+        case later
+        /// An error that may pass.
+        case failed(String)
+        /// Asking again would not help.
+        case unavailable(String)
     }
 
+    /// `unknown_block_exception`.
+    private static let unknownBlock: UInt64 = 3_100_002
     private static let timeout = TimeAmount.seconds(5)
-    /// The pause after a call that nodeos did not answer.
+    /// The pause after a call that brought no block.
     private static let retryPause = Duration.milliseconds(250)
     /// A nodeos whose head is older, in milliseconds, is catching up. Reading its blocks would only slow it down.
     private static let oldestHead: Int64 = 600_000
@@ -47,6 +40,8 @@ final class ChainFollower {
     private var shelf = BlockShelf<SignedBlockView>()
     private let steps = EventQueue<[IrreversibleBlocks.Step]>()
     private var isFetching = false
+    /// nodeos was lost while a block was being read, so the answer may come from a process that has not applied it.
+    private var isFetchStale = false
     private var pausedUntil: Instant?
     private var isStopped = false
     private var warnings = OnceAMinute()
@@ -64,7 +59,7 @@ final class ChainFollower {
     func reset() { blocks = IrreversibleBlocks() }
 
     /// Takes a block of the group, so that the producing nodeos need not be asked for it.
-    func add(_ found: Block) { pass(blocks.add(found.block, previous: found.previous)) }
+    func add(_ block: CommittedBlock) { pass(blocks.add(block)) }
 
     /// Keeps a block from outside, in case nodeos accepts it.
     func offer(_ block: SignedBlockView) { shelf.put(block, id: block.id, size: block.size) }
@@ -72,7 +67,10 @@ final class ChainFollower {
     /// Must be called after anything that may have changed nodeos's status, and at least once a second.
     func follow() {
         let status = attachment.driver.status
-        guard isOnTheChain(status), let head = status.head, let irreversible = status.irreversible else { return }
+        guard isOnTheChain(status), let head = status.head, let irreversible = status.irreversible else {
+            isFetchStale = true
+            return blocks.nodeosLost()
+        }
         pass(blocks.nodeosReported(head: head, irreversible: irreversible))
     }
 
@@ -86,11 +84,11 @@ final class ChainFollower {
         guard !isStopped else { return }
         if !new.isEmpty { steps.process(new) { $0.forEach(take) } }
         guard !isFetching, let id = blocks.wanted, pausedUntil.map({ Clock.now() >= $0 }) ?? true else { return }
-        isFetching = true
+        (isFetching, isFetchStale) = (true, false)
         guard let offered = shelf.take(id) else { return fetch(id) }
-        parser.inOrder { Block(checking: offered.packed) }
-            .assumeIsolated().whenSuccess { [weak self] found in
-                found == nil ? self?.fetch(id) : self?.fetched(id, .success(found))
+        parser.inOrder { CommittedBlock(copy: offered.packed, of: id) }
+            .assumeIsolated().whenSuccess { [weak self] block in
+                if let block { self?.fetched(id, .block(block)) } else { self?.fetch(id) }
             }
     }
 
@@ -100,41 +98,53 @@ final class ChainFollower {
             headers: ["content-type": "application/json"],
             body: ByteBuffer(string: #"{"block_num_or_id":"\#(id.hex)"}"#),
             timeout: Self.timeout, maxAnswerBytes: SignedBlock.longestJSON, repetition: .harmless)
-        let block = http.send(call).flatMap { [parser] answer in
-            parser.inOrder { try Self.read(answer, id) }
+        let reading = http.send(call).flatMap { [parser] answer in
+            parser.inOrder { Self.read(answer, id) }
+        }.recover { error in
+            if case HTTPClientError.answerTooLarge = error { .unavailable("\(error)") } else { .later }
         }
-        block.assumeIsolated().whenComplete { [weak self] result in self?.fetched(id, result) }
+        reading.assumeIsolated().whenSuccess { [weak self] reading in
+            guard let self else { return }
+            fetched(id, isFetchStale ? .later : reading)
+        }
     }
 
-    /// Nil: nodeos is busy. Throws if asking again would not help.
-    private static func read(_ answer: HTTPAnswer, _ id: BlockID) throws -> Block? {
-        if answer.status == .tooManyRequests || answer.status == .serviceUnavailable { return nil }
+    private static func read(_ answer: HTTPAnswer, _ id: BlockID) -> Reading {
+        if answer.status == .tooManyRequests || answer.status == .serviceUnavailable { return .later }
         let body = Array(answer.body.readableBytesView)
-        guard answer.status == .ok else { throw PlainError(NodeosFailure.text(of: body)) }
-        guard let found = Block(packed: try SignedBlock(json: body).bytes), found.block.reference.id == id else {
-            throw PlainError("nodeos sent another block")
+        guard answer.status == .ok else {
+            let isUnknown = NodeosReply(status: Int(answer.status.code), body: body).errorCode == unknownBlock
+            return isUnknown ? .unavailable(NodeosFailure.text(of: body)) : .failed(NodeosFailure.text(of: body))
         }
-        return found
+        do {
+            guard let block = CommittedBlock(packed: try SignedBlock(json: body).bytes), block.reference.id == id else {
+                return .unavailable("nodeos sent another block")
+            }
+            return .block(block)
+        } catch {
+            return .unavailable("\(error)")
+        }
     }
 
-    private func fetched(_ id: BlockID, _ result: Result<Block?, any Error>) {
+    private func fetched(_ id: BlockID, _ reading: Reading) {
         isFetching = false
         guard !isStopped else { return }
-        switch result {
-        case .success(let found?): add(found)
-        case .failure(let error) where !Self.mayPass(error):
-            if warnings.isDue(Clock.now()) {
-                attachment.group.logger.info(
-                    "cannot read block \(id.blockNumber) from nodeos, so waiting transactions may end as unknown: \(error)"
-                )
-            }
+        switch reading {
+        case .block(let block): add(block)
+        case .later: pausedUntil = Clock.now() + Self.retryPause
+        case .failed(let why):
+            report(why, about: id)
+            pausedUntil = Clock.now() + Self.retryPause
+            pass(blocks.failed(id))
+        case .unavailable(let why):
+            report(why, about: id)
             pass(blocks.skip(id))
-        case .success(nil), .failure: pausedUntil = Clock.now() + Self.retryPause
         }
     }
 
-    private static func mayPass(_ error: any Error) -> Bool {
-        if case HTTPClientError.answerTooLarge = error { return false }
-        return error is HTTPClientError
+    private func report(_ why: String, about id: BlockID) {
+        guard warnings.isDue(Clock.now()) else { return }
+        attachment.group.logger.info(
+            "cannot read block \(id.blockNumber) from nodeos, so waiting transactions may end as unknown: \(why)")
     }
 }

@@ -235,7 +235,7 @@ final class QueueService {
     private var facts: OrderedQueue.Facts {
         let service = transactions
         var facts = OrderedQueue.Facts { service.tracker.index[$0] }
-        facts.covers = { service.tracker.covers($0) }
+        facts.isInNoBlock = { service.tracker.isInNoBlock($0) }
         facts.lastOwnSlot = group.replica.state.head?.block.slot
         facts.mayExecute = isOwnTurn
         return facts

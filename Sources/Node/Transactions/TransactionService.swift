@@ -147,7 +147,7 @@ final class TransactionService {
         commitWaiters.resume(with: true)
         let (id, breaksBefore) = ((try? BlockHeader(parsingPrefixOf: bytes))?.id, breaks)
         lastUnparsed = id
-        let parsed = group.workers.parser.inOrder { ChainFollower.Block(packed: bytes) }
+        let parsed = group.workers.parser.inOrder { CommittedBlock(packed: bytes) }
         parsed.assumeIsolated().whenSuccess { [weak self] found in
             guard let self, follower != nil || breaks == breaksBefore else { return }
             if lastUnparsed == id { lastUnparsed = nil }
@@ -158,10 +158,10 @@ final class TransactionService {
     /// A block came through the p2p gate for the first time. Nobody has verified it yet.
     func arrived(_ block: SignedBlockView) { follower?.offer(block) }
 
-    private func takeApplied(_ found: ChainFollower.Block?) {
-        guard let follower else { return take(found.map { .block($0.block) } ?? .gap) }
+    private func takeApplied(_ found: CommittedBlock?) {
+        guard let follower else { return take(found.map { .block($0) } ?? .gap) }
         guard let found else { return }
-        queue?.ownBlockCommitted(found.block)
+        queue?.ownBlockCommitted(found)
         follower.add(found)
     }
 

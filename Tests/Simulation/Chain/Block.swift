@@ -24,6 +24,8 @@ final class Block: CustomStringConvertible {
     var isCommitted = false
     /// The form in which the transaction tracker takes it.
     private(set) lazy var receipts = CommittedBlock(packed: bytes)
+    /// What a gate keeps of it.
+    private(set) lazy var copy = BlockCopy(bytes, of: id)
 
     init(serial: Int, _ builder: BlockBuilder, parent: Block?, transactions: [Transaction], finality: Finality) {
         guard let bytes = try? builder.build(), let header = try? BlockHeader(parsingPrefixOf: bytes) else {
@@ -120,13 +122,18 @@ final class Transaction {
     let id: TransactionID
     /// Whether it succeeds depends on the state and the load of nodeos, so some attempts are refused.
     let isMarginal: Bool
+    /// Only its descendants can contain the transaction.
+    let reference: Block
+    /// Its client has sent it a second time.
+    var isRepeated = false
     /// The blocks that contain it, by their serial numbers.
     var blocks: [Int] = []
 
-    init(number: Int, expiration: UInt32, isMarginal: Bool) {
-        (self.number, self.expiration, self.isMarginal) = (number, expiration, isMarginal)
-        let words = [expiration, UInt32(number), 0, 0]
-        packed = words.flatMap { word in (0..<4).map { UInt8(truncatingIfNeeded: word >> (8 * $0)) } }
+    init(number: Int, expiration: UInt32, isMarginal: Bool, reference: Block) {
+        (self.number, self.expiration, self.isMarginal, self.reference) = (number, expiration, isMarginal, reference)
+        let start: [UInt8] = .littleEndian(expiration) + .littleEndian(UInt16(truncatingIfNeeded: reference.number))
+        // The limit of its bandwidth makes it unique.
+        packed = start + reference.id.checksum.bytes[8..<12] + .varuint32(number) + [0, 0, 0, 0, 0]
         id = .sha256(packed)
     }
 

@@ -31,7 +31,7 @@ final class ChainCheckers {
         if !holds, broken == nil { broken = (checker, facts()) }
     }
 
-    private func count(_ name: String, _ number: Int = 1) { counts[name, default: 0] += number }
+    func count(_ name: String, _ number: Int = 1) { counts[name, default: 0] += number }
 
     // MARK: - Blocks
 
@@ -77,6 +77,8 @@ final class ChainCheckers {
         switch answer {
         case .committed: name = "committed"
         case .expired: name = "expired"
+        // nodeos's refusal of a second request says nothing about the first.
+        case .nodeos where transaction.isRepeated: return count("transactions unknown")
         // Clients wait for the commit, so this is an error of nodeos.
         case .nodeos: name = "refused"
         case .unknown, .overloaded: return count("transactions unknown")

@@ -27,7 +27,10 @@ public struct ChainReport: Sendable {
         (["blocks of the group", "blocks of the plain producer"], 20),
         (["turns compared", "transactions committed", "transactions refused"], 1.5),
         (["changes of leader in turns", "crashes", "partitions"], 0.3),
-        (["schedule changes", "key changes"], 0.1),
+        (
+            ["schedule changes", "key changes", "altered copies", "errors after the effect", "transactions repeated"],
+            0.1
+        ),
         (
             [
                 "lateBlocks", "absentProducer", "backlog", "cutOff", "allLag", "allNodeosRestart", "strangers",

@@ -65,14 +65,14 @@ final class GuardedRun: PeerProgram {
         chain.end()
     }
 
-    /// Clients send each transaction once, to any peer. More come in bad times, where refusals are hard to get right.
+    /// Clients send their transactions to any peer. More come in bad times, where refusals are hard to get right.
     private func nextClient() {
         let isBad = plan.badTimes?.contains(timeline.time) == true
         timeline.after(chain.random.milliseconds(0...(isBad ? 500 : 5000))) { [self] in nextClient() }
         let lifetime = Int64.random(in: 1...12, using: &chain.random)
         let transaction = Transaction(
             number: transactions.count, expiration: UInt32(timeline.time.unixMilliseconds / 1000 + lifetime),
-            isMarginal: chain.random.chance(1, in: 2))
+            isMarginal: chain.random.chance(1, in: 2), reference: chain.referenceBlock())
         transactions.append(transaction)
         transactionsByBody[transaction.body] = transaction
         chain.random.pick(machines)?.peer?.whenRunning { $0.handIn(transaction) }

@@ -261,6 +261,7 @@ final class Nodeos {
 
     func keep(_ transaction: Transaction, from port: Port?) {
         guard !pool.contains(where: { $0 === transaction }), !transaction.hasExpired(at: head.slot) else { return }
+        guard head.descends(from: transaction.reference) else { return }
         pool.append(transaction)
         guard !chain.isSole else { return }
         for other in ports where other !== port { send(.transaction(transaction), over: other) }

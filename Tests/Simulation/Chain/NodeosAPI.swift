@@ -2,6 +2,7 @@
 
 import Antelope
 import GateRules
+import NodeosFaults
 import Simulation
 import Transactions
 
@@ -72,7 +73,10 @@ extension Nodeos {
         if pool.contains(where: { $0 === transaction }) || chain.branch(of: head, contains: transaction) {
             return error(3_040_008)
         }
-        if transaction.isMarginal, chain.random.chance(1, in: 2) { return error(3_050_003) }
+        guard head.descends(from: transaction.reference) else { return error(3_040_007) }
+        if transaction.isMarginal, chain.random.chance(1, in: 2) {
+            return reply(NodeosReply(chain.random.pick(ErrorAnswer.refusals)))
+        }
         keep(transaction, from: nil)
         let trace = #"{"block_num":\#(head.number + 1),"except":null}"#
         let text = #"{"transaction_id":"\#(transaction.id)","processed":\#(trace)}"#

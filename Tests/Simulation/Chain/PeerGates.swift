@@ -147,6 +147,7 @@ extension Peer {
             if case .drop(let reason) = judgeIncoming(block.header, signature: block.signature) {
                 return note { "keeps \(block) out: \(reason.rawValue)" }
             }
+            shelve(block)
         case .vote(let vote):
             gate.votes.received(vote.parsed, signatureEnd: vote.signatureEnd, link: port.number, at: now)
         case .handshake, .request, .transaction: break

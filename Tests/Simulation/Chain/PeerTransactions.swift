@@ -11,6 +11,7 @@ extension Peer {
         var tracker: TransactionTracker
         /// Only among other producers.
         var irreversible: IrreversibleBlocks?
+        var shelf = BlockShelf<BlockCopy>()
         var leader: TransactionTracker.Leader?
         var timer: Instant?
         var isFetching = false
@@ -46,7 +47,14 @@ extension Peer {
 
     func trackCommitted(_ block: Block) {
         guard let receipts = block.receipts else { return }
-        pass(transactions.irreversible?.add(receipts, previous: block.header.previous) ?? [.block(receipts)])
+        pass(transactions.irreversible?.add(receipts) ?? [.block(receipts)])
+    }
+
+    /// A block has passed the gate on its way in.
+    func shelve(_ block: Block) {
+        guard transactions.irreversible != nil, block.header.producer != ChainPlan.ownProducer else { return }
+        let copy = run.firstCopy(of: block)
+        transactions.shelf.put(copy, id: block.id, size: copy.size)
     }
 
     func trackRestored(head: Block?) {
@@ -57,7 +65,10 @@ extension Peer {
 
     func followChainWithTransactions() {
         let status = nodeosStatus
-        guard status.isReachable, let head = status.head, let irreversible = status.irreversible else { return }
+        guard status.isReachable, let head = status.head, let irreversible = status.irreversible else {
+            transactions.irreversible?.nodeosLost()
+            return
+        }
         pass(transactions.irreversible?.nodeosReported(head: head, irreversible: irreversible) ?? [])
     }
 
@@ -66,6 +77,7 @@ extension Peer {
             if case .block(let block) = step { track(.committed(block)) } else { track(.gap) }
         }
         guard !transactions.isFetching, let id = transactions.irreversible?.wanted else { return }
+        if let block = transactions.shelf.take(id)?.proved { return pass(transactions.irreversible?.add(block) ?? []) }
         transactions.isFetching = true
         machine.call { [nodeos] respond in
             respond(.success(nodeos.chain.block(id).flatMap { nodeos.canShow($0) ? $0 : nil }))
@@ -87,7 +99,10 @@ extension Peer {
             case .send(let attempt, let leader, _, let body):
                 guard let transaction = run.transactionsByBody[body] else { continue }
                 send(transaction, to: leader.value - 1) { $0.track(.outcome(attempt, $1)) }
-            case .answer(let ticket, let answer): run.checkers.answered(run.transactions[Int(ticket)], answer)
+            case .answer(let ticket, let answer):
+                let transaction = run.transactions[Int(ticket)]
+                run.checkers.answered(transaction, answer)
+                if case .committed = answer { run.perhapsRepeat(transaction) }
             case .ended, .resent: break
             }
         }
@@ -123,8 +138,8 @@ extension Peer {
         guard obstacleToProducing == nil, nodeosStatus.isReadyToProduce else {
             return done(.notTaken("does not produce"))
         }
-        machine.call(timeout: Self.nodeosTime) { [unowned nodeos] respond in
-            nodeos.execute(transaction) { respond(.success($0)) }
+        machine.call(timeout: Self.nodeosTime) { [unowned nodeos, unowned run] respond in
+            run.execute(transaction, at: nodeos) { respond(.success($0)) }
         } then: { (_, result: Result<NodeosReply, NodeosFailure>) in
             switch result {
             case .success(let reply): done(.answered(reply))

@@ -97,7 +97,8 @@ final class Promises: Sendable {
             else { return violate("\(response)") }
             if took < .milliseconds(timeout) - .milliseconds(5) { violate("408 after \(took), not \(timeout) ms") }
             _ = state.withLock { $0.open.insert(id) }
-        case 503: _ = state.withLock { $0.open.insert(id) }
+        // A number in `error.code` would make it a refusal.
+        case 503 where response.json?["error.code"]?.int == nil: _ = state.withLock { $0.open.insert(id) }
         case 500: state.withLock { $0.refused[id] = response.text }
         default: violate("\(response)")
         }

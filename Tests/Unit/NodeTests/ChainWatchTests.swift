@@ -116,29 +116,6 @@ private func at(_ seconds: Int) -> Instant { Instant(nanoseconds: 0) + .seconds(
     }
 }
 
-@Suite struct BlockShelfTests {
-    @Test func theOldestBlocksMakeRoom() {
-        var shelf = BlockShelf<UInt32>()
-        for number in UInt32(1)...17 { shelf.put(number, id: id(number), size: 100) }
-        let taken = [1, 2, 2].map { shelf.take(id($0)) }
-        #expect(taken == [nil, 2, nil])
-        shelf.put(18, id: id(18), size: BlockShelf<UInt32>.mostBytes)
-        shelf.put(19, id: id(19), size: BlockShelf<UInt32>.mostBytes + 1)
-        let later = [17, 18, 19].map { shelf.take(id($0)) }
-        #expect(later == [nil, 18, nil])
-    }
-
-    @Test func aGenuineHeaderWithOtherTransactionsIsNotBelieved() throws {
-        var builder = BlockBuilder(previous: id(4), timestamp: BlockTimestamp(slot: 9), producer: Name(rawValue: 1))
-        builder.transactions = [[1, 2, 3, 4]]
-        var bytes = try builder.build()
-        #expect(ChainFollower.Block(checking: bytes)?.previous == id(4))
-        // The transaction's last byte comes before the count of the block's extensions.
-        bytes[bytes.count - 2] ^= 1
-        #expect(ChainFollower.Block(packed: bytes) != nil && ChainFollower.Block(checking: bytes) == nil)
-    }
-}
-
 @Suite struct SignedElsewhereWatchTests {
     @Test func aBlockThatTheLogHasNotReachedRaisesNoAlarm() {
         var watch = SignedElsewhereWatch()

@@ -54,7 +54,8 @@ struct Sample {
 
 func block(_ number: UInt32, _ samples: [Sample] = [], isWhole: Bool = true) throws -> CommittedBlock {
     CommittedBlock(
-        reference: try reference(number), receipts: samples.map { receipt($0) }, isWhole: isWhole)
+        reference: try reference(number), previous: try reference(number - 1).id,
+        receipts: samples.map { receipt($0) }, isWhole: isWhole)
 }
 
 func reference(_ number: UInt32) throws -> CommittedBlock.Reference {
@@ -94,7 +95,7 @@ final class Stage {
         }
         var facts = OrderedQueue.Facts { self.known[$0] }
         facts.mayExecute = mayExecute
-        facts.covers = { _ in self.covers }
+        facts.isInNoBlock = { self.covers && self.known[$0.id] == nil }
         for action in queue.step(event, at: now, facts: facts) {
             switch action {
             case .execute(let body, _, _): executed.append(body)

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
+import NodeosFaults
 import Queue
 import Raft
 import Testing
@@ -25,6 +26,7 @@ import Vocabulary
 
     @Test func aRedeliveredRefusalWaitsForItsExpirationAndTheOthersGoOn() throws {
         let stage = doubtful()
+        stage.covers = true
         stage.deliver(2, samples[1])
         stage.step(.outcome(Sample.refused))
         for number in Sample.lateSlot - 10..<Sample.lateSlot { stage.step(.committed(try block(number))) }
@@ -48,11 +50,41 @@ import Vocabulary
         #expect(stage.replies.count == 1 && stage.replies[0].text.contains(#""block_num":10"#))
     }
 
-    @Test(arguments: [true, false]) func aRedeliveredExpiryIsFinalOnlyIfOldBlocksAreKnown(covers: Bool) throws {
-        let stage = doubtful(Sample.expired)
+    @Test(arguments: [true, false], [Sample.expired, Sample.refused])
+    func aRedeliveredRefusalIsFinalOnlyIfOldBlocksAreKnown(covers: Bool, outcome: TransactionTracker.Outcome) throws {
+        let stage = doubtful(outcome)
         stage.covers = covers
         stage.step(.committed(try block(Sample.lateSlot)))
         #expect(stage.acknowledged == [1] && isUnknown(stage.replies.first) == !covers)
+    }
+
+    @Test(arguments: [1, 2] as [UInt32]) func theProofOutlastsTheIndexButNotAMissedBlock(distance: UInt32) throws {
+        let stage = doubtful()
+        stage.covers = true
+        stage.step(.committed(try block(Sample.lateSlot - distance)))
+        stage.covers = false
+        stage.step(.committed(try block(Sample.lateSlot)))
+        #expect(stage.acknowledged == [1] && isUnknown(stage.replies.first) == (distance > 1))
+    }
+
+    @Test(arguments: ErrorAnswer.ambiguous) func anErrorThatMayFollowTheEffectIsNoRefusal(_ error: ErrorAnswer) {
+        let stage = Stage()
+        stage.deliver(1, samples[0], replyTo: "r")
+        for _ in 0..<2 { stage.step(.outcome(.answered(NodeosReply(status: error.status, body: error.body)))) }
+        #expect(stage.order == [])
+    }
+
+    @Test func aMessageWithALastingUnlistedErrorDoesNotStopTheQueue() throws {
+        let stage = Stage()
+        stage.covers = true
+        for tag in 0..<2 { stage.deliver(UInt64(tag + 1), samples[tag], replyTo: "r") }
+        for _ in 0..<2 { stage.step(.outcome(.answered(Sample.error(8)))) }
+        #expect(stage.executed == [samples[0].body, samples[0].body, samples[1].body])
+        stage.step(.outcome(samples[1].executed))
+        stage.step(.committed(try block(10, [samples[1]])))
+        #expect(stage.acknowledged == [2] && stage.ended == nil)
+        stage.step(.committed(try block(Sample.lateSlot)))
+        #expect(stage.acknowledged == [2, 1] && stage.queue.counters.failed == 1)
     }
 
     @Test func doubtfulMessagesLeaveRoomForOthers() throws {
@@ -153,6 +185,12 @@ private final class ReturningConsumers {
             refusedByNodeos.insert(sample.id)
             return handle(.outcome(Sample.refused))
         }
+        if chance(10) {
+            // The error comes before or after the effect.
+            if chance(50) { held[leader].insert(sample.number) }
+            let error = ErrorAnswer.ambiguous[Int.random(in: ErrorAnswer.ambiguous.indices, using: &random)]
+            return handle(.outcome(.answered(NodeosReply(status: error.status, body: error.body))))
+        }
         held[leader].insert(sample.number)
         handle(.outcome(sample.executed(in: slot + 1)))
     }
@@ -166,7 +204,9 @@ private final class ReturningConsumers {
     }
 
     private func handle(_ event: OrderedQueue.Event) {
-        for action in queue.step(event, at: Instant(nanoseconds: 0), facts: .init { self.committed[$0] }) {
+        var facts = OrderedQueue.Facts { self.committed[$0] }
+        facts.isInNoBlock = { self.committed[$0.id] == nil }
+        for action in queue.step(event, at: Instant(nanoseconds: 0), facts: facts) {
             switch action {
             case .execute(_, _, let id): atNodeos = broker.map { Sample($0) }.first { $0.id == id }
             case .acknowledge(let tag): acknowledgements.append((tag, nil))

@@ -61,8 +61,9 @@ import Testing
         #expect(stage.acknowledged == [1, 2] && stage.queue.counters.failed == 0)
     }
 
-    @Test func messagesExpireOutsideTheSchedule() throws {
+    @Test(arguments: [true, false]) func messagesExpireOutsideTheScheduleIfOldBlocksAreKnown(covers: Bool) throws {
         let stage = Stage()
+        stage.covers = covers
         stage.mayExecute = false
         stage.deliver(1, samples[0], replyTo: "r")
         stage.deliver(2, samples[1], replyTo: "r", redelivered: true)
@@ -70,6 +71,6 @@ import Testing
         #expect(stage.queue.waiting == 2)
         stage.step(.committed(try block(Sample.lateSlot)))
         #expect(stage.queue.waiting == 0 && stage.acknowledged == [1, 2] && stage.executed.isEmpty)
-        #expect(stage.replies.map { $0.text.contains("expired_tx_exception") } == [true, false])
+        #expect(stage.replies.map { $0.text.contains("expired_tx_exception") } == [covers, covers])
     }
 }

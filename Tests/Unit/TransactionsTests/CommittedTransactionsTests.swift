@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
+import NodeosFaults
 import Raft
 import Testing
 
@@ -10,7 +11,7 @@ import Testing
     private let stage = Stage()
 
     private func block(_ number: UInt32, _ transactions: ClosedRange<UInt64>) -> CommittedBlock {
-        CommittedBlock(reference: stage.reference(number), receipts: transactions.map(receipt))
+        stage.block(number, Array(transactions))
     }
 
     private func prepend(_ block: CommittedBlock, to index: inout CommittedTransactions) -> Bool {
@@ -47,9 +48,9 @@ import Testing
 
     @Test func blocksWithoutTransactionsAreBoundedToo() {
         var index = CommittedTransactions(limit: 1000, blockLimit: 3)
-        for number: UInt32 in 1...10 { index.append(CommittedBlock(reference: stage.reference(number), receipts: [])) }
+        for number: UInt32 in 1...10 { index.append(stage.block(number)) }
         #expect(index.first == stage.reference(8) && index.last == stage.reference(10))
-        #expect(!prepend(CommittedBlock(reference: stage.reference(7), receipts: []), to: &index))
+        #expect(!prepend(stage.block(7), to: &index))
     }
 
     /// A deferred transaction has one receipt when it is scheduled, and one when it is executed.
@@ -69,13 +70,14 @@ import Testing
     }
 
     @Test func theIndexRestartsAfterAnUnreadableBlock() {
+        let unreadable = CommittedBlock(reference: stage.reference(11), previous: .zero, isWhole: false)
         var index = CommittedTransactions()
         index.append(block(10, 1...1))
-        index.append(CommittedBlock(reference: stage.reference(11), receipts: [], isWhole: false))
+        index.append(unreadable)
         #expect(index.first == nil && index[id(1)] == nil)
         index.append(block(12, 2...2))
         #expect(index.first == stage.reference(12))
-        #expect(!prepend(CommittedBlock(reference: stage.reference(11), receipts: [], isWhole: false), to: &index))
+        #expect(!prepend(unreadable, to: &index))
     }
 }
 
@@ -117,6 +119,7 @@ import Testing
                             #expect(client.wait == .executed && told == id, "seed \(seed)")
                         } else {
                             #expect(committedAt[id] == nil, "seed \(seed): refused, and in a block")
+                            #expect(ErrorAnswer.refusals.map { NodeosReply($0) }.contains(reply), "seed \(seed)")
                         }
                     case .unknown: #expect(stage.now >= client.deadline, "seed \(seed)")
                     case .overloaded: #expect(stage.tracker.status.overloaded > 0, "seed \(seed)")
@@ -145,14 +148,20 @@ import Testing
                     let number = underWay.removeValue(forKey: attempt)
                 else { continue }
                 let outcome: TransactionTracker.Outcome
-                switch Int.random(in: 0..<6, using: &random) {
+                switch Int.random(in: 0..<8, using: &random) {
                 case 0: outcome = .notTaken("no")
                 case 1: outcome = .unknown("closed")
                 case 2 where committedAt[id(number)] == nil && !executedIDs.contains(id(number)):
-                    outcome = .answered(refusal(500))
+                    let error = ErrorAnswer.refusals[Int.random(in: ErrorAnswer.refusals.indices, using: &random)]
+                    outcome = .answered(NodeosReply(error))
                     // A real chain might still include it, but the client has had a refusal by then.
                     committedAt[id(number)] = nil
                 case 3: outcome = .answered(duplicate)
+                case 4, 5:
+                    // The error comes before or after the effect.
+                    if Bool.random(using: &random) { executedIDs.insert(id(number)) }
+                    let error = ErrorAnswer.ambiguous[Int.random(in: ErrorAnswer.ambiguous.indices, using: &random)]
+                    outcome = .answered(NodeosReply(error))
                 default:
                     guard committedAt[id(number)] == nil else {
                         outcome = .answered(duplicate)
@@ -196,5 +205,50 @@ import Testing
         #expect(waiting.isEmpty, "seed \(seed): \(waiting.keys.sorted()) were never answered")
         check(stage.commit(height + 1000, []))
         #expect(stage.tracker.waiting == 0 && stage.tracker.waitingBytes == 0, "seed \(seed)")
+    }
+
+    /// The tracker follows a chain of real blocks, as among other producers. Strangers send copies, and blocks are missed.
+    @Test(arguments: 0..<40) func noCopyOfABlockChangesAnAnswer(_ seed: UInt64) throws {
+        var random = SplitMix64(seed: seed)
+        let stage = Stage(source: .irreversibleBlocks)
+        var head = stage.reference(998).id
+        var waiting: [(packed: [UInt8], transaction: UnpackedTransaction)] = []
+        var blocks: [TransactionID: BlockID] = [:]
+        var answers: [UInt64: TransactionTracker.Answer] = [:]
+        for slot: UInt32 in 1000..<1030 {
+            let reference: [UInt8] = .littleEndian(UInt16(head.blockNumber)) + head.checksum.bytes[8..<12]
+            for _ in 0..<2 {
+                let ticket = UInt64(waiting.count)
+                let start: [UInt8] = .littleEndian(stage.time(slot + 4)) + reference
+                let packed = start + .varuint32(ticket) + [0, 0, 0, 0, 0]
+                let transaction = try #require(UnpackedTransaction(unpacking: packed[...]))
+                waiting.append((packed, transaction))
+                stage.handIn(ticket, transaction)
+            }
+            let included = waiting.filter {
+                blocks[$0.transaction.id] == nil && !stage.reference(slot).isAfter($0.transaction.expiration)
+                    && Int.random(in: 0..<4, using: &random) == 0
+            }
+            var builder = BlockBuilder(previous: head, timestamp: .init(slot: slot), producer: Name(rawValue: 1))
+            builder.transactions = included.map(\.packed)
+            let bytes = try builder.build()
+            let genuine = try #require(CommittedBlock(packed: bytes))
+            head = genuine.reference.id
+            for item in included { blocks[item.transaction.id] = head }
+            // The tracker is not told that it misses a block.
+            if Int.random(in: 0..<20, using: &random) == 0 { continue }
+            let copy = Alteration.allCases.randomElement(using: &random)?.apply(to: bytes) ?? bytes
+            let block = CommittedBlock(copy: copy, of: head) ?? genuine
+            answers.merge(stage.answers(stage.step(.committed(block)))) { $1 }
+        }
+        #expect(answers.count > 10, "seed \(seed)")
+        for (ticket, answer) in answers {
+            let block = blocks[waiting[Int(ticket)].transaction.id]
+            if case .committed(let place, _) = answer {
+                #expect(place.block.id == block && place.receipt.status == .executed, "seed \(seed)")
+            } else {
+                #expect(block == nil, "seed \(seed): \(answer)")
+            }
+        }
     }
 }

@@ -11,7 +11,7 @@ private final class FollowedNodeos {
     var follower: IrreversibleBlocks
     private(set) var steps: [IrreversibleBlocks.Step] = []
     private(set) var fetches = 0
-    var blocks: [BlockID: (block: CommittedBlock, previous: BlockID)] = [:]
+    var blocks: [BlockID: CommittedBlock] = [:]
     /// Without a block log, nodeos forgets a block when it becomes irreversible.
     var hasBlockLog = true
     private var made: UInt64 = 0
@@ -27,7 +27,7 @@ private final class FollowedNodeos {
             let number = parent.blockNumber + 1
             let new = BlockID(number: number, digest: id(made))
             let reference = CommittedBlock.Reference(number: number, id: new, slot: BlockTimestamp(slot: number))
-            blocks[new] = (CommittedBlock(reference: reference, receipts: [receipt(made)]), parent)
+            blocks[new] = CommittedBlock(reference: reference, previous: parent, receipts: [receipt(made)])
             parent = new
             return new
         }
@@ -38,7 +38,7 @@ private final class FollowedNodeos {
         while let wanted = follower.wanted, fetches < 100_000 {
             fetches += 1
             if let found = blocks[wanted], hasBlockLog || wanted.blockNumber > irreversible.blockNumber {
-                steps += follower.add(found.block, previous: found.previous)
+                steps += follower.add(found)
             } else {
                 steps += follower.skip(wanted)
             }
@@ -111,19 +111,26 @@ private final class FollowedNodeos {
         #expect(nodeos.sequence == [nil] + chain.map { $0 })
     }
 
-    /// The peer knows the blocks from 1000 on. A client sends a transaction again that may be in an earlier one.
-    @Test(arguments: [(990, false), (1000, false), (1011, false), (1012, true), (nil, false)] as [(UInt32?, Bool)])
-    func onlyANodeosBeyondTheMissedBlocksShowsThatATransactionIsNew(height: UInt32?, expires: Bool) {
-        for isMissedFirst in [true, false] {
-            let stage = Stage(leader: 2, source: .irreversibleBlocks)
-            if !isMissedFirst { stage.handIn(1, trx(1, expires: stage.time(1020))) }
-            stage.step(.gap)
-            stage.commit(1000, [])
-            if isMissedFirst { stage.handIn(1, trx(1, expires: stage.time(1020))) }
-            stage.step(.outcome(1, height.map { executed(1, into: $0) } ?? executed(1)))
-            stage.commit(1022, [])
-            #expect(stage.tracker.lookUp(id(1)).state == (expires ? .expired : .waiting))
+    @Test func nothingIsAskedOfANodeosThatMayHaveRestarted() {
+        let chain = FollowedNodeos().extend(genesis, by: 1)
+        var follower = IrreversibleBlocks()
+        _ = follower.nodeosReported(head: chain[0], irreversible: genesis)
+        #expect(follower.wanted == chain[0])
+        follower.nodeosLost()
+        _ = follower.add(Stage().block(9))
+        #expect(follower.wanted == nil)
+        _ = follower.nodeosReported(head: chain[0], irreversible: genesis)
+        #expect(follower.wanted == chain[0])
+    }
+
+    @Test func onlyRepeatedErrorsMakeAGap() {
+        let chain = FollowedNodeos().extend(genesis, by: 1)
+        var follower = IrreversibleBlocks()
+        for irreversible in [genesis, chain[0]] {
+            _ = follower.nodeosReported(head: irreversible, irreversible: irreversible)
         }
+        let steps = (0..<8).map { _ in follower.failed(chain[0]) }
+        #expect(steps == Array(repeating: [], count: 7) + [[.gap]])
     }
 
     @Test func aProducerOutsideTheScheduleDoesNotFillUp() {
@@ -133,7 +140,8 @@ private final class FollowedNodeos {
         stage.commit(980, [])
         for number: UInt64 in 1...100 {
             let height = 1000 + 4 * UInt32(number)
-            stage.handIn(number, trx(number, expires: stage.time(height - 2)))
+            let reference = stage.reference(980).id
+            stage.handIn(number, trx(number, expires: stage.time(height - 2), after: reference))
             stage.step(.outcome(number, executed(number, into: height - 3)))
             stage.commit(height - 2, number % 2 == 0 ? [number] : [])
             stage.commit(height, [])

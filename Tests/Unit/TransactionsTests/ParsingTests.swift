@@ -165,7 +165,7 @@ private let recorded = (
         for text in ["", "{}", "[]", "ok", #"{"transaction_id":"12"}"#, good + "x", #"{"error":{"code":"x"}}"#] {
             #expect(verdict(202, text) == .unclear, "\(text)")
             #expect(verdict(500, text) == .unclear && verdict(504, text) == .unclear, "\(text)")
-            #expect(verdict(400, text) == .refused && verdict(503, text) == .refused, "\(text)")
+            #expect(verdict(400, text) == .unclear && verdict(503, text) == .unclear, "\(text)")
         }
         for code in [2, 3_015_010, 3_040_018] {
             #expect(verdict(500, #"{"code":500,"error":{"code":\#(code)}}"#) == .unclear, "\(code)")
@@ -212,6 +212,17 @@ private let recorded = (
             delayed += block.receipts.count { $0.status == .delayed }
         }
         #expect(lines.count == 300 && compressed > 0 && delayed > 0)
+    }
+
+    /// A real nodeos accepts this transaction.
+    @Test func aTransactionThatInflatesBeyondNodeossLimitIsRead() throws {
+        var builder = try BlockBuilder(startingAt: 5, timestamp: BlockTimestamp(slot: 9), producer: Name(rawValue: 1))
+        let compressed = deflated(packed(1) + [UInt8](repeating: 0, count: Inflate.maxSize))
+        builder.transactions = [compressed]
+        var bytes = try builder.build()
+        // The compression precedes the empty context-free data, the transaction, and the count of extensions.
+        bytes[bytes.count - 3 - [UInt8].counted(compressed).count] = PackedTransaction.Compression.zlib.rawValue
+        #expect(CommittedBlock(packed: bytes)?.receipts.map(\.id) == [id(1)])
     }
 
     @Test func aBlockThatCannotBeReadHasUnknownTransactions() throws {

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
+import NodeosFaults
 import Raft
 import Testing
 
@@ -31,6 +32,29 @@ extension TransactionTracker.Answer {
         #expect(facts?.refusal == refusal(500) && facts?.mayBeHandedIn == true)
         #expect(stage.answers(stage.commit(101, [])).keys.sorted() == [2])
         #expect(stage.tracker.lookUp(id(1)).state == .expired && stage.tracker.replyBytes == 0)
+    }
+
+    @Test(arguments: ErrorAnswer.refusals) func anOrdinaryRefusalComesBackAtOnce(_ error: ErrorAnswer) {
+        let stage = Stage(leader: 2)
+        stage.handIn(1, trx(1))
+        let reply = NodeosReply(error)
+        #expect(stage.answers(stage.step(.outcome(1, .answered(reply)))) == [1: .nodeos(reply)])
+    }
+
+    @Test(arguments: ErrorAnswer.ambiguous) func anErrorThatMayFollowTheEffectIsNoRefusal(_ error: ErrorAnswer) {
+        let stage = Stage(leader: 2)
+        stage.handIn(1, trx(1))
+        #expect(stage.step(.outcome(1, .answered(NodeosReply(error)))) == [])
+        #expect(stage.answers(stage.commit(10, [1])) == [1: .committed(stage.place(10, 1), reply: nil)])
+    }
+
+    @Test(arguments: [
+        ("{}", true), (#"{"retry_trx":false}"#, true), (#"{"retry_trx":true}"#, false), (#"{"retry_trx":1}"#, false),
+    ])
+    func nodeossExpiryIsNotFinalIfItWasAskedToRetry(body: String, isFinal: Bool) {
+        let stage = Stage(leader: 2)
+        stage.handIn(1, trx(1), call: .sendTransaction2, body: Array(body.utf8))
+        #expect(stage.answers(stage.step(.outcome(1, .answered(tooOld)))).isEmpty == !isFinal)
     }
 
     @Test func twoBodiesOfOneTransactionAreRefusedTogether() {
@@ -163,7 +187,8 @@ private final class ReturningLeaders {
             outcome = .answered(refusal(500))
         } else {
             held[peer, default: []].insert(number)
-            if chance(20) { outcome = chance(50) ? .unknown("closed") : .answered(NodeosReply(status: 502, body: [])) }
+            let error = ErrorAnswer.ambiguous[Int.random(in: ErrorAnswer.ambiguous.indices, using: &random)]
+            if chance(30) { outcome = chance(30) ? .unknown("closed") : .answered(NodeosReply(error)) }
         }
         note(stage.step(.outcome(attempt, outcome)))
     }

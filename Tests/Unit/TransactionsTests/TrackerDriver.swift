@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
+import NodeosFaults
 import Raft
 import Testing
 
@@ -26,18 +27,25 @@ final class Stage {
 
     @discardableResult
     func handIn(
-        _ ticket: UInt64, _ transaction: UnpackedTransaction?, body: [UInt8]? = nil,
-        wait: TransactionTracker.Wait = .committed, timeout: Duration = .seconds(30)
+        _ ticket: UInt64, _ transaction: UnpackedTransaction?, call: TransactionCall = .sendTransaction,
+        body: [UInt8]? = nil, wait: TransactionTracker.Wait = .committed, timeout: Duration = .seconds(30)
     ) -> [TransactionTracker.Action] {
         let handIn = TransactionTracker.HandIn(
-            ticket: ticket, call: .sendTransaction, body: body ?? transaction.map(bodyOf) ?? [],
+            ticket: ticket, call: call, body: body ?? transaction.map(bodyOf) ?? [],
             transaction: transaction, wait: wait, deadline: now + timeout)
         return step(.handedIn(handIn))
     }
 
     @discardableResult
     func commit(_ number: UInt32, _ transactions: [UInt64]) -> [TransactionTracker.Action] {
-        step(.committed(CommittedBlock(reference: reference(number), receipts: transactions.map(receipt))))
+        step(.committed(block(number, transactions)))
+    }
+
+    /// It follows the tracker's last block, so that a test can leave out heights at which nothing happens.
+    func block(_ number: UInt32, _ transactions: [UInt64] = []) -> CommittedBlock {
+        let previous = tracker.index.last ?? reference(number - 1)
+        return CommittedBlock(
+            reference: reference(number), previous: previous.id, receipts: transactions.map(receipt))
     }
 
     func reference(_ number: UInt32) -> CommittedBlock.Reference {
@@ -89,11 +97,13 @@ func packed(_ number: UInt64, expires expiration: UInt32 = farOff) -> [UInt8] {
     return bytes(expiration) + reference + [0, 0, 0, 0, 0, 0]
 }
 
-func trx(_ number: UInt64, expires expiration: UInt32 = farOff) -> UnpackedTransaction {
+/// - Parameter reference: by default a block that no tracker knows.
+func trx(_ number: UInt64, expires expiration: UInt32 = farOff, after reference: BlockID = .zero) -> UnpackedTransaction
+{
     // The ID must depend only on the number, not on the expiration.
     let plain = UnpackedTransaction(unpacking: packed(number)[...])
     guard let plain else { preconditionFailure("packed(\(number)) is no transaction") }
-    return UnpackedTransaction(id: plain.id, expiration: expiration)
+    return UnpackedTransaction(id: plain.id, expiration: expiration, referenceBlock: .init(reference))
 }
 
 func bodyOf(_ transaction: UnpackedTransaction) -> [UInt8] { transaction.id.bytes }
@@ -122,6 +132,10 @@ func refusal(_ status: Int) -> NodeosReply {
         ? #"{"transaction_id":"\#(id(1))","processed":{"id":"\#(id(1))","except":{"code":3050001}}}"#
         : #"{"code":\#(status),"error":{"code":3050001,"name":"account_name_exists_exception"}}"#
     return NodeosReply(status: status, body: Array(text.utf8))
+}
+
+extension NodeosReply {
+    init(_ error: ErrorAnswer) { self.init(status: error.status, body: error.body) }
 }
 
 let duplicate = NodeosReply(

@@ -49,7 +49,7 @@ import Testing
     }
 
     @Test func aRefusalIsReturnedAtOnceAndUnchanged() {
-        for status in [400, 500, 503, 202] {
+        for status in [400, 500, 202] {
             let stage = Stage(leader: 2)
             stage.handIn(1, trx(1))
             let no = refusal(status)
@@ -311,14 +311,6 @@ import Testing
         #expect(found.state == .unknownHere && found.notInBlocks == facts.blocks)
     }
 
-    @Test func anExecutedTransactionCanExpireWithoutEarlierBlocks() {
-        let stage = Stage(leader: 2)
-        stage.commit(1000, [])
-        stage.handIn(1, trx(1, expires: stage.time(1010)))
-        stage.step(.outcome(1, executed(1)))
-        #expect(stage.answers(stage.commit(1011, [])).count == 1)
-    }
-
     @Test func noTransactionExpiresAcrossAGap() {
         for isGap in [true, false] {
             let stage = Stage(leader: 2)
@@ -328,7 +320,9 @@ import Testing
             if isGap {
                 stage.step(.gap)
             } else {
-                stage.step(.committed(CommittedBlock(reference: stage.reference(500), receipts: [], isWhole: false)))
+                var unreadable = stage.block(500)
+                unreadable.isWhole = false
+                stage.step(.committed(unreadable))
             }
             stage.commit(1005, [])
             #expect(stage.answers(stage.commit(1011, [])) == [:], "gap \(isGap)")
@@ -358,22 +352,13 @@ import Testing
         }
     }
 
-    @Test func blocksCoveringTheLongestLifetimeSufficeForExpiry() {
-        // 3600 s are 7200 blocks.
-        for (first, ends) in [(UInt32(2810), true), (2812, false)] {
-            let stage = Stage(leader: 2)
-            stage.commit(first, [])
-            stage.handIn(1, trx(1, expires: stage.time(10_010)))
-            #expect(stage.answers(stage.commit(10_011, [])).count == (ends ? 1 : 0), "from \(first)")
-        }
-    }
-
     @Test func withoutTheOtherProducersBlocksNothingExpires() {
         let stage = Stage(leader: 2, source: .ownBlocks)
         stage.commit(2, [])
         stage.handIn(1, trx(1, expires: stage.time(10)))
         stage.step(.outcome(1, executed(1)))
         #expect(stage.commit(11, []) == [])
+        #expect(stage.tracker.lookUp(id(2)).notInBlocks == nil, "other producers' blocks lie in between")
         stage.wait(.seconds(30))
         guard case .unknown = stage.answers(stage.step(.tick))[1] else {
             Issue.record("it is not unknown")

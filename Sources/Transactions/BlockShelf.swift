@@ -5,16 +5,19 @@ import Antelope
 /// The latest blocks that came through the p2p gate, kept until nodeos has applied them. Reading them from nodeos
 /// instead would make it write every block of the chain as JSON.
 ///
-/// Anybody can send blocks. So the shelf is small, and whoever takes a block must check it against its id.
-struct BlockShelf<Block> {
+/// Anybody can send blocks. So the shelf is small, and whoever takes a block must read it with
+/// `CommittedBlock(copy:of:)`, and ask nodeos if that fails.
+public struct BlockShelf<Block> {
     /// A whole turn can arrive at once.
     static var mostBlocks: Int { 16 }
     static var mostBytes: Int { 4 << 20 }
 
     private var items: [(id: BlockID, size: Int, block: Block)] = []
 
+    public init() {}
+
     /// Evicts the oldest blocks if there is no room.
-    mutating func put(_ block: Block, id: BlockID, size: Int) {
+    public mutating func put(_ block: Block, id: BlockID, size: Int) {
         guard size <= Self.mostBytes else { return }
         items.append((id, size, block))
         while items.count > Self.mostBlocks || items.reduce(0, { $0 + $1.size }) > Self.mostBytes {
@@ -22,7 +25,7 @@ struct BlockShelf<Block> {
         }
     }
 
-    mutating func take(_ id: BlockID) -> Block? {
+    public mutating func take(_ id: BlockID) -> Block? {
         items.firstIndex { $0.id == id }.map { items.remove(at: $0).block }
     }
 }

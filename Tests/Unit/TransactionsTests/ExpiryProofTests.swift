@@ -1,0 +1,107 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import Raft
+import Testing
+
+@testable import Transactions
+
+/// *Expired* needs a proof that no block before the index contains the transaction. The index begins at block 1000.
+@Suite struct ExpiryProofTests {
+    private typealias Source = TransactionTracker.Source
+
+    private func stage(_ source: Source = .irreversibleBlocks) -> Stage {
+        let stage = Stage(leader: 2, source: source)
+        for number: UInt32 in 1000...1005 { stage.commit(number, []) }
+        return stage
+    }
+
+    /// Hands in a transaction that expires at block 1020.
+    private func handIn(at stage: Stage, after reference: BlockID = .zero) {
+        stage.handIn(1, trx(1, expires: stage.time(1020), after: reference))
+    }
+
+    private func expires(at stage: Stage) -> Bool {
+        for number: UInt32 in 1010...1021 { stage.commit(number, []) }
+        return stage.tracker.lookUp(id(1)).state == .expired
+    }
+
+    @Test(arguments: [(998, false), (999, true), (1000, true), (1005, true), (1006, false)] as [(UInt32, Bool)])
+    func theIndexMustReachBackToTheReferenceBlock(reference: UInt32, isExpired: Bool) {
+        for source in [Source.wholeLog, .irreversibleBlocks] {
+            let stage = stage(source)
+            handIn(at: stage, after: stage.reference(reference).id)
+            #expect(expires(at: stage) == isExpired)
+        }
+    }
+
+    @Test func aReferenceBlockThatBecomesIrreversibleLaterCounts() {
+        let stage = stage()
+        handIn(at: stage, after: stage.reference(1006).id)
+        stage.commit(1006, [])
+        #expect(expires(at: stage))
+    }
+
+    @Test func aBlockWithTheSameLowBitsIsNotTheReferenceBlock() {
+        for (reference, isExpired) in [(UInt32(1000), false), (1000 + 65536, true)] {
+            let stage = Stage(leader: 2)
+            stage.commit(1000 + 65536, [])
+            stage.handIn(1, trx(1, expires: stage.time(70_000), after: stage.reference(reference).id))
+            #expect(stage.answers(stage.commit(70_001, [])).count == (isExpired ? 1 : 0))
+        }
+    }
+
+    /// The chain may let a transaction live for days.
+    @Test func noLengthOfTheIndexIsAProof() {
+        let stage = stage()
+        stage.handIn(1, trx(1, expires: stage.time(1_000_000), after: stage.reference(900).id))
+        #expect(stage.commit(1_000_001, []) == [])
+    }
+
+    @Test func theProofOutlastsTheEvictionOfItsBlocks() {
+        let stage = Stage(leader: 2)
+        stage.tracker.index = CommittedTransactions(blockLimit: 2)
+        stage.commit(1000, [])
+        handIn(at: stage, after: stage.reference(1000).id)
+        #expect(expires(at: stage))
+    }
+
+    @Test func aBlockThatDoesNotFollowTheLastOneEndsTheProof() {
+        let stage = stage(.wholeLog)
+        handIn(at: stage, after: stage.reference(1000).id)
+        stage.step(.committed(CommittedBlock(reference: stage.reference(1009), previous: stage.reference(1008).id)))
+        #expect(!expires(at: stage) && stage.tracker.lookUp(id(2)).notInBlocks?.from == 1009)
+    }
+
+    @Test func onlyTheParentOfTheFirstBlockIsLoaded() {
+        let stage = stage(.wholeLog)
+        let loaded = [998, 999, 998].map { (number: UInt32) in
+            stage.tracker.load(.init(reference: stage.reference(number), previous: stage.reference(number - 1).id))
+        }
+        #expect(loaded == [false, true, true])
+    }
+
+    @Test func aTransactionInABlockThatIsLoadedLaterIsCommitted() {
+        let stage = stage(.wholeLog)
+        let reference = stage.reference(998).id
+        handIn(at: stage, after: reference)
+        _ = stage.tracker.load(.init(reference: stage.reference(999), previous: reference, receipts: [receipt(1)]))
+        #expect(stage.answers(stage.commit(1021, [])) == [1: .committed(stage.place(999, 1), reply: nil)])
+    }
+
+    @Test(arguments: [(990, false), (1000, false), (1001, true), (nil, false)] as [(UInt32?, Bool)])
+    func aSoleProducersExecutionCountsOnlyAboveTheFirstBlock(height: UInt32?, isExpired: Bool) {
+        let stage = stage(.wholeLog)
+        handIn(at: stage)
+        stage.step(.outcome(1, height.map { executed(1, into: $0) } ?? executed(1)))
+        #expect(expires(at: stage) == isExpired)
+    }
+
+    /// That nodeos may have made any number of blocks on an old one.
+    @Test(arguments: [1001, 1012, 5000] as [UInt32]) func amongOtherProducersNoHeightIsAProof(_ height: UInt32) {
+        let stage = stage()
+        handIn(at: stage)
+        stage.step(.outcome(1, executed(1, into: height)))
+        #expect(!expires(at: stage))
+    }
+}
