@@ -81,7 +81,8 @@ extension NodeosGuard {
             (new.committed, new.committedSlot) = (head.id, head.slot)
         }
         new.chainID = state.chainID
-        new.isStandby = state.region.epoch > 0 && state.region.activity == .standby
+        // A nodeos that has a provisional block is ahead of the group's head, and has not diverged.
+        new.isStandby = state.region.epoch > 0 && state.region.activity == .standby || state.provisional != nil
         new.lacksVotes = lacksVotes
         new.lacksOnlyOwnVotes = lacksOnlyOwnVotes
         if !new.mayProduce || new.lacksVotes { overdue.stop() }

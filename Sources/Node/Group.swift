@@ -63,11 +63,17 @@ extension Group {
 
     // MARK: - The log
 
-    /// The committed block at this height, or nil if the log does not have it.
+    /// The committed block at this height. Nil if the log does not have it, or if another region may have gone on
+    /// without it.
     func committedBlock(_ number: UInt32) -> EventLoopFuture<(block: BlockRef, bytes: [UInt8])?> {
-        if let head = replica.state.head, head.block.number == number {
-            return eventLoop.makeSucceededFuture((head.block, head.bytes))
+        replica.mayHaveLost(height: number) ? eventLoop.makeSucceededFuture(nil) : committedOrLostBlock(number)
+    }
+
+    func committedOrLostBlock(_ number: UInt32) -> EventLoopFuture<(block: BlockRef, bytes: [UInt8])?> {
+        guard let head = replica.state.head, number <= head.block.number else {
+            return eventLoop.makeSucceededFuture(nil)
         }
+        if head.block.number == number { return eventLoop.makeSucceededFuture((head.block, head.bytes)) }
         guard let index = replica.blocks.index(ofHeight: number) else { return eventLoop.makeSucceededFuture(nil) }
         return readEntry(index).map { entry in
             guard let block = entry?.block, let header = try? BlockHeader(parsingPrefixOf: block) else { return nil }

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Antelope
 import Gate
 import Glibc
 import Logging
@@ -13,7 +14,10 @@ import Transport
 protocol NodeObserver: AnyObject {
     /// Called in the order of the log. The replica's state may already include later entries.
     func applied(_ entry: Entry, outcome: Applied, block: BlockRef?)
-    /// The leader's snapshot has replaced the state.
+    /// See `Action.released` and `Action.passedOver`.
+    func released(_ head: Head)
+    func passedOver(_ id: BlockID)
+    /// See `Action.restored`.
     func restored()
     func noticed(_ notice: Notice)
     /// All actions of a step and of the work that they caused are carried out, and their messages and writes are on their
@@ -123,6 +127,8 @@ final class Node: Group {
             case .load(let first, let last, let peer): load(from: first, through: last, for: peer)
             case .answer(let answer): answer()
             case .applied(let entry, let outcome, let block): observer?.applied(entry, outcome: outcome, block: block)
+            case .released(let head): observer?.released(head)
+            case .passedOver(let id): observer?.passedOver(id)
             case .restored: observer?.restored()
             case .notice(let notice): observer?.noticed(notice)
             }

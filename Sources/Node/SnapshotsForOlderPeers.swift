@@ -7,15 +7,19 @@ import Transport
 extension WireFormat {
     /// The first wire version whose peers read snapshots of version 6.
     private static let firstWithAuthorship: UInt16 = 6
+    /// Likewise for version 7.
+    private static let firstWithProvisionalBlock: UInt16 = 7
 
     /// The same format, except that an older peer gets a snapshot that it can read. It would stop at any other.
     var convertingSnapshots: WireFormat {
         var format = self
         format.write = { [write] message, version, body in
-            guard version < Self.firstWithAuthorship, case .installSnapshot(var install) = message,
+            guard version < Self.firstWithProvisionalBlock, case .installSnapshot(var install) = message,
                 let state = GroupState(install.snapshot)
             else { return write(message, version, &body) }
-            install.snapshot = state.snapshotWithoutAuthorship()
+            install.snapshot =
+                version < Self.firstWithAuthorship
+                ? state.snapshotWithoutAuthorship() : state.snapshotWithoutProvisionalBlock()
             write(.installSnapshot(install), version, &body)
         }
         return format

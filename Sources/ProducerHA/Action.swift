@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Antelope
 import Raft
 
 /// What a replica wants done, in this order.
@@ -9,9 +10,15 @@ public enum Action: Sendable {
     case load(from: LogIndex, through: LogIndex, for: PeerID)
     /// Reports the result of a block or change to its caller.
     case answer(@Sendable () -> Void)
-    /// An entry was applied. The block is the new head; it is nil for refused entries and other kinds of entry.
+    /// An entry was applied. The block is the new head. It is nil for refused entries, for other kinds of entry, and
+    /// for a block that is provisional.
     case applied(Entry, Applied, BlockRef?)
-    /// The state was replaced by a leader's snapshot.
+    /// A provisional block has become the head.
+    case released(Head)
+    /// The log has committed this block, but the next entry to be reported may take it out of the chain. It is never
+    /// released.
+    case passedOver(BlockID)
+    /// The state was replaced by a snapshot, or its head by a block that does not follow the previous one.
     case restored
     case notice(Notice)
 }

@@ -96,6 +96,14 @@ public struct BlockIndex: Sendable {
         return found.reversed()
     }
 
+    /// Whether this is one of the recent blocks.
+    func contains(_ id: BlockID) -> Bool { ids.contains(id) }
+
+    /// The lowest height from `number` on whose block the log has.
+    public func firstHeight(from number: UInt32) -> UInt32? {
+        runs.first { $0.number >= number || number - $0.number < $0.count }.map { max($0.number, number) }
+    }
+
     /// nil if the log does not have the block, or no longer.
     public func index(ofHeight number: UInt32) -> LogIndex? {
         var (low, high) = (0, runs.count)

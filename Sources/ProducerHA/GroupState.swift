@@ -67,7 +67,10 @@ public struct GroupState: Hashable, Sendable {
     public internal(set) var groupID: GroupID?
     public internal(set) var producers = ChainProducers.sole
     public internal(set) var chainID: Checksum256?
+    /// The last block that is proved to be committed.
     public internal(set) var head: Head?
+    /// A later block that may or may not be part of the chain: see ProvisionalBlock.swift.
+    public internal(set) var provisional: Head?
     public internal(set) var region = RegionState()
     /// The latest refused entries, oldest first; at most `refusedKept`.
     public internal(set) var refused: [LogIndex] = []
@@ -91,11 +94,22 @@ public struct GroupState: Hashable, Sendable {
         invariant(entry.index == index + 1, "entry \(entry.index) applied after \(index)")
         index = entry.index
         term = entry.term
-        let applied = change(by: entry, decoded: block)
+        let applied =
+            provisional == nil ? change(by: entry, decoded: block) : changeBesideProvisional(by: entry, decoded: block)
         if case .refused = applied {
             refused.append(entry.index)
             if refused.count > Self.refusedKept { refused.removeFirst() }
         }
+        return applied
+    }
+
+    /// The block stays provisional until an entry says from which block the region continues.
+    private mutating func changeBesideProvisional(by entry: Entry, decoded block: BlockRef?) -> Applied {
+        let proved = head
+        settle()
+        let applied = change(by: entry, decoded: block)
+        let continues = applied == .accepted && (entry.kind == .block || entry.turn?.discardsOrphans == true)
+        if !continues { unsettle(to: proved) }
         return applied
     }
 
@@ -195,7 +209,7 @@ public struct GroupState: Hashable, Sendable {
     /// Whether the reporting region continued without blocks that this stopped region produced: it was activated later,
     /// and forked below this region's head or at a different block of that height. False once that is recorded.
     public func isOrphaned(by report: RegionReport) -> Bool {
-        guard let head, let fork = report.inherited else { return false }
+        guard let head = lastBlock, let fork = report.inherited else { return false }
         // An active region first becomes standby. One that was never active has produced nothing.
         let hasStopped = region.activity != .active && region.activatedEpoch > 0
         let wasActivatedLater = report.activatedEpoch > region.activatedEpoch

@@ -41,8 +41,8 @@ extension Replica {
     private mutating func proposeBlock(_ submission: Submission, at now: Instant) -> CommitAnswer? {
         let block = submission.block
         guard raft.role == .leader else { return .refused(.init(obstacle(at: now) ?? .noLeader)) }
-        // A committed block stays committed, whatever may prevent new ones.
-        if let head = state.head, block.number <= head.block.number {
+        // A committed block stays committed, whatever may prevent new ones, unless another region went on without it.
+        if let head = state.head, block.number <= head.block.number, !mayHaveLost(height: block.number) {
             if block == head.block { return .committed(index: head.index, term: head.term, block) }
             if block.number == head.block.number { return .refused(.conflictsWithHead) }
             if let index = blocks.index(ofHeight: block.number) { return .compareWithEntry(index, block) }

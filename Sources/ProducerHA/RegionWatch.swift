@@ -67,7 +67,7 @@ public struct RegionWatch: Sendable {
     }
 
     /// The region that became active last, if that was after this one.
-    private func activated(after region: RegionState) -> RegionReport? {
+    func activated(after region: RegionState) -> RegionReport? {
         activatedLast { $0.activatedEpoch > region.activatedEpoch }
     }
 
@@ -185,21 +185,25 @@ public struct RegionWatch: Sendable {
         guard !isConfirmed(region, term), !isContested(region), let since = activation?.since else {
             return
         }
-        let haveAllAnswered = others.allSatisfy { heard[$0]?.currentAt.map { $0 >= since } ?? false }
         // An operator's confirmation is used up by the next block.
-        let isConfirmedByOperator = region.confirmedAt > 0 && region.confirmedAt >= state.head?.index ?? 0
+        let isConfirmedByOperator = region.confirmedAt > 0 && region.confirmedAt >= state.lastBlock?.index ?? 0
         // Only a block that the region made since its activation proves that it was producing; a base does not.
         let isAlive =
             state.head.map { $0.index > region.activatedAt && $0.block.id != region.base } ?? false
             && isFresh(state.head, returnGate, at: now)
-        if haveAllAnswered || isConfirmedByOperator || isAlive { confirmed = (term, region.activatedEpoch) }
+        guard haveAllAnswered(since: since) || isConfirmedByOperator || isAlive else { return }
+        confirmed = (term, region.activatedEpoch)
     }
 
-    private func isConfirmed(_ region: RegionState, _ term: Term) -> Bool {
+    func haveAllAnswered(since: Instant) -> Bool {
+        others.allSatisfy { heard[$0]?.currentAt.map { $0 >= since } ?? false }
+    }
+
+    func isConfirmed(_ region: RegionState, _ term: Term) -> Bool {
         confirmed?.term == term && confirmed?.epoch == region.activatedEpoch
     }
 
-    private func isFresh(_ head: Head?, _ limit: Duration, at now: Instant) -> Bool {
+    func isFresh(_ head: Head?, _ limit: Duration, at now: Instant) -> Bool {
         guard let head, wallClockOffset != nil else { return false }
         return .milliseconds(wall(at: now) - head.block.slot.unixMilliseconds) <= limit
     }

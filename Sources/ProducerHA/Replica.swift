@@ -33,8 +33,8 @@ public struct Replica: Sendable {
     }
 
     public private(set) var raft: RaftCore
-    public private(set) var state: GroupState
-    public private(set) var blocks: BlockIndex
+    public internal(set) var state: GroupState
+    public internal(set) var blocks: BlockIndex
     public let options: Options
     public private(set) var regions: RegionWatch
     /// The process is about to end: this peer neither leads nor produces any more.
@@ -64,8 +64,9 @@ public struct Replica: Sendable {
     var gathered: [Entry] = []
     var gatheredBytes = 0
     /// The callers that wait for an entry. They get its term once it is applied, or nil if this peer stops leading
-    /// before.
+    /// before, or withholds the entry's block.
     var waiting: [LogIndex: [@Sendable (Term?) -> Void]] = [:]
+    var withheld = WithheldBlocks()
     var actions: [Action] = []
     /// The entry of the last change of members that was passed to the core.
     private var membersInCore: LogIndex
@@ -151,9 +152,12 @@ public struct Replica: Sendable {
     public func regionReport(named name: String, at now: Instant) -> RegionReport? {
         let region = state.region
         guard region.epoch > 0 else { return nil }
+        // A region that took over from the head could sign the height of a provisional block again.
+        let isEndOpen =
+            state.provisional != nil && region.activity != .active && regions.activated(after: region) == nil
         return RegionReport(
             name: name, epoch: region.epoch, activity: region.activity, activatedEpoch: region.activatedEpoch,
-            isCurrent: isCurrent(at: now), head: state.head?.block.id, inherited: region.inherited)
+            isCurrent: isCurrent(at: now) && !isEndOpen, head: state.head?.block.id, inherited: region.inherited)
     }
 
     /// The best successor. A recent answer counts most, since a peer that hangs may keep its link; then a healthy
@@ -251,12 +255,12 @@ public struct Replica: Sendable {
             case .send(let message, let peer): actions.append(.send(message, to: peer))
             case .load(let from, let through, let peer): actions.append(.load(from: from, through: through, for: peer))
             case .sendSnapshot(let term, let round, let peer):
-                let install = InstallSnapshot(term: term, round: round, snapshot: state.snapshot())
+                let install = InstallSnapshot(term: term, round: round, snapshot: loggedState.snapshot())
                 actions.append(.send(.installSnapshot(install), to: peer))
             case .commit(let entries):
                 for entry in entries { apply(entry, at: now) }
                 // A leader that has applied an entry of its own term knows everything that was committed before.
-                if raft.role == .leader, proposed == nil, state.term == raft.term { proposed = state }
+                if raft.role == .leader, proposed == nil, state.term == raft.term { proposed = loggedState }
             case .restore(let snapshot): restore(snapshot)
             case .notice(let notice):
                 if case .lostLeadership = notice { stopProposing() }
@@ -276,22 +280,19 @@ public struct Replica: Sendable {
     }
 
     private mutating func apply(_ entry: Entry, at now: Instant) {
-        let applied = state.apply(entry)
-        if applied == .accepted { blocks.applied(entry, leaving: state.head) }
-        let block = entry.kind == .block && applied == .accepted ? state.head?.block : nil
-        actions.append(.applied(entry, applied, block))
-        if entry.kind == .operation || entry.kind == .members { setPriority() }
-        if entry.kind == .region { flags.follow(state) }
         // Blocks of earlier terms may be from before the region was away. So may those that a pre-vote shows to be
         // committed, while the term is still the old one.
         let isFromPresentLeader = entry.term == raft.term && raft.leader != nil
-        if block != nil, isFromPresentLeader {
+        let (applied, isWithheld) = applyToState(entry, isFromPresentLeader: isFromPresentLeader, at: now)
+        if entry.kind == .operation || entry.kind == .members { setPriority() }
+        if entry.kind == .region { flags.follow(state) }
+        if entry.kind == .block, applied == .accepted, isFromPresentLeader {
             producesSince = state.region.activatedEpoch
             returnCheck.appliedBlock(at: entry.index, asLeader: raft.role == .leader, now: now)
         }
         guard let callers = waiting.removeValue(forKey: entry.index) else { return }
         invariant(applied == .accepted, "entry \(entry.index) was proposed as fitting and then refused")
-        for caller in callers { actions.append(.answer { caller(entry.term) }) }
+        for caller in callers { actions.append(.answer { caller(isWithheld ? nil : entry.term) }) }
     }
 
     private mutating func stopProposing() {
@@ -337,6 +338,7 @@ public struct Replica: Sendable {
     private mutating func followOtherRegions(at now: Instant) {
         if now.wallAhead != 0 { regions.wallClockOffset = now.wallAhead / 1_000_000 }
         regions.updateConfirmation(state, term: raft.term, at: now)
+        releaseWithheldBlocks()
         guard !regions.others.isEmpty, raft.role == .leader, let proposed else { return }
         let region = proposed.region
         let wall = regions.wall(at: now)
@@ -366,6 +368,7 @@ public struct Replica: Sendable {
         setPriority()
         snapshotIndex = snapshot.index
         blocks = BlockIndex()
+        withheld = WithheldBlocks()
         actions.append(.restored)
     }
 
@@ -375,7 +378,7 @@ public struct Replica: Sendable {
         let keepFrom = state.index > options.snapshotDistance ? state.index - options.snapshotDistance : 0
         let dropThrough = min(keepFrom, raft.persistedIndex)
         let droppedTerm = raft.termOfEntry(at: dropThrough) ?? 0
-        actions.append(.write(.keep(state.snapshot(), dropThrough: dropThrough, droppedTerm: droppedTerm)))
+        actions.append(.write(.keep(loggedState.snapshot(), dropThrough: dropThrough, droppedTerm: droppedTerm)))
         if dropThrough > raft.baseIndex {
             blocks.drop(through: dropThrough)
             drive(.compacted(through: dropThrough), at: now)

@@ -42,7 +42,7 @@ public struct ReturnCheck: Sendable {
         self = ReturnCheck()
         self.logEnd = logEnd
         guard state.region.activity == .active else { return }
-        latest = Return(at: now, activation: state.region.activatedEpoch, height: state.head?.block.number ?? 0)
+        latest = Return(at: now, activation: state.region.activatedEpoch, height: state.lastBlock?.block.number ?? 0)
         (unheard, unasked, returnedAt) = (Set(others), Set(others), isFirst ? nil : now)
     }
 

@@ -5,11 +5,12 @@ import Raft
 import Vocabulary
 
 // The binary form of the replicated state in snapshots. Version 2 added the chain id, version 3 operators and the
-// history, version 4 other regions, version 5 the members, and version 6 the region's `Authorship`. A state is written in
-// the lowest version from 4 on that holds it, so that older programs can read it whenever possible.
+// history, version 4 other regions, version 5 the members, version 6 the region's `Authorship`, and version 7 a
+// survivor's provisional block. A state is written in the lowest version from 4 on that holds it, so that older programs
+// can read it whenever possible.
 
 extension GroupState: BinaryCodable {
-    private static let snapshotVersion: UInt8 = 6
+    private static let snapshotVersion: UInt8 = 7
 
     public func snapshot() -> Snapshot { Snapshot(index: index, term: term, state: encoded()) }
 
@@ -20,14 +21,19 @@ extension GroupState: BinaryCodable {
         term = snapshot.term
     }
 
+    /// A snapshot for a peer that reads versions up to 6. Such a peer has a provisional block as its head, and so makes
+    /// no rival of it.
+    public func snapshotWithoutProvisionalBlock() -> Snapshot { settled.snapshot() }
+
     /// A snapshot for a peer that reads versions up to 5. It lacks only what that peer would not have kept either.
     public func snapshotWithoutAuthorship() -> Snapshot {
-        var state = self
+        var state = settled
         state.region.authorship = authorshipInHistory
         return state.snapshot()
     }
 
     private var lowestVersion: UInt8 {
+        if provisional != nil { return 7 }
         if region.authorship != authorshipInHistory { return 6 }
         return members == nil ? 4 : 5
     }
@@ -59,6 +65,7 @@ extension GroupState: BinaryCodable {
             out.flags(members != nil, region.authorship.isActiveByFiles)
             out.number(region.authorship.commandEpoch)
         }
+        if let provisional { out.value(provisional) }
         if let members {
             out.number(membersAt)
             out.value(members)
@@ -98,6 +105,7 @@ extension GroupState: BinaryCodable {
             let has = try input.flags(count: 2)
             hasMembers = has[0]
             region.authorship = try Authorship(isActiveByFiles: has[1], commandEpoch: input.number())
+            if version >= 7 { provisional = try input.value() as Head }
             try require(lowestVersion == version)
         }
         if hasMembers {

@@ -61,7 +61,8 @@ extension Replica {
     }
 
     /// Makes this peer the only voter of a new group. The region is standby afterwards: the chain may have blocks that
-    /// only the lost peers committed, and an activation continues from the chain's head.
+    /// only the lost peers committed, and an activation continues from the chain's head. The last uncommitted block is
+    /// provisional until then.
     /// The caller must have closed all links.
     public mutating func survive(_ act: OperatorAct, at now: Instant) -> [Action] {
         guard refusalOfSurvival(at: now) == nil, let former = supersededBy ?? state.groupID,
@@ -70,6 +71,9 @@ extension Replica {
         var next = state
         // The lost peers may have committed these entries.
         for entry in raft.entriesInMemory(from: state.index + 1, through: raft.lastIndex) { _ = next.apply(entry) }
+        next.unsettle(to: state.head)
+        // The head remains a lost block, even if an uncommitted entry has replaced it.
+        if next.provisional != nil { next.region.superseded = next.region.superseded ?? state.region.superseded }
         // An uncommitted removal of this peer does not keep it from going on.
         let members = next.members.flatMap { $0[raft.id] == nil ? nil : $0 } ?? groupMembers
         next.begin(group, of: members, survivor: raft.id, term: raft.term + 1, act)

@@ -20,7 +20,7 @@ public struct WireFormat: Sendable {
     /// leadership is handed over. Version 5 knows that members change: its greetings say since when, and pre-votes may
     /// end with a `CommitHint`. Version 6 has the same messages, and its peers read snapshots of version 6.
     public static let current = WireFormat(
-        versions: 3...6, write: { $2.write($0, version: $1) }, read: Message.init(type:body:version:))
+        versions: 3...7, write: { $2.write($0, version: $1) }, read: Message.init(type:body:version:))
 }
 
 extension Message {

@@ -1,36 +1,46 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
+import DequeModule
 import ProducerHA
 
 /// The ids of the latest committed blocks by height, with which the p2p gate judges blocks without reading the log.
 package struct CommittedIDs {
     static let most = 20_000
 
-    private var ids: [UInt32: BlockID] = [:]
-    private var lowest: UInt32 = .max
+    /// Ascending by height. Among other producers, millions of heights can lie between two of them.
+    private var ids: Deque<BlockID> = []
     var branch = Branch()
 
     package init() {}
 
-    package subscript(number: UInt32) -> BlockID? { ids[number] }
+    package subscript(number: UInt32) -> BlockID? {
+        let place = place(of: number)
+        return place < ids.count && ids[place].blockNumber == number ? ids[place] : nil
+    }
+
+    /// The place of the first id at or above this height.
+    private func place(of number: UInt32) -> Int {
+        var (low, high) = (0, ids.count)
+        while low < high {
+            let middle = (low + high) / 2
+            if ids[middle].blockNumber < number { low = middle + 1 } else { high = middle }
+        }
+        return low
+    }
 
     package mutating func insert(_ id: BlockID) {
         let number = id.blockNumber
         branch.applied(number)
-        ids[number] = id
-        lowest = min(lowest, number)
-        while ids.count > Self.most {
-            ids[lowest] = nil
-            lowest += 1
-        }
+        let place = place(of: number)
+        if place < ids.count, ids[place].blockNumber == number { ids[place] = id } else { ids.insert(id, at: place) }
+        if ids.count > Self.most { ids.removeFirst() }
     }
 
     /// Applies what an entry says about earlier blocks. Must be called before its block is inserted.
     package mutating func follow(_ turn: ChainTurn) {
-        guard let first = branch.follow(turn, id: { ids[$0] }) else { return }
-        ids = ids.filter { $0.key < first }
-        lowest = ids.keys.min() ?? .max
+        guard let first = branch.follow(turn, id: { [self] in self[$0] }) else { return }
+        ids.removeSubrange(place(of: first)...)
     }
 
     mutating func removeAll() { self = CommittedIDs() }
@@ -45,17 +55,17 @@ package struct CommittedIDs {
             guard ofAllProducers, number >= firstLost(superseded), id != superseded.by.inherited else {
                 return .belowTheLog
             }
-            guard let own = ids[number] else { return .maybeOrphaned }
+            guard let own = self[number] else { return .maybeOrphaned }
             return own == id ? .orphaned : .belowTheLog
         }
         if number == head.number { return .committed(head.id) }
-        return ids[number].map { .committed($0) } ?? .belowTheLog
+        return self[number].map { .committed($0) } ?? .belowTheLog
     }
 
     /// If this region has the block from which the other region continued, that block and all below it belong to the
     /// chain.
     private func firstLost(_ superseded: RegionState.Superseded) -> UInt32 {
-        guard let fork = superseded.by.inherited, ids[fork.blockNumber] == fork else { return superseded.lostFrom }
+        guard let fork = superseded.by.inherited, self[fork.blockNumber] == fork else { return superseded.lostFrom }
         return fork.blockNumber
     }
 }

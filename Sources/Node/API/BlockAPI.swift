@@ -115,7 +115,9 @@ struct BlockAPI: APISection {
         }
         let asBytes = request.headers.first(name: "accept")?.lowercased().contains("application/octet-stream") ?? false
         let ofOtherRegion = wanted.flatMap { beacon?.block($0) }
-        return group.committedBlock(number).map { own in
+        // `loss` names lost blocks by their ids.
+        let logged = wanted == nil ? group.committedBlock(number) : group.committedOrLostBlock(number)
+        return logged.map { own in
             guard let id = wanted ?? own?.block.id, let bytes = own?.block.id == id ? own?.bytes : ofOtherRegion else {
                 return .error(.blockNotFound)
             }
@@ -131,7 +133,10 @@ struct BlockAPI: APISection {
             throw Rejection.malformed("give num=, a block number")
         }
         let timeout = TimeAmount(.milliseconds(min(try request.number("timeout_ms") ?? .max, Self.longestBlockWaitMS)))
-        func isCommitted() -> Bool { group.replica.state.head.map { $0.block.number >= number } ?? false }
+        func isCommitted() -> Bool {
+            guard let head = group.replica.state.head?.block else { return false }
+            return head.number >= number && !group.replica.mayHaveLost(height: number)
+        }
         func committed() -> Answer<WaitBlockDocument> {
             group.committedBlock(number).map { found in
                 guard let found else { return .error(.blockNotFound) }

@@ -19,13 +19,15 @@ struct LogAPI: APISection {
     private func log(_ request: Request) throws -> Answer<LogDocument> {
         let raft = group.replica.raft
         let limit = min(try request.number("limit") ?? Self.logPage, Self.largestLogPage)
-        let to = min(try request.number("to") ?? .max, raft.commitIndex)
+        // Readers continue after the commit index, so it must not pass an entry that is withheld.
+        let committed = group.replica.lastShownIndex
+        let to = min(try request.number("to") ?? .max, committed)
         // Without `from`, the page has the newest entries.
         let newest = to >= limit ? to - limit + 1 : 1
         let first = max(try request.number("from") ?? newest, raft.baseIndex + 1)
         let last = limit == 0 ? 0 : min(to, first &+ (limit - 1))
         var document = LogDocument(
-            firstIndex: raft.baseIndex + 1, lastIndex: raft.lastIndex, commitIndex: raft.commitIndex, entries: [])
+            firstIndex: raft.baseIndex + 1, lastIndex: raft.lastIndex, commitIndex: committed, entries: [])
         guard first <= last else { return answer(.document(document)) }
         let outlines = group.outlines(from: first, through: last, prefix: LogEntryDocument.prefixBytes)
         return outlines.assumeIsolated().flatMap { outlines in

@@ -220,6 +220,12 @@ struct RegionAPI: APISection {
                 "\(block), is not on top of this region's last block, \(head.number), \(head.id.hex): "
                     + "see which of the two is the chain's; only a forced switch or a rebase goes back")
         }
+        if let last = group.replica.state.provisional?.block, base.number <= last.number, base.id != last.id {
+            throw rejection(
+                .baseRefused,
+                "\(block), is not on top of the log's block \(last.number), which may have been published: "
+                    + "only a forced switch or a rebase goes back")
+        }
         if let attachment, !attachment.recentBlocks.contains(base.id) {
             throw rejection(.baseRefused, "the nodeos of peer \(group.id) has not come to \(block)")
         }

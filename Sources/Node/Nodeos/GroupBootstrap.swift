@@ -15,6 +15,7 @@ final class GroupBootstrap {
     private var progress = BootstrapProgress()
     private var activation: Activation?
     private var isFetchingBase = false
+    private var undecidedWarnings = OnceAMinute()
 
     init(_ attachment: NodeosAttachment, regions: RegionService, reports: PeerReports, survivors: SurvivorWatch) {
         group = attachment.group
@@ -106,8 +107,31 @@ final class GroupBootstrap {
             if progress.shouldRelink(now) { attachment.p2p?.relink() }
             return
         }
-        guard let base = highestCommonBlock(with: others), isForced || keepsCommittedBlocks(base) else { return }
-        fetchAndStart(at: base, chainID: chainID)
+        guard let end = highestCommonBlock(with: others) else { return }
+        switch group.replica.base(at: chainEnd(end, at: now)) {
+        case .chainEnd: if isForced || keepsCommittedBlocks(end) { fetchAndStart(at: end, chainID: chainID) }
+        case .provisional(let head): start(at: head.block.id, head.bytes, chainID: chainID)
+        case .notYet: break
+        case .undecidable(let height): warnOfUndecidedBlock(height, end: end, at: now)
+        }
+    }
+
+    private func chainEnd(_ id: BlockID, at now: Instant) -> ChainEnd {
+        let status = attachment.driver.status
+        let isOfOtherProducer = status.head == id && status.hasHead(ofOtherThan: attachment.settings.producers)
+        return ChainEnd(
+            id, isFromOutside: isOfOtherProducer || attachment.isMadeElsewhere(id),
+            isAtRest: progress.areHeadsStable(now), wallClock: Clock.unixMilliseconds())
+    }
+
+    private func warnOfUndecidedBlock(_ height: UInt32, end: BlockID, at now: Instant) {
+        guard undecidedWarnings.isDue(now) else { return }
+        group.logger.warning(
+            """
+            the region cannot start: the log's block \(height) may have been published, and nodeos's chain, which ends \
+            at block \(end.blockNumber), neither has it nor leads to it. Link nodeos to a node that has the chain's \
+            last blocks
+            """)
     }
 
     private var isForced: Bool { activation?.isForced == true }
@@ -150,6 +174,21 @@ final class GroupBootstrap {
         return base == head.id || base.blockNumber > head.number
     }
 
+    private func start(at base: BlockID, _ bytes: [UInt8], chainID: Checksum256) {
+        // The id is not shown, because the block is not committed yet.
+        group.logger.notice("the group starts at block \(base.blockNumber)")
+        if group.replica.need == .base { return start(.init(chainID: chainID, base: bytes)) }
+        guard let begun = activation else { return }
+        // The situation may have changed since the request.
+        guard begun.isForced || group.replica.objectionToActivation(at: Clock.now()) == nil else {
+            return end(.refused(.busy))
+        }
+        activation = nil
+        var change = begun.change
+        change.base = bytes
+        begun.promise.completeWith(regions.change(change))
+    }
+
     private func fetchAndStart(at base: BlockID, chainID: Checksum256) {
         guard !isFetchingBase else { return }
         isFetchingBase = true
@@ -157,20 +196,7 @@ final class GroupBootstrap {
             guard let self else { return }
             isFetchingBase = false
             switch result {
-            case .success(.rawBlock(let block)):
-                group.logger.notice("the group starts at block \(base.blockNumber)", metadata: ["id": "\(base.hex)"])
-                if group.replica.need == .base {
-                    start(.init(chainID: chainID, base: block.bytes))
-                } else if let begun = activation {
-                    // The situation may have changed since the request.
-                    guard begun.isForced || group.replica.objectionToActivation(at: Clock.now()) == nil else {
-                        return end(.refused(.busy))
-                    }
-                    activation = nil
-                    var change = begun.change
-                    change.base = block.bytes
-                    begun.promise.completeWith(regions.change(change))
-                }
+            case .success(.rawBlock(let block)): start(at: base, block.bytes, chainID: chainID)
             case .success: break
             case .failure(let error):
                 group.logger.warning("the group cannot start at block \(base.blockNumber): \(error)")

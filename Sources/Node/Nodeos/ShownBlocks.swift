@@ -40,7 +40,7 @@ extension NodeosAttachment {
     }
 
     private func isBeyondOwnBlocks(_ id: BlockID, at slot: BlockTimestamp?) -> Bool {
-        guard let last = group.replica.state.head?.block else { return true }
+        guard let last = group.replica.state.lastBlock?.block else { return true }
         // The signature gate allows only one uncommitted block.
         if settings.producers == .all, id.blockNumber > last.number &+ 1 { return true }
         guard let slot, signatures != nil, id != stampedAhead else { return false }

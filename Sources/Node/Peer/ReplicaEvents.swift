@@ -47,7 +47,7 @@ extension RunningPeer: NodeObserver {
         // Use the entry's own content, because the state may already include later entries.
         if let turn = entry.turn { applied(turn) }
         switch entry.kind {
-        case .block: appliedBlock(entry, block)
+        case .block: if let block { committed(block, entry.payload, index: entry.index, term: entry.term) }
         case .region:
             if node.replica.state.head?.index == entry.index { headChanged(appliedAt: Clock.unixMilliseconds()) }
             guard let change = RegionChange(encoded: entry.payload) else { break }
@@ -74,8 +74,14 @@ extension RunningPeer: NodeObserver {
             node.rememberCommit(of: entry.index)
         default: break
         }
-        slots.countSlots(entry, block)
+        // The slot of a provisional block was not missed.
+        let made = block ?? (entry.kind == .block ? try? BlockRef(BlockHeader(parsingPrefixOf: entry.payload)) : nil)
+        slots.countSlots(entry, made)
     }
+
+    func released(_ head: Head) { committed(head.block, head.bytes, index: head.index, term: head.term) }
+
+    func passedOver(_ id: BlockID) { attachment?.committedIDs.insert(id) }
 
     private func applied(_ turn: ChainTurn) {
         attachment?.committedIDs.follow(turn)
@@ -86,19 +92,17 @@ extension RunningPeer: NodeObserver {
         transactions.applied(turn)
     }
 
-    private func appliedBlock(_ entry: Entry, _ block: BlockRef?) {
+    private func committed(_ block: BlockRef, _ bytes: [UInt8], index: LogIndex, term: Term) {
         headChanged(appliedAt: Clock.unixMilliseconds())
-        if let block {
-            attachment?.soleCheck.ownNames.insert(block.producer)
-            handOvers.sawBlock()
-            attachment?.applied(entry.payload, block)
-            let details: [String: JSONValue] = [
-                "index": JSONValue(entry.index), "term": JSONValue(entry.term),
-                "block_num": .integer(Int64(block.number)), "block_id": .string(block.id.hex),
-            ]
-            node.events.emit(.commit, "block \(block.number) is committed", details)
-        }
-        transactions.applied(entry.payload)
+        attachment?.soleCheck.ownNames.insert(block.producer)
+        handOvers.sawBlock()
+        attachment?.applied(bytes, block)
+        let details: [String: JSONValue] = [
+            "index": JSONValue(index), "term": JSONValue(term),
+            "block_num": .integer(Int64(block.number)), "block_id": .string(block.id.hex),
+        ]
+        node.events.emit(.commit, "block \(block.number) is committed", details)
+        transactions.applied(bytes)
     }
 
     private func headChanged(appliedAt: Int64?) {

@@ -25,7 +25,7 @@ struct LostBlocks {
             return group.eventLoop.makeSucceededFuture(document)
         }
         let fork = superseded.by.inherited
-        let own = fork.map { group.committedBlock($0.blockNumber) } ?? group.eventLoop.makeSucceededFuture(nil)
+        let own = fork.map { block($0.blockNumber) } ?? group.eventLoop.makeSucceededFuture(nil)
         return own.assumeIsolated().flatMap { own in
             guard let fork, own?.block.id == fork else {
                 document.forkKnown = false
@@ -35,25 +35,36 @@ struct LostBlocks {
         }.nonisolated()
     }
 
+    /// Includes a survivor's provisional block, whose transactions the lost peers may have confirmed.
+    private func block(_ number: UInt32) -> EventLoopFuture<(block: BlockRef, bytes: [UInt8])?> {
+        guard let last = group.replica.state.provisional, last.block.number == number else {
+            return group.committedOrLostBlock(number)
+        }
+        return group.eventLoop.makeSucceededFuture((last.block, last.bytes))
+    }
+
+    private func firstHeight(from number: UInt32) -> UInt32? {
+        let state = group.replica.state
+        let heights = [
+            group.replica.blocks.firstHeight(from: number), state.head?.block.number, state.provisional?.block.number,
+        ]
+        return heights.compactMap { $0 }.filter { $0 >= number }.min()
+    }
+
     private func addLost(
         _ first: UInt32, through last: UInt32, to document: LossDocument
     ) -> EventLoopFuture<LossDocument> {
         var document = document
-        var number = first
         // Skip heights that are no longer in the log, or that belong to other producers.
-        while number <= last, group.replica.state.head?.block.number != number,
-            group.replica.blocks.index(ofHeight: number) == nil
-        {
-            if group.settings.replica.producers == .sole { document.truncated = true }
-            number += 1
-        }
+        let number = firstHeight(from: first) ?? .max
+        if number > first, first <= last, group.settings.replica.producers == .sole { document.truncated = true }
         let transactions = document.blocks.reduce(0) { $0 + $1.transactions.count }
         guard number <= last, document.blocks.count < Self.mostLostBlocks, transactions < Self.mostLostTransactions
         else {
             document.truncated = document.truncated || number <= last
             return group.eventLoop.makeSucceededFuture(document)
         }
-        return group.committedBlock(number).assumeIsolated().flatMap { found in
+        return block(number).assumeIsolated().flatMap { found in
             if let found, let block = CommittedBlock(packed: found.bytes) {
                 let ids = block.receipts.map(\.id.description)
                 document.blocks.append(.init(blockNum: number, blockID: found.block.id.hex, transactions: ids))

@@ -190,8 +190,8 @@ final class Checkers {
             "after entry \(state.index) peer \(peer + 1) has the members \(state.members?.raft as Any), not \(expected.members?.raft as Any)"
         )
         check(
-            state.head?.index ?? 0 == expected.headIndex, "state machine safety",
-            "after entry \(state.index) peer \(peer + 1) has the head of entry \(state.head?.index ?? 0), not"
+            state.lastBlock?.index ?? 0 == expected.headIndex, "state machine safety",
+            "after entry \(state.index) peer \(peer + 1) has the head of entry \(state.lastBlock?.index ?? 0), not"
                 + " \(expected.headIndex)")
     }
 

@@ -175,7 +175,14 @@ extension World {
                     .read(host: host, life: hosts[host].life, from: from, through: through, for: peer),
                     at: time + random.milliseconds(0...5))
             case .answer(let answer): answer()
-            case .applied(let entry, let result, _):
+            case .released(let head):
+                trace.add(time, host) { "releases block \(head.block.number)" }
+                onPublished(host, head.bytes)
+            case .passedOver: break
+            case .applied(let entry, let result, let block):
+                if result == .accepted, block != nil || entry.kind == .region, let bytes = entry.block {
+                    onPublished(host, bytes)
+                }
                 trace.add(time, host) { "applies \(entry.short)\(result == .accepted ? "" : ": \(result)")" }
                 dieAtCommit(host)
                 let known = checkers.applied.count

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Antelope
 import ProducerHA
 import Raft
 import Vocabulary
@@ -25,7 +26,8 @@ public struct SurvivorReport: Sendable, CustomStringConvertible {
         [
             "terms renewed", "survivors that lagged", "returns from a freeze", "returns that heard a member",
             "returns that heard the chain", "returns that heard neither", "groups that outlived their survivor",
-            "changes of members", "hand-overs during a return",
+            "changes of members", "hand-overs during a return", "provisional blocks kept", "provisional blocks dropped",
+            "restarts before the activation",
         ].filter { counts[$0, default: 0] == 0 }
     }
 
@@ -82,11 +84,20 @@ final class SurvivorRun {
     private var attempts: [Attempt] = []
     private var listeningSince: [Int: TrueTime] = [:]
     private var nextTick: TrueTime = 0
+    private var audience = SurvivorAudience()
+    /// The survivor's nodeos has the outside node's blocks. Otherwise there is no nodeos.
+    private var isLinkedToChain = false
+    private var holdsActivation = false
+    /// The partition around a stranded leader.
+    private var stranding: Int?
 
     init(seed: UInt64, isPrinted: Bool) {
         var plan = Plan(seed: seed)
         (plan.spares, plan.checksReturn) = (0, true)
         world = World(plan, isPrinted: isPrinted)
+        world.onPublished = { [unowned self] host, bytes in
+            if survivor == nil || survivor == host { audience.receive(bytes) }
+        }
     }
 
     func run() -> (SurvivorReport, Violation?) {
@@ -110,9 +121,11 @@ final class SurvivorRun {
                 && self.producer != nil
         }
         if world.random.chance(2, in: 3) { try changeMembers() }
-        let survivor = world.random.pick(world.hosts.indices.filter { !world.plan.isWitness($0) })
+        let anyPeer = world.random.pick(world.hosts.indices.filter { !world.plan.isWitness($0) })
+        let survivor = try world.random.chance(1, in: 2) ? strandLeader() ?? anyPeer : anyPeer
         let lost = try loseQuorum(around: survivor)
         try survive(survivor)
+        if let stranding { world.heal(stranding) }
         try letReturn(lost, to: survivor)
         try rejoin(survivor)
     }
@@ -138,6 +151,21 @@ final class SurvivorRun {
         count("changes of members")
         // Some blocks follow.
         try pass(world.random.milliseconds(500...1500))
+    }
+
+    /// Cuts the leader off with an uncommitted block, which the others may or may not get, and lets them go on for a
+    /// while. They are lost before it hears them again.
+    private func strandLeader() throws -> Int? {
+        try require("a peer produces") { self.producer != nil }
+        guard let leader = producer else { return nil }
+        let others = world.hosts.indices.filter { $0 != leader }
+        let cutWays = world.random.chance(1, in: 2) ? ways(leader, others) : others.map { (from: $0, to: leader) }
+        let length = world.random.pick([0, world.longestElection.inNanoseconds * 2, world.recoveryBound.inNanoseconds])
+        stranding = world.partitions.count
+        world.cut(cutWays, "the leader is stranded", for: 3600_000_000_000)
+        world.proposeChain(of: world.random.pick([1, 1, 1, 2]), at: leader)
+        try pass(length + Self.tick)
+        return leader
     }
 
     private func loseQuorum(around survivor: Int) throws -> [Int] {
@@ -176,18 +204,30 @@ final class SurvivorRun {
         guard let before = world.hosts[host].replica else { return try fail("the simulator itself", "no survivor") }
         if before.state.head?.block != world.checkers.lastBlock { count("survivors that lagged") }
         let tail = before.raft.entriesInMemory(from: before.state.index + 1, through: before.raft.lastIndex)
-        let height = tail.compactMap(\.blockNumber).last ?? before.state.head?.block.number
+        let last = tail.compactMap(\.blockID).last
+        let committed = before.state.head?.block.number ?? 0
+        audience.wait(for: committed + 1...committed + 1 + UInt32(tail.count))
+        isLinkedToChain = world.random.chance(2, in: 3)
+        // Without nodeos, nothing is promised of blocks that never reached the survivor.
+        let hasChainEnd = audience.head.map { end in tail.contains { $0.blockID == end.block.id } } ?? false
+        if isLinkedToChain || hasChainEnd { audience.forbidRivals() }
         closeLinks(of: host)
         let act = OperatorAct(operation: "survive", who: "simulator", from: "here", reason: "", at: world.timeOfDay)
-        survivor = host
+        (survivor, holdsActivation) = (host, true)
         world.perform(world.hosts[host].replica?.survive(act, at: now(host)) ?? [], host)
-        let state = world.hosts[host].replica?.state
-        group = state?.groupID
+        group = world.hosts[host].replica?.state.groupID
         if group == before.state.groupID { try fail("a survivor goes on", "peer \(host + 1) refuses") }
-        if state?.head?.block.number != height {
-            try fail("a survivor keeps its blocks", "its head is not \(height ?? 0)")
+        try require("the survivor leads") { self.world.hosts[host].replica?.isCurrent(at: self.now(host)) == true }
+        if world.random.chance(1, in: 2) {
+            count("restarts before the activation")
+            world.crash(host, restartsAfter: world.random.milliseconds(0...500))
         }
+        holdsActivation = false
         try require("the survivor produces") { self.producer == host }
+        let base = world.hosts[host].replica?.state.head?.block.number ?? 0
+        try require("the chain goes on") { self.world.hosts[host].replica?.state.head?.block.number ?? 0 > base }
+        if let (checker, facts) = audience.violation { try fail(checker, facts) }
+        if let last { count("provisional blocks \(audience.has(last) ? "kept" : "dropped")") }
         if world.random.chance(1, in: 2) {
             world.crash(host, restartsAfter: world.random.milliseconds(0...500))
             try require("the survivor produces after a restart") { self.producer == host }
@@ -291,11 +331,12 @@ final class SurvivorRun {
             nextTick += Self.tick
             actAsDaemons()
         }
-        guard survivor != nil else {
+        guard let survivor else {
             world.check()
             if let (checker, facts) = world.checkers.broken { try fail(checker, facts) }
             return
         }
+        if let head = world.hosts[survivor].replica?.state.head { audience.show(head.block) }
         let (new, old) = (producers.filter { world.hosts[$0].replica?.state.groupID == group }, producers)
         if new.count > 1 { try fail("one producer", "peers \(new.map { $0 + 1 }) may produce") }
         if !isDeaf, let host = old.first(where: { !new.contains($0) }) {
@@ -323,11 +364,30 @@ final class SurvivorRun {
             } else if !hasFaults, group == nil || replica.state.groupID == group,
                 replica.state.region.activity != .active || replica.state.region.isPaused
             {
-                world.changeRegion(host, toActive: true)
+                if !holdsActivation { activate(host, replica) }
             } else if !hasFaults, replica.canProduce(at: now(host)), world.random.chance(1, in: 5) {
                 replica.state.head == nil ? world.proposeBlock(at: host) : world.proposeChain(of: 1, at: host)
             }
         }
+    }
+
+    /// As `GroupBootstrap` does. Where it finds no base, the operator sets the chain's head.
+    private func activate(_ host: Int, _ replica: Replica) {
+        let region = replica.state.region
+        guard isLinkedToChain, region.activity != .active, let end = audience.head else {
+            return world.changeRegion(host, toActive: true)
+        }
+        // The slots of these runs are not tied to the time of day.
+        let wallClock = BlockTimestamp(slot: world.slot).unixMilliseconds
+        var change = RegionChange(
+            expects: region.epoch, epoch: region.epoch + 1, activity: .active, isPaused: false, base: end.bytes)
+        switch replica.base(at: ChainEnd(end.block.id, isFromOutside: true, isAtRest: true, wallClock: wallClock)) {
+        case .chainEnd: break
+        case .provisional(let head): change.base = head.bytes
+        case .notYet: return
+        case .undecidable: change.activity = .standby
+        }
+        world.hand(.region(change), to: host, at: now(host))
     }
 
     private func beginAttempts(of host: Int) {

@@ -47,6 +47,8 @@ public final class World {
     // Hooks for running several worlds together. This one is called when any peer first applies an entry.
     var onApplied: (Entry, Applied) -> Void = { _, _ in }
     var onChanged: (Ticket, ChangeAnswer) -> Void = { _, _ in }
+    /// A peer has passed a packed block to its gate.
+    var onPublished: (Int, [UInt8]) -> Void = { _, _ in }
     var onLeader: (Int) -> Void = { _ in }
     /// Makes the blocks instead of `Clients`.
     weak var program: (any PeerProgram)?

@@ -74,6 +74,18 @@ import Vocabulary
 
     private func other(_ number: UInt32) throws -> BlockID { try SignedBlock(parsing: [UInt8].other(number)).id }
 
+    /// Counting through the heights between the first two blocks would take minutes.
+    @Test func theOldestIDsAreEvictedHoweverFarApartTheyAre() {
+        func id(_ number: UInt32) -> BlockID { BlockID(number: number, digest: .zero) }
+        var ids = CommittedIDs()
+        let heights = [1] + (0...UInt32(CommittedIDs.most)).map { 4_000_000_000 + $0 * 2 }
+        for number in heights { ids.insert(id(number)) }
+        // The scan of the log adds older blocks late.
+        ids.insert(id(7))
+        #expect([1, 7, heights[1], heights[2] + 1].allSatisfy { ids[$0] == nil })
+        #expect(heights.dropFirst(2).allSatisfy { ids[$0] == id($0) })
+    }
+
     @Test func anActiveRegionReportsTheBlocksInItsLogAsCommitted() throws {
         let log = try Log(from: 100, making: 10)
         for number in UInt32(100)...110 {

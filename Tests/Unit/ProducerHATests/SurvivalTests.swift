@@ -25,13 +25,13 @@ import Vocabulary
         return (trio, try Chain.ref(second))
     }
 
-    @Test func aSurvivorKeepsEveryBlockOfItsLogAndLeadsAStandbyRegion() throws {
+    @Test func aSurvivorKeepsTheLastBlockOfItsLogAndLeadsAStandbyRegion() throws {
         let (trio, last) = try deserted()
         trio.perform(trio.replicas[0].survive(act(), at: trio.now), 0)
         trio.elect(0)
         trio.lead(for: .seconds(2))
         let state = trio.replicas[0].state
-        #expect(state.head?.block == last)
+        #expect(state.lastBlock?.block == last)
         #expect(state.members?.raft == Members(voters: [PeerID(0)], learners: [PeerID(1), PeerID(2)], quorum: 1))
         #expect(GroupState(state.snapshot()) == state)
         #expect(trio.obstacle(0) == .regionStandby)

@@ -44,6 +44,8 @@ final class Trio {
     /// The number of writes and messages of each peer so far.
     private(set) var writes = [0, 0, 0]
     private(set) var messages = [0, 0, 0]
+    /// The blocks that each peer has passed to its gate and its clients.
+    private(set) var published: [[BlockID]] = [[], [], []]
     private var mail: [(from: Int, to: Int, Message)] = []
     private var ticket: Ticket = 0
 
@@ -91,6 +93,7 @@ final class Trio {
         replicas.append(
             Replica(raft: raft, state: GroupState(), blocks: BlockIndex(), lastSnapshot: 0, options: options))
         writes.append(0)
+        published.append([])
         messages.append(0)
         for other in 0..<id {
             step(other, .linkUp(PeerID(id), emptyDisk: true, hasGroup: false, remembers: .none))
@@ -243,7 +246,9 @@ final class Trio {
                 mail.append((id, to.value, message))
             case .answer(let answer): answer()
             case .notice(.transferEnded(let peer, let outcome)): transfers.append((id, peer, outcome))
-            case .load, .write, .applied, .restored, .notice: break
+            case .applied(_, _, let block?): published[id].append(block.id)
+            case .released(let head): published[id].append(head.block.id)
+            case .load, .write, .applied, .passedOver, .restored, .notice: break
             }
         }
     }

@@ -1,0 +1,79 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import Raft
+
+// A provisional block is in the log, but nothing proves that it is part of the chain. It has two origins:
+// - It was uncommitted when a survivor went on alone. The lost peers may have published it, or replaced it.
+// - A region committed it late, and another one may have taken over without it: see `WithheldBlocks`.
+//
+// So it must not be shown, and must not get a rival either. `GroupState.head` never holds it, which keeps it from
+// everything that shows or sends blocks. Only the choice of a base and the limits of signing read `lastBlock`.
+
+extension GroupState {
+    /// The last block that the group may have published. It is no proof of a commit.
+    public var lastBlock: Head? { provisional ?? head }
+
+    /// The state with the provisional block as its head. Entries are applied to this form, which is also the one that
+    /// older versions have, so all versions accept the same entries.
+    var settled: GroupState {
+        var state = self
+        state.settle()
+        return state
+    }
+
+    mutating func settle() { (head, provisional) = (lastBlock, nil) }
+
+    /// Makes `proved` the head again, and the last block provisional if it is another one.
+    mutating func unsettle(to proved: Head?) {
+        if lastBlock != proved { (head, provisional) = (proved, lastBlock) }
+    }
+}
+
+/// The end of the chain as nodeos has it, when a region is to become active.
+public struct ChainEnd: Sendable {
+    public var id: BlockID
+    /// Another producer made the block, or it came from outside.
+    public var isFromOutside: Bool
+    /// No further block has arrived for some slots.
+    public var isAtRest: Bool
+    /// In milliseconds since 1970.
+    public var wallClock: Int64
+
+    public init(_ id: BlockID, isFromOutside: Bool, isAtRest: Bool, wallClock: Int64) {
+        self.id = id
+        self.isFromOutside = isFromOutside
+        self.isAtRest = isAtRest
+        self.wallClock = wallClock
+    }
+}
+
+/// The block from which an activation continues.
+public enum BaseChoice: Hashable, Sendable {
+    case chainEnd
+    case provisional(Head)
+    /// Ask again later.
+    case notYet
+    /// Either choice could sign a published height again. Only more blocks or a rebase decide.
+    case undecidable(height: UInt32)
+}
+
+extension Replica {
+    /// Chooses so that the next block has neither the height nor the slot of the provisional one, whether or not the
+    /// activation is forced.
+    public func base(at end: ChainEnd) -> BaseChoice {
+        // The chain of a region that took over has decided about the block.
+        let wasOvertaken = state.region.superseded != nil || regions.activated(after: state.region) != nil
+        guard let provisional = state.provisional, !wasOvertaken else { return .chainEnd }
+        let block = provisional.block
+        // nodeos takes the first slot after both its head and its clock (`calculate_pending_block_time`).
+        let chainEnd: BaseChoice = end.wallClock >= block.slot.unixMilliseconds ? .chainEnd : .notYet
+        if end.id.blockNumber > block.number { return chainEnd }
+        // Blocks that have replaced it may be on their way.
+        guard end.isAtRest else { return .notYet }
+        if end.id == block.id || end.id == block.previous { return .provisional(provisional) }
+        // Any other block of that height may be one that this machine signed and abandoned.
+        let isReplaced = end.id.blockNumber == block.number && end.isFromOutside
+        return isReplaced ? chainEnd : .undecidable(height: block.number)
+    }
+}

@@ -1,0 +1,249 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import Raft
+import Testing
+import Vocabulary
+
+@testable import ProducerHA
+
+/// Peer 0 has committed `head`, and has appended `last` without learning whether it is committed.
+private struct CutOffLeader {
+    let trio: Trio
+    let head: BlockRef
+    let last: BlockRef
+    let lastBytes: [UInt8]
+
+    init(otherRegions: [String] = []) throws {
+        trio = try Trio(otherRegions: otherRegions, returnGate: .seconds(10))
+        trio.elect(0)
+        trio.lead(for: .milliseconds(1500))
+        trio.setWallClock(toSlot: 5000)
+        trio.hear(Self.standby, at: 0)
+        let first = try Chain.block(on: nil, slot: 5000)
+        head = try Chain.ref(first)
+        _ = try trio.answer(to: first, at: 0)
+        trio.lead(for: .milliseconds(200))
+        trio.cut = [1, 2]
+        lastBytes = try Chain.block(on: head, slot: 5001)
+        last = try Chain.ref(lastBytes)
+        _ = try trio.answer(to: lastBytes, at: 0)
+    }
+
+    static let standby = RegionReport(name: "west", epoch: 1, activity: .standby, activatedEpoch: 0, isCurrent: true)
+    static let act = OperatorAct(operation: "act", who: "somebody", from: "here", reason: "", at: 1000)
+
+    var state: GroupState { trio.replicas[0].state }
+
+    func west(from base: BlockRef) -> RegionReport {
+        RegionReport(
+            name: "west", epoch: 1_000_000, activity: .active, activatedEpoch: 1_000_000, isCurrent: true,
+            inherited: base.id)
+    }
+
+    func pass(_ time: Duration) {
+        trio.now = trio.now + time
+        trio.step(0, .tick)
+    }
+
+    func survive() {
+        pass(.seconds(60))
+        trio.perform(trio.replicas[0].survive(Self.act, at: trio.now), 0)
+        trio.elect(0)
+        trio.lead(for: .seconds(2))
+    }
+
+    /// The quorum is back, and commits `last`.
+    func regainQuorum(after time: Duration = .seconds(60)) {
+        pass(time)
+        trio.cut = []
+        trio.elect(0)
+        trio.lead(for: .seconds(2))
+    }
+
+    func change(_ activity: RegionActivity, base: [UInt8]? = nil) throws {
+        let epoch = state.region.epoch
+        let change = RegionChange(expects: epoch, epoch: epoch + 1, activity: activity, isPaused: false, base: base)
+        guard case .applied? = trio.answer(to: .region(change), at: 0) else { throw Trio.NotCommitted() }
+    }
+}
+
+@Suite struct ProvisionalBlockTests {
+    @Test func aSurvivorsUncommittedBlockIsNotItsHeadEvenInASnapshot() throws {
+        let group = try CutOffLeader()
+        group.survive()
+        #expect(group.state.head?.block == group.head && group.state.provisional?.block == group.last)
+        #expect(GroupState(group.state.snapshot()) == group.state)
+        #expect(try group.trio.answer(to: group.lastBytes, at: 0) == .refused(.init(.regionStandby)))
+        _ = group.trio.change(0, activity: .standby, isPaused: true)
+        _ = group.trio.change(0, expects: 77)
+        #expect(group.state.head?.block == group.head && group.state.provisional?.block == group.last)
+        #expect(!group.trio.published[0].contains(group.last.id))
+    }
+
+    @Test func aSecondSurvivalKeepsTheProvisionalBlock() throws {
+        let group = try CutOffLeader()
+        group.survive()
+        let successor = try #require(group.state.groupID?.successor(by: PeerID(1), at: 5000))
+        _ = group.trio.replicas[0].supersede(by: successor)
+        group.survive()
+        #expect(group.state.groupID?.supersedes(successor) == true)
+        #expect(group.state.head?.block == group.head && group.state.provisional?.block == group.last)
+    }
+
+    @Test func anActivationWithoutABaseContinuesFromTheProvisionalBlock() throws {
+        let group = try CutOffLeader()
+        group.survive()
+        try group.change(.active)
+        #expect(group.state.head?.block == group.last && group.state.provisional == nil)
+        #expect(group.trio.published[0] == [group.head.id, group.last.id])
+        let rival = try Chain.block(on: group.head, slot: 5002)
+        #expect(try group.trio.answer(to: rival, at: 0) == .refused(.conflictsWithHead))
+    }
+
+    @Test func anotherBaseDiscardsTheProvisionalBlock() throws {
+        let group = try CutOffLeader()
+        group.survive()
+        let published = try Chain.block(on: group.head, slot: 5004)
+        try group.change(.active, base: published)
+        #expect(group.state.head?.bytes == published && group.state.provisional == nil)
+        #expect(!group.trio.published[0].contains(group.last.id))
+        #expect(group.state.snapshot().state.first == 5)
+    }
+
+    @Test(arguments: [false, true]) func anOlderPeerDerivesTheSameStateFromTheActivation(hasBase: Bool) throws {
+        let group = try CutOffLeader()
+        group.survive()
+        var new = group.state
+        let snapshot = new.snapshotWithoutProvisionalBlock()
+        var old = try #require(GroupState(snapshot))
+        #expect(new.snapshot().state.first == 7 && snapshot.state.first == 5 && old.head?.block == group.last)
+        #expect(new.snapshotWithoutAuthorship() == snapshot)
+        let change = RegionChange(
+            expects: new.region.epoch, epoch: 9, activity: .active, isPaused: false,
+            base: hasBase ? group.lastBytes : nil)
+        let entry = Entry(index: new.index + 1, term: new.term, kind: .region, payload: change.encoded())
+        let outcomes = [new.apply(entry), old.apply(entry)]
+        #expect(outcomes == [.accepted, .accepted] && new == old)
+    }
+
+    @Test func theBaseNeverLeavesRoomForARivalOfTheProvisionalBlock() throws {
+        let group = try CutOffLeader()
+        group.survive()
+        let provisional = try #require(group.state.provisional)
+        let rival = try Chain.ref(Chain.block(on: group.head, slot: 5004))
+        let above = try Chain.ref(Chain.block(on: rival, slot: 5005))
+        func base(_ end: BlockID, outside: Bool = false, atRest: Bool = true, slot: UInt32 = 6000) -> BaseChoice {
+            let wall = BlockTimestamp(slot: slot).unixMilliseconds
+            return group.trio.replicas[0].base(
+                at: .init(end, isFromOutside: outside, isAtRest: atRest, wallClock: wall))
+        }
+        for end in [group.head, group.last] {
+            #expect(base(end.id) == .provisional(provisional))
+            #expect(base(end.id, atRest: false) == .notYet)
+        }
+        #expect(base(above.id, atRest: false) == .chainEnd)
+        #expect(base(above.id, slot: 5000) == .notYet)
+        #expect(base(rival.id, outside: true) == .chainEnd)
+        #expect(base(rival.id) == .undecidable(height: group.last.number))
+        #expect(base(group.head.previous, outside: true) == .undecidable(height: group.last.number))
+    }
+
+    @Test func noOtherRegionIsActivatedWhileASurvivorsLastBlockIsOpen() throws {
+        let group = try CutOffLeader(otherRegions: ["west"])
+        group.survive()
+        func report() -> RegionReport? { group.trio.replicas[0].regionReport(named: "east", at: group.trio.now) }
+        group.trio.hear(CutOffLeader.standby, at: 0)
+        #expect(report()?.head == group.head.id && report()?.isCurrent == false)
+        // A forced switch needs no report. The new region does, at its next election.
+        group.trio.hear(group.west(from: group.head), at: 0)
+        #expect(report()?.head == group.head.id && report()?.isCurrent == true)
+        #expect(group.state.region.superseded != nil)
+    }
+
+    // MARK: - A region that returns
+
+    @Test(arguments: [false, true]) func aLeftOverBlockIsNeverReleasedAfterAForcedSwitch(hearsFirst: Bool) throws {
+        let group = try CutOffLeader(otherRegions: ["west"])
+        let trio = group.trio
+        if hearsFirst { trio.hear(group.west(from: group.head), at: 0) }
+        group.regainQuorum()
+        if !hearsFirst {
+            for replica in trio.replicas {
+                #expect(replica.state.head?.block == group.head && replica.state.provisional?.block == group.last)
+                #expect(replica.lastShownIndex + 1 == replica.state.provisional?.index)
+            }
+            #expect(try trio.answer(to: group.lastBytes, at: 0) == .refused(.init(.regionUnconfirmed)))
+            trio.hear(group.west(from: group.head), at: 0)
+            trio.lead(for: .milliseconds(200))
+        }
+        for (id, replica) in trio.replicas.enumerated() {
+            #expect(replica.state.region.superseded?.head == group.last.id && replica.state == group.state)
+            #expect(trio.published[id] == [group.head.id])
+            #expect(replica.mayHaveLost(height: group.last.number) && !replica.mayHaveLost(height: group.head.number))
+        }
+        #expect(try trio.answer(to: group.lastBytes, at: 0) == .refused(.init(.regionStandby)))
+    }
+
+    @Test func aCallerIsNotToldOfACommitAfterThePeerHasHeardOfTheSwitch() throws {
+        let group = try CutOffLeader(otherRegions: ["west"])
+        let trio = group.trio
+        let ticket = try trio.commit(group.lastBytes, at: 0)
+        trio.hear(group.west(from: group.head), at: 0)
+        trio.cut = []
+        trio.lead(for: .milliseconds(800))
+        #expect(trio.answers[ticket] == .refused(.leadershipLost) && trio.published[0] == [group.head.id])
+    }
+
+    enum Proof: CaseIterable {
+        case answer, confirmation, nextBlock, takenOver
+    }
+
+    @Test(arguments: Proof.allCases) func aLeftOverBlockIsReleasedOnProof(proof: Proof) throws {
+        let group = try CutOffLeader(otherRegions: ["west"])
+        let trio = group.trio
+        group.regainQuorum()
+        var expected = [group.head.id, group.last.id]
+        switch proof {
+        case .answer: for id in 0..<3 { trio.hear(CutOffLeader.standby, at: id) }
+        case .confirmation: _ = trio.answer(to: .record(.confirm(expects: 1, CutOffLeader.act)), at: 0)
+        case .takenOver: for id in [2, 1, 0] { trio.hear(group.west(from: group.last), at: id) }
+        case .nextBlock:
+            trio.hear(CutOffLeader.standby, at: 0)
+            let next = try Chain.block(on: group.last, slot: 5200)
+            _ = try trio.answer(to: next, at: 0)
+            expected.append(try Chain.ref(next).id)
+        }
+        trio.lead(for: .milliseconds(200))
+        #expect(trio.published == [expected, expected, expected])
+        #expect(trio.replicas.allSatisfy { $0.state.provisional == nil && $0.state.head?.block.id == expected.last })
+    }
+
+    @Test func anOrdinaryElectionWithholdsNothing() throws {
+        let group = try CutOffLeader(otherRegions: ["west"])
+        group.regainQuorum(after: .seconds(5))
+        #expect(group.trio.published.allSatisfy { $0 == [group.head.id, group.last.id] })
+    }
+
+    @Test func withheldBlocksAreBounded() throws {
+        var limits = Limits()
+        limits.uncommittedEntries = 2
+        var withheld = WithheldBlocks()
+        let bytes = try Chain.block(on: nil, slot: 1)
+        var removed: [LogIndex] = []
+        for index in LogIndex(1)...4 {
+            let head = Head(block: try Chain.ref(bytes), bytes: bytes, index: index, term: 1)
+            withheld.append(head, at: Instant(nanoseconds: 1))
+            while let old = withheld.removeExcess(over: limits) { removed.append(old.index) }
+        }
+        #expect(removed == [1, 2] && withheld.blocks.map(\.index) == [3, 4])
+    }
+
+    @Test func theIndexFindsTheNextHeightWithoutCounting() {
+        var blocks = BlockIndex()
+        for (index, number) in [5, 6, 4_000_000_000].enumerated() {
+            blocks.append(number: UInt32(number), index: LogIndex(index + 1))
+        }
+        #expect([0, 6, 7, .max].map(blocks.firstHeight) == [5, 6, 4_000_000_000, nil])
+    }
+}
