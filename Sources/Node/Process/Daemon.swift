@@ -3,6 +3,7 @@
 import Configuration
 import Glibc
 import Logging
+import NIOConcurrencyHelpers
 import NIOCore
 import NIOPosix
 import Raft
@@ -103,7 +104,10 @@ public struct Daemon {
     private func serve(_ store: StoreThread, _ reload: () -> Configuration?) throws -> Int32 {
         do {
             defer { store.stop(withinSeconds: Self.stopSeconds) }
-            try onEventLoop { $0.start() }.wait()
+            guard try start() else {
+                logger.notice("stopped before the start had ended")
+                return 0
+            }
             handleSignalsUntilShutdown(reload)
             // For systemd, a peer that rejoins keeps running.
             if try !onEventLoop({ $0.peer.survivors.isRejoining }) { try onEventLoop { $0.systemd }.stopping() }
@@ -114,6 +118,24 @@ public struct Daemon {
         if try onEventLoop({ $0.peer.survivors.isRejoining }) { throw Self.startAgain() }
         // After this exit code, systemd does not start the peer again.
         return try onEventLoop { $0.peer.membership.wasRemoved } ? Exit.badConfiguration : 0
+    }
+
+    /// Returns false if a signal asks for the end while the start takes long, as it does if a listener's name does not resolve.
+    private func start() throws -> Bool {
+        let started = try onEventLoop { $0.start() }
+        let hasEnded = ConditionLock(value: false)
+        started.whenComplete { _ in
+            hasEnded.lock()
+            hasEnded.unlock(withValue: true)
+        }
+        var pending = sigset_t()
+        while !hasEnded.lock(whenValue: true, timeoutSeconds: 1) {
+            sigpending(&pending)
+            if sigismember(&pending, SIGTERM) == 1 || sigismember(&pending, SIGINT) == 1 { return false }
+        }
+        hasEnded.unlock()
+        try started.wait()
+        return true
     }
 
     /// Replaces this process with a new one of the same id and arguments. Returns only if that fails.
