@@ -58,7 +58,7 @@ let layers: [Target] = [
         dependencies: [
             "Configuration", "Names", "POSIX", "Pacing", "Raft", "Vocabulary",
             product("DequeModule", "swift-collections"),
-            product("Logging", "swift-log"),
+            product("Logging", "swift-log"), product("NIOConcurrencyHelpers", "swift-nio"),
             product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"), product("NIOSSL", "swift-nio-ssl"),
             product("NIOTLS", "swift-nio"), product("SwiftASN1", "swift-asn1"),
         ]),
@@ -176,7 +176,8 @@ let tests: [Target] = [
         name: "TransportTests",
         dependencies: [
             "Configuration", "Names", "Pacing", "Transport", "Raft", product("Logging", "swift-log"),
-            product("NIOCore", "swift-nio"), product("NIOEmbedded", "swift-nio"),
+            product("NIOConcurrencyHelpers", "swift-nio"), product("NIOCore", "swift-nio"),
+            product("NIOEmbedded", "swift-nio"),
             product("NIOPosix", "swift-nio"), product("NIOSSL", "swift-nio-ssl"),
         ]),
     .testTarget(
@@ -230,7 +231,8 @@ let tests: [Target] = [
             "API", "Antelope", "Configuration", "GateRules", "HTTP", "Leadership", "Node", "Pacing", "ProducerHA",
             "Raft",
             "Repository", "Storage", "Transactions",
-            "Transport", "Vocabulary", product("Logging", "swift-log"), product("NIOCore", "swift-nio"),
+            "Transport", "Vocabulary", product("Logging", "swift-log"), product("NIOConcurrencyHelpers", "swift-nio"),
+            product("NIOCore", "swift-nio"),
             product("NIOEmbedded", "swift-nio"),
         ]),
     .target(

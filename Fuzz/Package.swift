@@ -53,10 +53,10 @@ let package = Package(
         layer("Pacing", []),
         // What reads bytes, without the links themselves, which would double the time to build.
         layer(
-            "Transport", ["Configuration", "Names", "POSIX", "Raft", "Vocabulary"],
+            "Transport", ["Configuration", "Names", "POSIX", "Pacing", "Raft", "Vocabulary"],
             without: [
                 "Calls.swift", "Connection.swift", "PeerLinks.swift", "ConnectionEvents.swift", "Dialing.swift",
-                "RemotePeer.swift",
+                "Accepting.swift", "RemotePeer.swift",
             ]),
         layer("HTTP", ["Names", "POSIX", "Pacing", "Vocabulary"]),
         layer("GateRules", ["Antelope", "Keys", "ProducerHA", "Raft", "Vocabulary"]),

@@ -31,15 +31,19 @@ struct ClientCounts {
     }
 }
 
-/// Limits how often something happens in one second.
-struct Rate {
+/// Counts the TLS handshakes of the current second.
+struct HandshakeRate {
     private var second = NIODeadline.uptimeNanoseconds(0)
     private var count = 0
+    private var byOrigin: [ClientOrigin: Int] = [:]
 
-    /// Counts an occurrence, and returns whether it is within the limit of the current second.
-    mutating func admits(_ limit: Int, at now: NIODeadline) -> Bool {
-        if now - second >= .seconds(1) { (second, count) = (now, 0) }
+    /// Whether another handshake is within the limits. If so, it is counted.
+    mutating func admits(_ origin: ClientOrigin, _ limits: HTTPLimits, at now: NIODeadline) -> Bool {
+        if now - second >= .seconds(1) { (second, count, byOrigin) = (now, 0, [:]) }
+        let isModest = byOrigin[origin, default: 0] < limits.modestHandshakesPerSecond
+        guard count < limits.maxHandshakesPerSecond * (isModest ? 10 : 1) else { return false }
         count += 1
-        return count <= limit
+        byOrigin[origin, default: 0] += 1
+        return true
     }
 }

@@ -9,12 +9,16 @@ public struct HTTPLimits: Sendable {
 
     /// Largest body of a request in bytes, by method and decoded path. Above it: 413.
     public var maxBodyBytes: @Sendable (HTTPMethod, _ path: String) -> Int = { _, _ in HTTPLimits.defaultBodyBytes }
-    /// Bodies of all requests that are being received or answered, in bytes. Above it: 503.
+    /// Bodies of all requests that are being received or answered, in bytes. Above it: 503. A trusted request may
+    /// use twice as much, here and in `maxAnswerBytesInAll`.
     public var maxBodyBytesInAll = 128 << 20
     /// Target and header fields of one request, in bytes. Above it: 431.
     public var maxHeaderBytes = 16 << 10
     /// Responses that clients have not accepted yet, in bytes, over all connections. Small responses are always sent.
     public var maxAnswerBytesInAll = 64 << 20
+    /// Whether a request to this path may change something. If there is no room for its response, the connection is
+    /// closed, because 503 would tell the client that nothing was done.
+    public var hasEffect: @Sendable (_ path: String) -> Bool = { _ in false }
     /// Header fields of one request. Above it: 431.
     public var maxHeaderFields = 128
     /// Connections served at the same time. Above it: 503.
@@ -24,12 +28,19 @@ public struct HTTPLimits: Sendable {
     /// Additional connections for clients on this machine, half of them only for its unix socket, so that an operator
     /// can always look for the cause.
     public var reservedForThisMachine = 32
+    /// Additional connections for clients whose first request is trusted.
+    public var reservedForTrusted = 32
     /// New TLS connections from other machines, because each costs this loop a signature. Above it they are closed
     /// without a response.
     public var maxHandshakesPerSecond = 100
-    /// Connections above `maxConnections` that are told so at the same time. Above it they are closed without a
-    /// response.
+    /// An address that has had fewer handshakes than this in the current second is admitted up to ten times that limit,
+    /// so that a flood from elsewhere does not lock it out.
+    public var modestHandshakesPerSecond = 5
+    /// Connections above the limits that wait for their first request, or are being refused. One more closes the oldest
+    /// of the address that has the most, without a response.
     public var maxTurnedAway = 64
+    /// How long such a connection may take for the head of its request, including TLS. Then it gets 503.
+    public var surplusTime: TimeAmount = .seconds(2)
     /// Until the first byte of the first request, including TLS.
     public var openingTime: TimeAmount = .seconds(10)
     /// Time between requests. The time in which the client accepts the last response counts, too.

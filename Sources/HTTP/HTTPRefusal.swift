@@ -2,7 +2,7 @@
 import NIOHTTP1
 
 /// A response that this module gives instead of the server's handler.
-public enum HTTPRefusal: Hashable, Sendable, CustomStringConvertible {
+public enum HTTPRefusal: Error, Hashable, Sendable, CustomStringConvertible {
     case notFound(path: String)
     case methodNotAllowed(method: String, path: String, allowed: [String])
     case malformedRequest(what: String)
@@ -13,6 +13,8 @@ public enum HTTPRefusal: Hashable, Sendable, CustomStringConvertible {
     case tooManyOfOneAddress(limit: Int)
     case tooManyBodies(limitBytes: Int)
     case tooManyAnswers(limitBytes: Int)
+    /// There was no room on the way to a `RemoteHandler`.
+    case tooManyRequests
     /// The handler's future failed. The log has the cause, the response does not.
     case handlerFailed
 
@@ -29,7 +31,7 @@ public enum HTTPRefusal: Hashable, Sendable, CustomStringConvertible {
         case .bodyTooLarge: (.payloadTooLarge, "body_too_large")
         case .headersTooLarge: (.requestHeaderFieldsTooLarge, "headers_too_large")
         case .tooManyConnections, .tooManyOfOneAddress: (.serviceUnavailable, "too_many_connections")
-        case .tooManyBodies, .tooManyAnswers: (.serviceUnavailable, "overloaded")
+        case .tooManyBodies, .tooManyAnswers, .tooManyRequests: (.serviceUnavailable, "overloaded")
         case .handlerFailed: (.internalServerError, "internal_error")
         }
     }
@@ -58,6 +60,8 @@ public enum HTTPRefusal: Hashable, Sendable, CustomStringConvertible {
             "Requests of more than \(limit) bytes together are under way. Nothing was done; try again."
         case .tooManyAnswers(let limit):
             "Answers of more than \(limit) bytes together wait for their readers. Try again."
+        case .tooManyRequests:
+            "Too many requests are waiting. Nothing was done; try again."
         case .handlerFailed:
             "The request could not be served because of an error on this side; its log says which."
         }
@@ -69,6 +73,7 @@ public enum HTTPRefusal: Hashable, Sendable, CustomStringConvertible {
         if case .methodNotAllowed(_, _, let allowed) = self {
             response.headers.replaceOrAdd(name: "allow", value: allowed.joined(separator: ", "))
         }
+        if case .tooManyRequests = self { response.headers.replaceOrAdd(name: "retry-after", value: "1") }
         return response
     }
 }

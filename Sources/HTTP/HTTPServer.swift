@@ -1,10 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 //
-// A small HTTP/1.1 server for the daemon's event loop, and a client for short calls. NIO parses, frames and pipelines.
+// A small HTTP/1.1 server, and a client for short calls. NIO parses, frames and pipelines.
 // This module adds limits, routing and messages. It knows nothing of the product: no paths, no documents, no
 // configuration.
 //
-// Everything runs on one loop, without locks and thread switches.
+// A server and its connections run on one loop. `RemoteHandler` passes requests to another.
 
 import Logging
 import NIOCore
@@ -33,7 +33,9 @@ public struct ChannelSecurity {
 /// An HTTP/1.1 server. Use it only on its event loop.
 public final class HTTPServer {
     /// Called instead of the handler if a client has sent a whole request and then closed the connection.
-    public var onAbandonedRequest: () -> Void = {}
+    public var onAbandonedRequest: (Request) -> Void = { _ in }
+    /// Whether the head of a request proves that its sender is no stranger. See `Request.isTrusted`.
+    public var isTrusted: (Request) -> Bool = { _ in false }
     /// Receives a complete request. If the future fails, `failureDocument` makes the response. If it never completes,
     /// the connection stays open, so a handler must limit its own waiting time.
     public typealias Handler = (Request) -> EventLoopFuture<Response>
@@ -47,9 +49,13 @@ public final class HTTPServer {
     let security: ChannelSecurity?
 
     private var listeners: [any Channel] = []
-    private var connections: [ObjectIdentifier: (channel: any Channel, connection: ServerConnection?)] = [:]
+    private var connections: [ObjectIdentifier: (channel: any Channel, connection: ServerConnection)] = [:]
     private var clients = ClientCounts()
-    private var handshakes = Rate()
+    /// Connections above the limits, the oldest first. They are served only if their first request is trusted.
+    private var surplus: [(id: ObjectIdentifier, origin: ClientOrigin)] = []
+    /// Those that are served for that reason.
+    private var reserved: Set<ObjectIdentifier> = []
+    private var handshakes = HandshakeRate()
     private var served: UInt64 = 0
     private var stopped: EventLoopFuture<Void>?
     /// Bytes of request bodies on all connections.
@@ -82,8 +88,6 @@ public final class HTTPServer {
 
     public var connectionCount: Int { clients.all }
     var isStopping: Bool { stopped != nil }
-    /// Clients that are being told that there are too many connections.
-    private var turnedAway: Int { connections.count - clients.all }
 
     func response(for refusal: HTTPRefusal) -> Response { refusal.response(errorDocument) }
 
@@ -110,7 +114,7 @@ public final class HTTPServer {
         precondition(!isStopping, "an HTTP server that stops does not listen")
         let bound = NIOLoopBound(self, eventLoop: eventLoop)
         let bootstrap = ServerBootstrap(group: eventLoop)
-            .serverChannelOption(.backlog, value: 256)
+            .serverChannelOption(.backlog, value: 1024)
             // At most 64 KiB of a connection are read before other work on the loop gets its turn.
             .childChannelOption(.maxMessagesPerRead, value: 1)
             .childChannelInitializer { channel in
@@ -133,39 +137,49 @@ public final class HTTPServer {
         let origin = ClientOrigin(channel.remoteAddress)
         let usesTLS = security != nil && origin != .unixSocket
         if isStopping { throw ChannelError.ioOnClosedChannel }
-        if usesTLS, !origin.isLocal, !handshakes.admits(limits.maxHandshakesPerSecond, at: .now()) {
+        if usesTLS, !origin.isLocal, !handshakes.admits(origin, limits, at: .now()) {
             throw ChannelError.ioOnClosedChannel
         }
         let pipeline = channel.pipeline.syncOperations
-        var connection: ServerConnection?
-        if let refusal = clients.refusal(of: origin, limits) {
-            logger.debug("HTTP client refused", metadata: ["reason": "\(refusal)"])
-            // A client that expects TLS could not read the response.
-            guard turnedAway < limits.maxTurnedAway, !usesTLS else { throw ChannelError.ioOnClosedChannel }
-            try pipeline.addHandler(HTTPResponseEncoder())
-            try pipeline.addHandler(RejectHandler(limits: limits, initial: response(for: refusal)))
-        } else {
-            if usesTLS { try security?.prepare(channel) }
-            let decoding = NIOHTTPDecoderLimitConfiguration(
-                bytes: limits.maxHeaderBytes, fields: limits.maxHeaderFields)
-            let parser = HTTPRequestDecoder(leftOverBytesStrategy: .dropBytes, limitConfiguration: decoding)
-            let rejecter = RejectHandler(limits: limits)
-            served += 1
-            let handler = ServerConnection(server: self, number: served, origin: origin, rejecter: rejecter)
-            try pipeline.addHandler(HTTPResponseEncoder())
-            try pipeline.addHandler(rejecter)
-            try pipeline.addHandler(ByteToMessageHandler(parser))
-            try pipeline.addHandler(HTTPServerPipelineHandler())
-            try pipeline.addHandler(NIOHTTPResponseHeadersValidator())
-            try pipeline.addHandler(handler)
-            clients.enter(origin)
-            connection = handler
-        }
+        if usesTLS { try security?.prepare(channel) }
+        let refusal = clients.refusal(of: origin, limits)
+        let decoding = NIOHTTPDecoderLimitConfiguration(bytes: limits.maxHeaderBytes, fields: limits.maxHeaderFields)
+        let parser = HTTPRequestDecoder(leftOverBytesStrategy: .dropBytes, limitConfiguration: decoding)
+        let rejecter = RejectHandler(limits: limits)
+        served += 1
+        let handler = ServerConnection(
+            server: self, number: served, origin: origin, rejecter: rejecter, unlessTrusted: refusal)
+        try pipeline.addHandler(HTTPResponseEncoder())
+        try pipeline.addHandler(rejecter)
+        try pipeline.addHandler(ByteToMessageHandler(parser))
+        try pipeline.addHandler(HTTPServerPipelineHandler())
+        try pipeline.addHandler(NIOHTTPResponseHeadersValidator())
+        try pipeline.addHandler(handler)
         let id = ObjectIdentifier(channel)
-        connections[id] = (channel, connection)
+        connections[id] = (channel, handler)
+        if refusal == nil { clients.enter(origin) } else { addSurplus(id, from: origin) }
         channel.closeFuture.assumeIsolated().whenComplete { [self] _ in
-            if connections.removeValue(forKey: id)?.connection != nil { clients.leave(origin) }
+            connections[id] = nil
+            if refusal == nil { return clients.leave(origin) }
+            surplus.removeAll { $0.id == id }
+            reserved.remove(id)
         }
+    }
+
+    private func addSurplus(_ id: ObjectIdentifier, from origin: ClientOrigin) {
+        if surplus.count >= limits.maxTurnedAway, let index = surplus.map(\.origin).indexToDisplace {
+            connections[surplus.remove(at: index).id]?.channel.close(promise: nil)
+        }
+        surplus.append((id, origin))
+    }
+
+    /// Gives a connection above the limits one of the places for trusted clients. Returns false if none is free.
+    func reserve(_ channel: any Channel) -> Bool {
+        guard reserved.count < limits.reservedForTrusted else { return false }
+        let id = ObjectIdentifier(channel)
+        surplus.removeAll { $0.id == id }
+        reserved.insert(id)
+        return true
     }
 
     /// Accepts no further connections or requests, and gives requests that are being answered `stopTime` to finish.
@@ -176,9 +190,7 @@ public final class HTTPServer {
         let ends = listeners.map { $0.close() } + connections.values.map(\.channel.closeFuture)
         let stopped = EventLoopFuture.andAllComplete(ends, on: eventLoop)
         self.stopped = stopped
-        for (channel, connection) in connections.values {
-            if let connection { connection.stop() } else { channel.close(promise: nil) }
-        }
+        for (_, connection) in connections.values { connection.stop() }
         let force = eventLoop.assumeIsolated().scheduleTask(in: limits.stopTime) { [self] in
             for (channel, _) in connections.values { channel.close(promise: nil) }
         }

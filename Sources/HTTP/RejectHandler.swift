@@ -14,8 +14,6 @@ final class RejectHandler: ChannelInboundHandler {
     typealias OutboundOut = HTTPServerResponsePart
 
     private let limits: HTTPLimits
-    /// Sent as soon as the connection is established.
-    private let initial: Response?
     private var context: ChannelHandlerContext?
     private var isRejecting = false
     private var discardedBytes = 0
@@ -23,10 +21,7 @@ final class RejectHandler: ChannelInboundHandler {
     /// Called for every read that is passed to the parser.
     var onBytes: (() -> Void)?
 
-    init(limits: HTTPLimits, initial: Response? = nil) {
-        self.limits = limits
-        self.initial = initial
-    }
+    init(limits: HTTPLimits) { self.limits = limits }
 
     func handlerAdded(context: ChannelHandlerContext) { self.context = context }
 
@@ -34,10 +29,6 @@ final class RejectHandler: ChannelInboundHandler {
         self.context = nil
         timeout?.cancel()
         onBytes = nil
-    }
-
-    func channelActive(context: ChannelHandlerContext) {
-        if let initial { reject(initial) } else { context.fireChannelActive() }
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {

@@ -6,7 +6,7 @@ import NIOHTTP1
 public struct Response: Sendable {
     public enum Body: Sendable {
         case bytes(ByteBuffer)
-        /// The function is called on the server's loop once the head has been sent, and may keep the writer.
+        /// The function is called on its loop once the head has been sent, and may keep the writer.
         case stream(NIOLoopBound<(StreamWriter) -> Void>)
     }
 
@@ -41,7 +41,7 @@ public struct Response: Sendable {
 
     /// A response that lasts until its writer is closed. Then the connection is closed, too.
     ///
-    /// Must be made on `eventLoop`, the server's. A HEAD request gets only the head, and `start` is not called.
+    /// Must be made on `eventLoop`, the handler's. A HEAD request gets only the head, and `start` is not called.
     public static func stream(
         on eventLoop: any EventLoop, headers: HTTPHeaders, _ start: @escaping (StreamWriter) -> Void
     ) -> Response {

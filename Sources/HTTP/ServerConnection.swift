@@ -42,10 +42,13 @@ final class ServerConnection: ChannelInboundHandler {
     private var limits: HTTPLimits { server.limits }
     private var context: ChannelHandlerContext?
     private var phase = Phase.idle
+    /// Set while this connection is above the server's limits.
+    private var unlessTrusted: HTTPRefusal?
 
     // The current request.
     private var head: HTTPRequestHead?
-    private var target: RequestTarget?
+    /// Without its body.
+    private var request: Request?
     private var body = ByteBuffer()
     private var bodyLimit = 0
     /// Its first byte has arrived.
@@ -66,7 +69,9 @@ final class ServerConnection: ChannelInboundHandler {
     private var clientUser: UInt32?
     private lazy var clientSubject = context.flatMap { server.security?.subjectOfClient($0.channel) }
 
-    init(server: HTTPServer, number: UInt64, origin: ClientOrigin, rejecter: RejectHandler) {
+    init(server: HTTPServer, number: UInt64, origin: ClientOrigin, rejecter: RejectHandler, unlessTrusted: HTTPRefusal?)
+    {
+        self.unlessTrusted = unlessTrusted
         self.server = server
         self.number = number
         self.origin = origin
@@ -79,7 +84,7 @@ final class ServerConnection: ChannelInboundHandler {
         self.context = context
         remoteAddress = context.remoteAddress
         rejecter.onBytes = { [weak self] in self?.bytesArrived() }
-        setTimeout(limits.openingTime)
+        setTimeout(unlessTrusted == nil ? limits.openingTime : limits.surplusTime)
         if origin == .unixSocket { readClientUser(context.channel) }
     }
 
@@ -101,8 +106,9 @@ final class ServerConnection: ChannelInboundHandler {
         guard context != nil else { return }
         context = nil
         setTimeout(nil)
+        let abandoned = request
         releaseRequest()
-        if case .complete = phase { server.onAbandonedRequest() }
+        if case .complete = phase, let abandoned { server.onAbandonedRequest(abandoned) }
         if case .streaming(let writer) = phase { writer.connectionClosed() }
         phase = .ending
     }
@@ -112,7 +118,7 @@ final class ServerConnection: ChannelInboundHandler {
         switch phase {
         case .idle, .receiving: context?.close(promise: nil)
         case .streaming: endStream()
-        case .complete, .answering, .ending: break
+        case .complete, .answering, .ending: if unlessTrusted != nil { context?.close(promise: nil) }
         }
     }
 
@@ -151,7 +157,7 @@ final class ServerConnection: ChannelInboundHandler {
     // MARK: - Time limits
 
     private func bytesArrived() {
-        guard case .idle = phase, !hasBegun else { return }
+        guard case .idle = phase, !hasBegun, unlessTrusted == nil else { return }
         hasBegun = true
         setTimeout(limits.requestTime)
     }
@@ -164,6 +170,7 @@ final class ServerConnection: ChannelInboundHandler {
     }
 
     private func timedOut() {
+        if let unlessTrusted { return reject(unlessTrusted) }
         switch (phase, hasBegun) {
         case (.receiving, _), (.idle, true):
             reject(.requestTimeout(afterSeconds: Duration(limits.requestTime).components.seconds))
@@ -199,7 +206,17 @@ final class ServerConnection: ChannelInboundHandler {
         guard let target = RequestTarget(head.uri) else {
             return reject(.malformedRequest(what: "the target is not a path, or has a broken percent escape"))
         }
-        self.target = target
+        var request = Request(
+            method: head.method, path: target.path, query: target.query, headers: head.headers,
+            remoteAddress: remoteAddress, origin: origin, clientSubject: clientSubject, clientUser: clientUser,
+            connection: number)
+        request.isTrusted = server.isTrusted(request)
+        self.request = request
+        if let refusal = unlessTrusted {
+            guard request.isTrusted, let context, server.reserve(context.channel) else { return reject(refusal) }
+            unlessTrusted = nil
+            setTimeout(limits.requestTime)
+        }
         bodyLimit = limits.maxBodyBytes(head.method, target.path)
         guard head.headers.contentLength <= bodyLimit else { return reject(.bodyTooLarge(limitBytes: bodyLimit)) }
         let expectsContinue = head.headers[canonicalForm: "expect"].contains { $0.lowercased() == "100-continue" }
@@ -213,7 +230,7 @@ final class ServerConnection: ChannelInboundHandler {
         let count = bytes.readableBytes
         guard body.readableBytes + count <= bodyLimit else { return reject(.bodyTooLarge(limitBytes: bodyLimit)) }
         let isSmall = body.readableBytes + count <= Self.smallBodyBytes
-        guard isSmall || server.heldBodyBytes + count <= limits.maxBodyBytesInAll else {
+        guard isSmall || server.heldBodyBytes + count <= room(limits.maxBodyBytesInAll) else {
             return reject(.tooManyBodies(limitBytes: limits.maxBodyBytesInAll))
         }
         server.heldBodyBytes += count
@@ -221,12 +238,14 @@ final class ServerConnection: ChannelInboundHandler {
         if body.readableBytes == 0 { body = bytes } else { body.writeImmutableBuffer(bytes) }
     }
 
+    private func room(_ limit: Int) -> Int { request?.isTrusted == true ? 2 * limit : limit }
+
     private func releaseRequest() {
         server.heldBodyBytes -= heldBytes
         heldBytes = 0
         body = ByteBuffer()
         head = nil
-        target = nil
+        request = nil
         over.take()?.succeed(())
     }
 
@@ -237,26 +256,25 @@ final class ServerConnection: ChannelInboundHandler {
 
     /// Passes a complete request to the handler, but only once the client has taken the responses before it.
     private func callHandler() {
-        guard case .complete = phase, let context, let head, let target else { return }
+        guard case .complete = phase, let context, var request else { return }
         guard context.channel.isWritable else { return setTimeout(limits.idleTime) }
         phase = .answering
         setTimeout(nil)
         let eventLoop = context.eventLoop
         let over = eventLoop.makePromise(of: Void.self)
         self.over = over
-        let request = Request(
-            method: head.method, path: target.path, query: target.query, headers: head.headers, body: body,
-            remoteAddress: remoteAddress, origin: origin, clientSubject: clientSubject, clientUser: clientUser,
-            connection: number, over: over.futureResult)
+        (request.body, request.over) = (body, over.futureResult)
+        let (method, path) = (request.method, request.path)
         body = ByteBuffer()
         server.handler(request).hop(to: eventLoop).assumeIsolated().whenComplete { [self] result in
             switch result {
             case .success(let response): answer(response)
             case .failure(let error):
+                if let refusal = error as? HTTPRefusal { return answer(server.response(for: refusal)) }
                 if let response = server.failureDocument(error) { return answer(response) }
                 server.logger.error(
                     "HTTP request failed",
-                    metadata: ["method": "\(head.method)", "path": "\(target.path)", "error": "\(error)"])
+                    metadata: ["method": "\(method)", "path": "\(path)", "error": "\(error)"])
                 answer(server.response(for: .handlerFailed))
             }
         }
@@ -266,7 +284,8 @@ final class ServerConnection: ChannelInboundHandler {
 
     private func answer(_ response: Response) {
         // The client may have left in the meantime.
-        guard case .answering = phase, let context, let request = head else { return }
+        guard case .answering = phase, let context, let request = head, let path = self.request?.path else { return }
+        let room = room(limits.maxAnswerBytesInAll)
         releaseRequest()
         switch response.body {
         case .bytes(let bytes):
@@ -275,8 +294,11 @@ final class ServerConnection: ChannelInboundHandler {
                 request.isKeepAlive && !request.headers.contains(name: "upgrade") && !response.closesConnection
                 && !server.isStopping
             let isSmall = bytes.readableBytes <= Self.smallAnswerBytes
-            if isSmall || server.heldAnswerBytes + bytes.readableBytes <= limits.maxAnswerBytesInAll {
+            if isSmall || server.heldAnswerBytes + bytes.readableBytes <= room {
                 write(response, to: request, keepAlive: keepAlive, context)
+            } else if limits.hasEffect(path) {
+                phase = .ending
+                context.close(promise: nil)
             } else {
                 let refusal = server.response(for: .tooManyAnswers(limitBytes: limits.maxAnswerBytesInAll))
                 write(refusal, to: request, keepAlive: keepAlive, context)
@@ -338,12 +360,14 @@ final class ServerConnection: ChannelInboundHandler {
             phase = .ending
             return close(after: written)
         }
-        let writer = StreamWriter(connection: self, eventLoop: context.eventLoop)
+        let writer = StreamWriter(
+            eventLoop: context.eventLoop, write: { [weak self] in self?.writeToStream($0) ?? false },
+            end: { [weak self] in self?.endStream() })
         phase = .streaming(writer)
         start(writer)
     }
 
-    func writeToStream(_ bytes: ByteBuffer) -> Bool {
+    private func writeToStream(_ bytes: ByteBuffer) -> Bool {
         guard case .streaming = phase, let context else { return false }
         let count = bytes.readableBytes
         guard unsentStreamBytes + count <= limits.maxStreamBytes else {
@@ -357,7 +381,7 @@ final class ServerConnection: ChannelInboundHandler {
         return true
     }
 
-    func endStream() {
+    private func endStream() {
         guard case .streaming(let writer) = phase, let context else { return }
         phase = .ending
         writer.connectionClosed()

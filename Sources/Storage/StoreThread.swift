@@ -6,6 +6,7 @@ import ProducerHA
 import Raft
 
 /// The thread that owns the store. Writes that arrive during one sync share the next one, and reads run after them.
+/// A write waits for at most one read, however many are queued.
 /// Progress is reported through `deliver`, on this thread.
 ///
 /// Every read is answered once, and sees all earlier writes. While the disk is full, reads fail with `full` and writes
@@ -173,6 +174,12 @@ public final class StoreThread: Sendable {
             try write(&backlog, to: store)
             while let read = backlog.reads.popFirst() {
                 if let error = read(backlog.full.map { .failure($0) } ?? .success(store)) { throw error }
+                if backlog.reads.isEmpty { break }
+                backlog.writes += box.withLockedValue { shared in
+                    defer { shared.writes = [] }
+                    return shared.writes
+                }
+                try write(&backlog, to: store)
             }
         }
         backlog.retryAt = .now

@@ -4,6 +4,7 @@ import Configuration
 import NIOCore
 import NIOSSL
 import NIOTLS
+import Pacing
 import Raft
 import Vocabulary
 
@@ -25,6 +26,8 @@ final class Connection: ChannelInboundHandler {
     }
 
     let role: Role
+    /// Of an incoming connection.
+    let origin: ClientOrigin
     private let links: PeerLinks
     private var phase = Phase.opening
     private var reader = FrameReader(maxBodyBytes: LinkLimits.maxGreetingBytes)
@@ -53,7 +56,8 @@ final class Connection: ChannelInboundHandler {
 
     private let calls: Calls
 
-    init(role: Role, links: PeerLinks) {
+    init(role: Role, origin: ClientOrigin, links: PeerLinks) {
+        self.origin = origin
         self.role = role
         self.links = links
         calls = Calls(eventLoop: links.eventLoop)

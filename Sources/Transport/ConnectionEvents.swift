@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import NIOCore
+import Pacing
 import Raft
 import Vocabulary
 
@@ -25,9 +26,12 @@ extension PeerLinks {
     func addStranger(_ connection: Connection) {
         guard connection.role == .accepted else { return }
         strangers.append(connection)
-        if strangers.count > settings.limits.maxStrangers {
-            strangers.removeFirst().end("more than \(settings.limits.maxStrangers) connections wait to greet")
-        }
+        guard strangers.count > settings.limits.maxStrangers else { return }
+        let others = strangers.filter { !newcomers.isMember($0.origin) }
+        let candidates = others.isEmpty ? strangers : others
+        guard let displaced = candidates.map(\.origin).indexToDisplace.map({ candidates[$0] }) else { return }
+        strangers.removeAll { $0 === displaced }
+        displaced.end("more than \(settings.limits.maxStrangers) connections wait to greet")
     }
 
     /// Both sides have accepted the greetings.
@@ -46,6 +50,8 @@ extension PeerLinks {
         // The owner may have stopped the links in `linkDown`.
         guard isRunning, connection.isUp else { return }
         remote.connection = connection
+        if connection.role == .accepted { remote.linkedFrom = connection.origin }
+        noteMembersAddresses()
         remote.unreachedSince = nil
         remote.status.connectedSince = wallClock()
         remote.status.wireVersion = connection.wireVersion

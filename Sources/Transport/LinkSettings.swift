@@ -2,11 +2,13 @@
 
 // The links between the peers of one group. Each pair of peers has one TCP connection for Raft messages, status reports
 // and calls. Messages may be lost, but are never changed or reordered; Raft repeats what is missing. Everything except
-// name look-ups runs on the event loop that also owns the consensus core.
+// name look-ups and the listener runs on the event loop that also owns the consensus core.
 //
-// Read in this order: LinkSettings, Greeting, Frame, WireFormat, CallParts, Calls, PeerLinks, Dialing, Connection,
-// ConnectionEvents, PeerCertificate.
+// Read in this order: LinkSettings, Greeting, Frame, WireFormat, CallParts, Calls, PeerLinks, Dialing, Accepting,
+// Connection, ConnectionEvents, PeerCertificate.
 import Configuration
+import NIOCore
+import Pacing
 import Raft
 import Vocabulary
 
@@ -83,8 +85,11 @@ public struct LinkLimits: Sendable {
     public var maxFrameBytes = 24 << 20
     /// Bytes that wait to be sent on one link. Further messages are dropped. At least `maxFrameBytes`.
     public var maxQueuedBytes = 32 << 20
-    /// Incoming connections without a greeting. One more closes the oldest.
+    /// Incoming connections without a greeting. One more closes the oldest of the address that has the most, and those
+    /// from a member's address last.
     public var maxStrangers = 64
+    /// The time of the loop for such connections: once for members' addresses, and once for all others.
+    public var strangersShare = TimeShare(oneIn: 10, burst: .milliseconds(25))
     /// For the TLS handshake and the greeting.
     public var greetingTimeout: Duration = .seconds(3)
     public var connectTimeout: Duration = .seconds(1)

@@ -6,6 +6,7 @@ import NIOCore
 import NIOPosix
 import NIOSSL
 import Names
+import Pacing
 import Raft
 import Vocabulary
 
@@ -45,6 +46,8 @@ extension PeerLinksOwner {
 public final class PeerLinks {
     public private(set) var settings: LinkSettings
     let eventLoop: any EventLoop
+    private let listenerLoop: any EventLoop
+    let newcomers: Newcomers
     /// The time of day, in milliseconds since 1970.
     let wallClock: () -> Int64
 
@@ -64,8 +67,12 @@ public final class PeerLinks {
 
     var isRunning: Bool { server != nil }
 
+    /// - Parameters:
+    ///   - queue: that of `eventLoop`, if it has one already.
+    ///   - listenerLoop: accepts connections; by default `eventLoop`.
     public init(
-        eventLoop: any EventLoop, settings: LinkSettings, owner: any PeerLinksOwner, logger: Logger,
+        eventLoop: any EventLoop, queue: WorkQueue? = nil, listenerLoop: (any EventLoop)? = nil,
+        settings: LinkSettings, owner: any PeerLinksOwner, logger: Logger,
         wallClock: @escaping () -> Int64
     ) {
         let limits = settings.limits
@@ -75,6 +82,8 @@ public final class PeerLinks {
         precondition(limits.pingInterval > .zero && limits.silenceTimeout > limits.pingInterval)
         precondition(limits.redialPause.lowerBound > .zero)
         self.eventLoop = eventLoop
+        self.listenerLoop = listenerLoop ?? eventLoop
+        newcomers = Newcomers(queue ?? WorkQueue(eventLoop: eventLoop), limits: limits)
         self.settings = settings
         self.owner = owner
         self.logger = logger
@@ -85,6 +94,12 @@ public final class PeerLinks {
 
     func add(_ id: PeerID, _ address: HostPort) {
         remotes[id] = RemotePeer(id: id, address: address, isDialed: id < settings.id, limits: settings.limits)
+        noteMembersAddresses()
+    }
+
+    func noteMembersAddresses() {
+        newcomers.setMembers(
+            Set(remotes.values.flatMap { [$0.next.map { ClientOrigin($0) }, $0.linkedFrom] }.compactMap(\.self)))
     }
 
     /// Applies a change of members: connects to the new ones, and ends the links to removed ones.
@@ -217,20 +232,28 @@ public final class PeerLinks {
 
     private func listen(host: String, port: Int) -> EventLoopFuture<any Channel> {
         let bound = NIOLoopBound(self, eventLoop: eventLoop)
-        return ServerBootstrap(group: eventLoop)
-            .serverChannelOption(.backlog, value: 256)
+        return ServerBootstrap(group: listenerLoop)
+            .serverChannelOption(.backlog, value: 1024)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
-            .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
-            .childChannelInitializer { channel in
-                channel.eventLoop.makeCompletedFuture { try bound.value.prepare(channel, role: .accepted) }
+            .childChannelInitializer { [newcomers] accepted in
+                accepted.eventLoop.makeCompletedFuture {
+                    try newcomers.adopt(accepted) { try bound.value.prepare($0, role: .accepted) }
+                    throw ChannelError.ioOnClosedChannel
+                }
             }
-            .bind(to: HostPort(host: host, port: port), on: eventLoop)
+            .bind(to: HostPort(host: host, port: port), on: eventLoop).hop(to: eventLoop)
     }
 
     /// Sets up the pipeline of a new incoming or outgoing connection.
     func prepare(_ channel: any Channel, role: Role) throws {
         guard isRunning else { throw ChannelError.ioOnClosedChannel }
         let pipeline = channel.pipeline.syncOperations
+        let origin = ClientOrigin(channel.remoteAddress)
+        let connection = Connection(role: role, origin: origin, links: self)
+        if role == .accepted {
+            let lane = newcomers.lane(for: origin)
+            try pipeline.addHandler(PacedReads(lane, origin: origin) { connection.upSince != nil })
+        }
         if let security {
             switch role {
             case .dialed:
@@ -238,7 +261,7 @@ public final class PeerLinks {
             case .accepted: try pipeline.addHandler(NIOSSLServerHandler(context: security.context))
             }
         }
-        try pipeline.addHandler(Connection(role: role, links: self))
+        try pipeline.addHandler(connection)
     }
 
     // MARK: - Sending

@@ -2,6 +2,7 @@
 
 import NIOCore
 import Names
+import Pacing
 import Raft
 import Vocabulary
 
@@ -29,6 +30,8 @@ final class RemotePeer {
     var pause: Duration
     /// The link: both sides have greeted.
     var connection: Connection?
+    /// Where the peer last connected from.
+    var linkedFrom: ClientOrigin?
     var status = LinkStatus()
     /// When one side last refused the other because their groups differ.
     var metOtherGroupAt: NIODeadline?

@@ -93,6 +93,17 @@ struct Access {
         return .permitted(caller)
     }
 
+    /// Whether the caller has proved who it is, so that its request need not wait among those of strangers. Without
+    /// access control nobody can, and every request counts that would otherwise need a proof.
+    func isTrusted(_ request: Request) -> Bool {
+        if isOpen, Self.guardedPaths.contains(ForwardedPath(request.path)?.path ?? request.path) { return true }
+        if let voucher = request.voucher as? Voucher { return !voucher.isAnonymous }
+        guard case .permitted(let caller) = verdict(.inspecting, request) else { return false }
+        return caller != .nobody
+    }
+
+    private static let guardedPaths = Set(Endpoints.all.filter { $0.permission != .nothing }.map(\.path))
+
     /// The caller's highest permission, for forwarding its request. It is at least `reading`.
     func permission(of request: Request) -> (Permission, Caller) {
         // Browsers may not change anything.

@@ -83,7 +83,7 @@ extension Forwarding {
             return answer(.error(.overloaded, message: "\(ChainReads.most) reading calls are at nodeos already"))
         }
         attachment.pendingChainReads += 1
-        return attachment.read(request, about: subject).assumeIsolated()
+        return attachment.read(request, about: subject, with: chainClient).assumeIsolated()
             .always { _ in attachment.pendingChainReads -= 1 }.map { answer($0) }
             .recover { readElsewhere(request, because: "this peer's nodeos: \($0)") }.flatMap { $0 }.nonisolated()
     }
@@ -119,17 +119,19 @@ extension NodeosAttachment {
 
     /// Fails if the answer could show an uncommitted block. The head is read anew, because the status may be older than
     /// nodeos's last block.
-    fileprivate func read(_ request: Request, about subject: ChainReads.Subject) -> EventLoopFuture<Response> {
+    fileprivate func read(_ request: Request, about subject: ChainReads.Subject, with http: HTTPClient)
+        -> EventLoopFuture<Response>
+    {
         let signed = signatures?.counters.signed
         return client.call(.info).assumeIsolated().flatMapThrowing { [self] answer in
             guard case .info(let info) = answer, group.replica.state.chainID.map({ $0 == info.chainID }) ?? true,
                 mayShow(info.head, madeBy: info.headProducer, at: info.headTime)
             else { throw PlainError("its head is neither committed nor public") }
         }.flatMap { [self] in
-            guard case .block(let id) = subject else { return proxy(request) }
+            guard case .block(let id) = subject else { return proxy(request, with: http) }
             return client.call(.blockID(id.blockNumber)).assumeIsolated().flatMap { [self] found in
                 found == .blockID(id)
-                    ? proxy(request) : group.eventLoop.makeSucceededFuture(ChainReads.unknownBlock(id))
+                    ? proxy(request, with: http) : group.eventLoop.makeSucceededFuture(ChainReads.unknownBlock(id))
             }.nonisolated()
         }.flatMapThrowing { [self] (response: Response) in
             guard isAtRest, signatures?.counters.signed == signed else {
@@ -139,7 +141,7 @@ extension NodeosAttachment {
         }.nonisolated()
     }
 
-    private func proxy(_ request: Request) -> EventLoopFuture<Response> {
+    private func proxy(_ request: Request, with http: HTTPClient) -> EventLoopFuture<Response> {
         // nodeos reads its arguments from the body. A query would be a way for `..` and escapes to reach it.
         let call = HTTPCall(
             request.method, settings.http.appending(request.path),
@@ -151,6 +153,6 @@ extension NodeosAttachment {
             }
             let type = $0.headers.first(name: "content-type") ?? "application/json"
             return Response(status: $0.status, headers: ["content-type": type], body: $0.body)
-        }
+        }.hop(to: group.eventLoop)
     }
 }

@@ -42,6 +42,8 @@ final class EventStreams {
             ("content-type", "text/event-stream"), ("cache-control", "no-store"), ("x-accel-buffering", "no"),
         ]
         return .stream(on: eventLoop, headers: .init(headers)) { [self] writer in
+            // Others may have come since the check above.
+            guard readers.count < Self.most else { return writer.close() }
             readers.append((writer, types))
             writer.closed.assumeIsolated().whenComplete { [weak self] _ in
                 self?.readers.removeAll { $0.writer === writer }

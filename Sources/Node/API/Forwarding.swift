@@ -38,6 +38,9 @@ struct Forwarding {
     let router: Routes
     let attachment: NodeosAttachment?
     let beacon: RegionBeacon?
+    let lanes: RequestLanes
+    /// Receives nodeos's responses to chain reads, on the API's loop.
+    let chainClient: HTTPClient
 
     func answer(_ response: Response) -> EventLoopFuture<Response> { group.eventLoop.makeSucceededFuture(response) }
 
@@ -130,7 +133,12 @@ struct Forwarding {
             request.voucher = Access.Voucher(
                 permission: call.permission, from: printable(call.from, limit: 200),
                 isAnonymous: call.anonymous ?? false)
-            return serve(request).map(Self.packed)
+            request.isTrusted = admission.live.access.isTrusted(request)
+            let handler = RemoteHandler(on: group.eventLoop, handler: serve)
+            return lanes.pass(request, to: handler, from: group.eventLoop).flatMapErrorThrowing { error in
+                guard let refusal = error as? HTTPRefusal else { throw error }
+                return NodeAPI.refusalDocument(refusal)
+            }.map(Self.packed)
         } catch {
             return answer(.error(.malformedRequest, message: "\(error)")).map(Self.packed)
         }

@@ -9,7 +9,7 @@ import Storage
 import Transactions
 
 /// The HTTP API of one peer. A request passes `Admission`, then `Forwarding`, and reaches a handler of an `APISection`.
-/// Everything runs on the node's event loop.
+/// All that runs on the node's event loop. The server has another loop, and `RequestLanes` lie between the two.
 struct NodeAPI {
     let forwarding: Forwarding
     private let group: any Group
@@ -25,7 +25,8 @@ struct NodeAPI {
         precondition(unmatched.isEmpty, "routed or listed in Endpoints, but not both: \(unmatched)")
         for endpoint in served { router.add(endpoint, behind: admission) }
         forwarding = Forwarding(
-            group: group, admission: admission, router: router, attachment: attachment, beacon: beacon)
+            group: group, admission: admission, router: router, attachment: attachment, beacon: beacon,
+            lanes: RequestLanes(group.workers.queue), chainClient: HTTPClient(eventLoop: group.workers.outerLoop))
     }
 
     /// Limit for a packed block.
@@ -34,8 +35,10 @@ struct NodeAPI {
     static let maxConnections = max(64, min(4096, Int(getdtablesize()) - 512))
     private static let pathsOfBlocks = Set(Endpoints.all.filter(\.takesBlock).map(\.path))
 
-    /// - Parameter security: nil serves the API without TLS.
-    func makeServer(security: ChannelSecurity?) -> HTTPServer {
+    private static let pathsWithEffect = Set(
+        Endpoints.all.filter { $0.permission == .operating }.map(\.path) + TransactionCall.allCases.map(\.path))
+
+    private static var limits: HTTPLimits {
         var limits = HTTPLimits()
         limits.maxBodyBytes = { _, path in
             let path = ForwardedPath(path)?.path ?? path
@@ -43,14 +46,36 @@ struct NodeAPI {
             if Self.pathsOfBlocks.contains(path) { return 2 * Self.maxBlockBytes + 4096 }
             return TransactionCall.allCases.contains { $0.path == path } ? TransactionCall.longestBody : 64 << 10
         }
+        limits.hasEffect = { Self.pathsWithEffect.contains(ForwardedPath($0)?.path ?? $0) }
         limits.maxConnections = Self.maxConnections
-        return HTTPServer(
-            eventLoop: group.eventLoop, limits: limits, logger: group.logger, errorDocument: Self.refusalDocument,
-            failureDocument: Self.failureDocument, security: security
-        ) { request in
+        return limits
+    }
+
+    /// - Parameter security: called on the server's loop. Nil serves the API without TLS.
+    func makeServer(security: @escaping @Sendable () -> ChannelSecurity?) -> RemoteServer {
+        let handler = RemoteHandler(on: group.eventLoop) { request in
             admission.traffic.requests += 1
             if let refusal = admission.rejectForeign(request) { return forwarding.answer(refusal) }
             return forwarding.handle(request)
+        }
+        let (loop, logger) = (group.workers.outerLoop, group.logger)
+        let (lanes, access) = (forwarding.lanes, admission.live.sharedAccess)
+        return RemoteServer(on: loop, ownerLoop: group.eventLoop) {
+            var warnings = OnceAMinute()
+            let server = HTTPServer(
+                eventLoop: loop, limits: Self.limits, logger: logger, errorDocument: Self.refusalDocument,
+                failureDocument: Self.failureDocument, security: security()
+            ) { request in
+                let response = lanes.pass(request, to: handler, from: loop)
+                response.assumeIsolated().whenFailure { error in
+                    guard error as? HTTPRefusal == .tooManyRequests, warnings.isDue(Clock.now()) else { return }
+                    logger.warning(
+                        "refused requests because too many are waiting, one of them from \(request.originText)")
+                }
+                return response
+            }
+            server.isTrusted = { request in access.withLockedValue { $0 }.isTrusted(request) }
+            return server
         }
     }
 
@@ -59,7 +84,7 @@ struct NodeAPI {
         return .error(.overloaded, message: "\(error)")
     }
 
-    private static func refusalDocument(_ refusal: HTTPRefusal) -> Response {
+    static func refusalDocument(_ refusal: HTTPRefusal) -> Response {
         .error(ErrorKind(name: refusal.name, status: Int(refusal.status.code), what: refusal.description))
     }
 }

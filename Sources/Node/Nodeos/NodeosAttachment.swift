@@ -28,7 +28,7 @@ final class NodeosAttachment: NodeosDriverOwner {
         wallClock: Clock.unixMilliseconds)
     private(set) var signatures: SignatureGate?
     private(set) var p2p: P2PGateHandle?
-    var signingServer: HTTPServer?
+    var signingServer: RemoteServer?
 
     private var orders = NodeosOrders()
     private var leaseCheck: Scheduled<Void>?

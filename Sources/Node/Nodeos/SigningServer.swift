@@ -4,10 +4,13 @@ import Gate
 import HTTP
 import Keys
 import NIOCore
+import NIOPosix
+import Pacing
 import Raft
 import Vocabulary
 
-// The HTTP server through which nodeos reaches the signature gate.
+// The HTTP server through which nodeos reaches the signature gate. It has a thread of its own, so that a local program
+// that floods the port does not hold up the node's loop, and a flood of the API does not hold up a signature.
 
 /// Who may ask the signature gate. A request that is turned away here changes nothing in the gate.
 struct SigningAccess {
@@ -32,7 +35,6 @@ extension NodeosAttachment {
     func startSigningServer(_ signer: SignerSettings, signatures: SignatureGate) -> EventLoopFuture<Void> {
         let access = SigningAccess(names: HostNames([signer.listen.host]), secret: signer.secret)
         let server = makeSigningServer(signatures, access: access)
-        server.onAbandonedRequest = { [weak self] in self?.observer?.queue?.signatureRefused() }
         signatures.onUnusedSignature = { [logger = group.logger] digest in
             logger.warning(
                 """
@@ -44,18 +46,40 @@ extension NodeosAttachment {
         return server.start(host: signer.listen.host, port: signer.listen.port)
     }
 
-    private func makeSigningServer(_ signatures: SignatureGate, access: SigningAccess) -> HTTPServer {
+    private func makeSigningServer(_ signatures: SignatureGate, access: SigningAccess) -> RemoteServer {
+        let handler = signingHandler(signatures, access: access)
+        let ofNodeos = RemoteHandler(
+            on: group.eventLoop, onAbandonedRequest: { [weak self] in self?.observer?.queue?.signatureRefused() },
+            handler: handler)
+        let ofStrangers = RemoteHandler(on: group.eventLoop, handler: handler)
+        // Strangers' requests reach the node's loop only to be counted.
+        let lane = group.workers.queue.lane(Lane.Limits(jobs: 16, share: TimeShare(oneIn: 50, burst: .milliseconds(5))))
+        // With the priority of the node's loop, because every block waits for it.
+        let loop = MultiThreadedEventLoopGroup._makePerpetualGroup(threadNamePrefix: "signer-", numberOfThreads: 1)
+            .next()
+        return RemoteServer(on: loop, ownerLoop: group.eventLoop) { [logger = group.logger] in
+            var limits = HTTPLimits()
+            limits.maxBodyBytes = { _, _ in 4096 }
+            limits.maxConnections = 32
+            limits.idleTime = .hours(24)
+            limits.maxLingerBytes = 64 << 10
+            let server = HTTPServer(eventLoop: loop, limits: limits, logger: logger) { request in
+                request.isTrusted
+                    ? ofNodeos.handle(request, through: nil, from: loop)
+                    : ofStrangers.handle(request, through: lane, from: loop)
+            }
+            server.isTrusted = { access.refusal(of: $0) == nil }
+            server.onAbandonedRequest = { if $0.isTrusted { ofNodeos.reportAbandonedRequest() } }
+            return server
+        }
+    }
+
+    private func signingHandler(_ signatures: SignatureGate, access: SigningAccess) -> HTTPServer.Handler {
         let errorDocument: (HTTPRefusal) -> Response = { Response.plainError($0) }
         var router = Router(eventLoop: group.eventLoop, errorDocument: errorDocument)
         router.on([.POST], SigningSecret.route) { [unowned self] in sign($0, with: signatures) }
-        var limits = HTTPLimits()
-        limits.maxBodyBytes = { _, _ in 4096 }
-        limits.maxConnections = 32
-        limits.idleTime = .hours(24)
         var warnings = WarningLimiter(interval: .seconds(60))
-        return HTTPServer(
-            eventLoop: group.eventLoop, limits: limits, logger: group.logger, errorDocument: errorDocument
-        ) { [unowned self] request in
+        return { [unowned self] request in
             guard let refusal = access.refusal(of: request) else {
                 // A gate without a secret ignores one, so that nodeos can be given its secret first.
                 var request = request

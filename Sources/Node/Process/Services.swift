@@ -4,6 +4,7 @@ import Configuration
 import Gate
 import Glibc
 import HTTP
+import NIOConcurrencyHelpers
 import NIOCore
 import NIOSSL
 import Transport
@@ -15,24 +16,28 @@ final class Services {
     private let links: PeerLinks
     /// The certificates for new connections.
     private var security: Security
-    private lazy var server = peer.api.makeServer(security: security.api == nil ? nil : apiTLS)
+    /// That of `security.api`, for the API's loop.
+    private let apiContext: NIOLockedValueBox<NIOSSLContext>?
+    private lazy var server = peer.api.makeServer { [apiContext] in apiContext.map(Services.apiTLS) }
 
     private var node: Node { peer.node }
     private var live: LiveSettings { peer.live }
 
     init(_ node: Node, security: Security, nodeos: AttachmentSettings?, origin: FileProbe.Origin) throws {
         self.security = security
+        apiContext = security.api.map { NIOLockedValueBox($0.context) }
         systemd = SystemdNotifier(environment: origin.environment)
         peer = try RunningPeer(node, security: security, nodeos: nodeos, origin: origin)
         links = PeerLinks(
-            eventLoop: node.eventLoop, settings: node.settings.links, owner: peer, logger: node.logger,
+            eventLoop: node.eventLoop, queue: node.workers.queue, listenerLoop: node.workers.outerLoop,
+            settings: node.settings.links, owner: peer, logger: node.logger,
             wallClock: Clock.unixMilliseconds)
     }
 
-    private var apiTLS: ChannelSecurity {
+    private static func apiTLS(_ current: NIOLockedValueBox<NIOSSLContext>) -> ChannelSecurity {
         ChannelSecurity(
             prepare: { channel in
-                guard let context = self.security.api?.context else { preconditionFailure("a reload keeps TLS on") }
+                let context = current.withLockedValue { $0 }
                 try channel.pipeline.syncOperations.addHandler(NIOSSLServerHandler(context: context))
             },
             subjectOfClient: { channel in
@@ -49,10 +54,13 @@ final class Services {
                 "the configuration no longer restricts access to the API. This needs a restart; until then the old restrictions apply"
             )
         } else {
-            live.access = new.access
+            live.sharedAccess.withLockedValue { $0 = new.access }
         }
         // Enabling or disabling TLS needs a restart, which `RunningPeer.reload` reports.
-        if security.api != nil, let api = new.api { security.api = api }
+        if security.api != nil, let api = new.api {
+            security.api = api
+            apiContext?.withLockedValue { $0 = api.context }
+        }
         if security.links != nil, let tls = new.links {
             security.links = tls
             links.renew(tls)

@@ -88,6 +88,7 @@ struct SlotLedger {
         guard let first = next, first < end else { return }
         var slot = max(first, end - min(end, Self.longestGap))
         while slot < end {
+            if slot > first { slot += missWholeRounds(within: end - slot, cause: cause) }
             let number = slot / Self.length
             let count = min(end - slot, Self.length - slot % Self.length)
             if isOwn(number) {
@@ -98,6 +99,25 @@ struct SlotLedger {
             slot += count
         }
         next = end
+    }
+
+    /// Counts the rounds of the schedule that fit into so many slots at once, except for the last ones, whose turns are
+    /// kept. Returns their slots.
+    private mutating func missWholeRounds(within slots: UInt32, cause: String) -> UInt32 {
+        let (period, own) =
+            switch duty {
+            case .all: (1, 1)
+            case .turns(let own): (own.count, own.count { $0 })
+            case .unknown: (1, 0)
+            }
+        let length = Int(Self.length)
+        let rounds = max(0, Int(slots) / (period * length) - Self.keptTurns)
+        if rounds * own > 0 {
+            counts[cause, default: 0] += UInt64(rounds * own * length)
+            openGap += rounds * own * length
+            missedTurns += UInt64(rounds * own)
+        }
+        return UInt32(rounds * period * length)
     }
 
     private func isOwn(_ turn: UInt32) -> Bool {

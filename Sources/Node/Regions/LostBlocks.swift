@@ -13,6 +13,7 @@ struct LostBlocks {
     static let mostLostBlocks = 1000
     static let mostLostTransactions = 20_000
 
+
     /// Lists the blocks that this region committed above the one from which another region continued. If the log does
     /// not have that block, lists all that may be lost.
     func loss() -> EventLoopFuture<LossDocument> {
@@ -64,15 +65,17 @@ struct LostBlocks {
             document.truncated = document.truncated || number <= last
             return group.eventLoop.makeSucceededFuture(document)
         }
-        return block(number).assumeIsolated().flatMap { found in
-            if let found, let block = CommittedBlock(packed: found.bytes) {
+        let parsed = block(number).flatMap { [parser = group.workers.parser] found in
+            parser.inOrder { found.flatMap { CommittedBlock(packed: $0.bytes) } }
+        }
+        return parsed.assumeIsolated().flatMap { block in
+            if let block {
                 let ids = block.receipts.map(\.id.description)
-                document.blocks.append(.init(blockNum: number, blockID: found.block.id.hex, transactions: ids))
+                document.blocks.append(.init(blockNum: number, blockID: block.reference.id.hex, transactions: ids))
             } else {
                 document.truncated = true
             }
-            // Yield to the event loop, which also keeps the stack flat.
-            return self.group.eventLoop.submit {}
-        }.flatMap { self.addLost(number + 1, through: last, to: document) }.nonisolated()
+            return self.addLost(number + 1, through: last, to: document)
+        }.nonisolated()
     }
 }

@@ -17,7 +17,7 @@ import Testing
             return loop.makeSucceededFuture(.text(.ok, ""))
         }
         var reported = 0
-        server.onAbandonedRequest = { reported += 1 }
+        server.onAbandonedRequest = { _ in reported += 1 }
         let channel = EmbeddedChannel(loop: loop)
         try server.accept(channel)
         try channel.connect(to: SocketAddress(ipAddress: "127.0.0.1", port: 1)).wait()

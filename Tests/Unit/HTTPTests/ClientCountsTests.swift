@@ -94,10 +94,19 @@ import Vocabulary
                 && ServiceURL(endpoint: HostPort(host: "127.0.0.1", port: 1)).serverName == nil)
     }
 
+    @Test func aFloodOfHandshakesLeavesRoomForOtherAddressesUpToATotal() {
+        var (rate, limits) = (HandshakeRate(), HTTPLimits())
+        (limits.maxHandshakesPerSecond, limits.modestHandshakesPerSecond) = (3, 1)
+        let flood = (0..<10).count { _ in rate.admits(.network([0]), limits, at: .uptimeNanoseconds(0)) }
+        let others = (1...100).count { rate.admits(.network([UInt8($0)]), limits, at: .uptimeNanoseconds(0)) }
+        #expect(flood == 3 && others == 27)
+    }
+
     @Test func aRateIsCountedAnewEachSecond() {
-        var rate = Rate()
+        var (rate, limits) = (HandshakeRate(), HTTPLimits())
+        (limits.maxHandshakesPerSecond, limits.modestHandshakesPerSecond) = (3, 1)
         func admits(_ milliseconds: Int64) -> Bool {
-            rate.admits(3, at: .uptimeNanoseconds(5_000_000_000) + .milliseconds(milliseconds))
+            rate.admits(.network([1]), limits, at: .uptimeNanoseconds(5_000_000_000) + .milliseconds(milliseconds))
         }
         let first = [0, 1, 2, 3, 999].map { admits($0) }
         #expect(first == [true, true, true, false, false])

@@ -209,6 +209,7 @@ import Vocabulary
         limits.maxConnections = 1
         limits.reservedForThisMachine = 2
         limits.maxTurnedAway = 1
+        limits.surplusTime = .milliseconds(10)
         try await TestServer.run(limits: limits, routes: plainRoutes) { server in
             let first = try await server.connect()
             let second = try await server.connect()
@@ -220,9 +221,9 @@ import Vocabulary
             let third = try await server.connect()
             let text = try await third.receivedToTheEnd()
             #expect(text.hasPrefix("HTTP/1.1 503 ") && text.contains("too_many_connections"))
-            // While the third connection lingers, a fourth is closed without a response.
+            // The third connection lingers, and makes room for the fourth.
             let fourth = try await server.connect()
-            #expect(try await fourth.receivedToTheEnd().isEmpty)
+            #expect(try await fourth.receivedToTheEnd().hasPrefix("HTTP/1.1 503 "))
             for raw in [third, fourth, first] { await raw.close() }
             try await eventually { try await server.loop.submit { server.server.value.connectionCount }.get() == 1 }
             #expect(try await client.send(HTTPCall(.GET, server.url("/hello"), timeout: patience)).text == "hello")

@@ -28,6 +28,17 @@ import Testing
             readers: try readers.map { try TokenList(file: file($0)) })
     }
 
+    @Test func onlyAProofLetsARequestPassTheStrangers() throws {
+        func isTrusted(_ access: Access, _ path: String, _ token: String? = nil) -> Bool {
+            let headers = token.map { [("authorization", "Bearer \($0)")] } ?? []
+            return access.isTrusted(Request(method: .GET, path: path, headers: .init(headers), origin: .loopback))
+        }
+        let (guarded, open) = (try access(Self.operatorToken, Self.readToken), try access(nil, nil))
+        let tokens = [Self.operatorToken, Self.readToken, "wrong-0123456789-wrong", nil]
+        #expect(tokens.map { isTrusted(guarded, Endpoints.status.path, $0) } == [true, true, false, false])
+        #expect(isTrusted(open, Endpoints.commitBlock.path) && !isTrusted(open, "/v1/chain/send_transaction"))
+    }
+
     private func verdicts(
         _ access: Access, _ headers: [String] = [], from origin: ClientOrigin = .loopback, subject: String? = nil,
         user: UInt32? = nil

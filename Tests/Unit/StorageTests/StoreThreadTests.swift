@@ -179,6 +179,18 @@ func startThread(_ place: Place, _ reports: Reports) throws -> StoreThread {
         #expect(reports.list.sorted() == ["a 1", "b refused", "c refused", "failed"])
     }
 
+    @Test func aWriteWaitsForOneReadAtMost() throws {
+        let thread = try startThread(place, reports)
+        let write = persist(1)
+        // On the store's own thread, so that both reads are queued before either runs.
+        thread.entries(from: 1, through: 1) { [reports] _ in
+            thread.entries(from: 1, through: 1) { _ in thread.write([write]) }
+            thread.entries(from: 1, through: 1) { _ in reports.note("last read") }
+        }
+        thread.stop(withinSeconds: 20)
+        #expect(reports.list == ["persisted", "last read"])
+    }
+
     @Test func aReadOfManyEntriesIsBounded() throws {
         let thread = try startThread(place, reports)
         thread.write([.persist(Persist(1, state(term: 1), entries(1...10_000, bytes: 1000)))])

@@ -1,0 +1,80 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import API
+import HTTP
+import NIOCore
+import Pacing
+import Transactions
+
+/// The ways on which requests reach the node's loop. Callers who have proved nothing get a limited share of its time,
+/// and their requests are refused when too many wait. Used on any thread.
+struct RequestLanes: Sendable {
+    enum Kind: Equatable {
+        /// The caller has proved who it is.
+        case trusted
+        /// Reads the store, whose thread also writes the blocks.
+        case stored
+        /// The response comes from a nodeos or another peer, and may be large.
+        case relayed
+        case other
+    }
+
+    private static let burst = TimeAmount.milliseconds(10)
+    /// Each connection of the API can have one request waiting.
+    private static let most = 4096
+    private static let mostBytes = 128 << 20
+    /// What the node's loop spends on a byte that it receives from another peer, or sends to one.
+    private static let nanosecondsPerByte: Int64 = 2
+
+    private static let paths = Set(Endpoints.all.map(\.path) + TransactionCall.allCases.map(\.path))
+    private static let pathsOfStore = Set([
+        Endpoints.block.path, Endpoints.checkBlock.path, Endpoints.log.path, Endpoints.loss.path,
+        Endpoints.regionHead.path,
+    ])
+
+    private let trusted: Lane
+    private let stored: Lane
+    private let relayed: Lane
+    private let other: Lane
+
+    init(_ queue: WorkQueue) {
+        let tenth = TimeShare(oneIn: 10, burst: Self.burst)
+        trusted = queue.lane(Lane.Limits(jobs: Self.most, bytes: 2 * Self.mostBytes))
+        // One at a time, and its whole duration counts.
+        stored = queue.lane(Lane.Limits(jobs: 256, share: TimeShare(oneIn: 5, burst: Self.burst), openJobs: 1))
+        // A leader passes reads to at least two followers.
+        relayed = queue.lane(Lane.Limits(jobs: 256, share: tenth, openJobs: 2 * ChainReads.most))
+        other = queue.lane(
+            Lane.Limits(jobs: Self.most, bytes: Self.mostBytes, share: TimeShare(oneIn: 5, burst: Self.burst)))
+    }
+
+    /// The request's lane, and its topic in it. A flood of one route does not hold up another route of the same client,
+    /// which may be a proxy.
+    static func place(of request: Request) -> (kind: Kind, topic: String) {
+        let target = ForwardedPath(request.path)
+        let path = target?.path ?? request.path
+        let topic = paths.contains(path) ? path : ""
+        if request.isTrusted { return (.trusted, topic) }
+        if ChainReads.isRead(path) { return (.relayed, topic) }
+        guard pathsOfStore.contains(path) else { return (.other, topic) }
+        return (target == nil ? .stored : .relayed, topic)
+    }
+
+    /// Fails with `HTTPRefusal.tooManyRequests`.
+    func pass(_ request: Request, to handler: RemoteHandler, from loop: any EventLoop) -> EventLoopFuture<Response> {
+        let (kind, topic) = Self.place(of: request)
+        let lane =
+            switch kind {
+            case .trusted: trusted
+            case .stored: stored
+            case .relayed: relayed
+            case .other: other
+            }
+        return handler.handle(request, through: lane, topic: topic, from: loop) { response, time in
+            if kind == .stored { lane.close(cost: time) }
+            guard kind == .relayed else { return }
+            let bytes = if case .bytes(let body) = response?.body { body.readableBytes } else { 0 }
+            lane.close(cost: .nanoseconds(Int64(bytes) * Self.nanosecondsPerByte))
+        }
+    }
+}

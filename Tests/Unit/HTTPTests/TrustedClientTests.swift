@@ -1,0 +1,141 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Logging
+import NIOCore
+import NIOEmbedded
+import Pacing
+import Testing
+
+@testable import HTTP
+
+/// A server without sockets, whose handler is on a second loop. A request with the header `token` is trusted.
+private final class Stage {
+    let serverLoop = EmbeddedEventLoop()
+    let handlerLoop = EmbeddedEventLoop()
+    private(set) var handled: [String] = []
+    private(set) var abandoned = 0
+    private(set) var writer: StreamWriter?
+    private var server: HTTPServer?
+    private var channels: [EmbeddedChannel] = []
+
+    init(_ change: (inout HTTPLimits) -> Void = { _ in }) {
+        var limits = HTTPLimits()
+        change(&limits)
+        let queue = WorkQueue(eventLoop: handlerLoop) { .zero }
+        let (trusted, strangers) = (queue.lane(.init()), queue.lane(.init(jobs: 1)))
+        let handler = RemoteHandler(
+            on: handlerLoop, onAbandonedRequest: { [unowned self] in abandoned += 1 },
+            handler: { [unowned self] in handlerLoop.makeSucceededFuture(respond(to: $0)) })
+        server = HTTPServer(eventLoop: serverLoop, limits: limits, logger: Logger(label: "test")) { [serverLoop] in
+            handler.handle($0, through: $0.isTrusted ? trusted : strangers, from: serverLoop)
+        }
+        server?.isTrusted = { $0.headers.contains(name: "token") }
+    }
+
+    func finish() {
+        for channel in channels { channel.close(promise: nil) }
+        run()
+    }
+
+    private func respond(to request: Request) -> Response {
+        handled.append(request.path)
+        if request.path == "/stream" { return .stream(on: handlerLoop, headers: [:]) { self.writer = $0 } }
+        return .text(.ok, request.path.hasPrefix("/large") ? String(repeating: "x", count: 100_000) : "done")
+    }
+
+    func connect(asking path: String? = nil, trusted: Bool = false) throws -> EmbeddedChannel {
+        let channel = EmbeddedChannel(loop: serverLoop)
+        channels.append(channel)
+        try server?.accept(channel)
+        try channel.connect(to: SocketAddress(ipAddress: "10.0.0.1", port: 1)).wait()
+        if let path {
+            channel.pipeline.fireChannelRead(
+                ByteBuffer(string: "GET \(path) HTTP/1.1\r\n\(trusted ? "token: x\r\n" : "")\r\n"))
+        }
+        serverLoop.run()
+        return channel
+    }
+
+    func run() {
+        for _ in 0..<3 {
+            serverLoop.run()
+            handlerLoop.run()
+        }
+    }
+
+    func output(of channel: EmbeddedChannel) throws -> String {
+        var text = ""
+        while let bytes = try channel.readOutbound(as: ByteBuffer.self) { text += String(buffer: bytes) }
+        return text
+    }
+}
+
+@Suite struct TrustedClientTests {
+    @Test func aRequestWithoutRoomIsRefusedWhileTheHandlersLoopStandsStill() throws {
+        let stage = Stage()
+        defer { stage.finish() }
+        let first = try stage.connect(asking: "/first")
+        let second = try stage.connect(asking: "/second")
+        let trusted = try stage.connect(asking: "/trusted", trusted: true)
+        let refusal = try stage.output(of: second)
+        #expect(refusal.hasPrefix("HTTP/1.1 503 ") && refusal.contains("retry-after: 1"))
+        stage.run()
+        #expect(stage.handled.sorted() == ["/first", "/trusted"])
+        for channel in [first, trusted] { #expect(try stage.output(of: channel).hasSuffix("done")) }
+    }
+
+    @Test func aRequestWhoseClientLeftWhileItWaitedIsNotHandled() throws {
+        let stage = Stage()
+        defer { stage.finish() }
+        try stage.connect(asking: "/").close(promise: nil)
+        stage.run()
+        #expect(stage.handled.isEmpty && stage.abandoned == 1)
+    }
+
+    @Test func aTrustedClientGetsInWhenStrangersHoldAllConnections() throws {
+        let stage = Stage { ($0.maxConnections, $0.maxTurnedAway, $0.reservedForTrusted) = (1, 2, 1) }
+        defer { stage.finish() }
+        let silent = try (0..<4).map { _ in try stage.connect() }
+        #expect(silent.map(\.isActive) == [true, false, true, true])
+        let trusted = try stage.connect(asking: "/trusted", trusted: true)
+        let stranger = try stage.connect(asking: "/stranger")
+        #expect(try stage.output(of: stranger).hasPrefix("HTTP/1.1 503 "))
+        let oneTooMany = try stage.connect(asking: "/more", trusted: true)
+        #expect(try stage.output(of: oneTooMany).hasPrefix("HTTP/1.1 503 "))
+        for _ in 0..<4 { _ = try stage.connect() }
+        stage.run()
+        #expect(stage.handled == ["/trusted"] && trusted.isActive)
+        #expect(try stage.output(of: trusted).hasSuffix("done"))
+    }
+
+    @Test func aRequestThatHadAnEffectIsNeverAnsweredAsOverloaded() throws {
+        let stage = Stage { limits in
+            limits.maxAnswerBytesInAll = 70_000
+            limits.hasEffect = { $0 == "/large/change" }
+        }
+        defer { stage.finish() }
+        let read = try stage.connect(asking: "/large/read")
+        stage.run()
+        #expect(try stage.output(of: read).hasPrefix("HTTP/1.1 503 "))
+        let change = try stage.connect(asking: "/large/change")
+        stage.run()
+        #expect(try stage.output(of: change).isEmpty && !change.isActive)
+        let trusted = try stage.connect(asking: "/large/change", trusted: true)
+        stage.run()
+        #expect(try stage.output(of: trusted).hasPrefix("HTTP/1.1 200 "))
+    }
+
+    @Test func aStreamCrossesTheLoopsAndEndsWithItsClient() throws {
+        let stage = Stage()
+        defer { stage.finish() }
+        let channel = try stage.connect(asking: "/stream")
+        stage.run()
+        let writer = try #require(stage.writer)
+        writer.send("event")
+        stage.run()
+        #expect(try stage.output(of: channel).contains("event"))
+        channel.close(promise: nil)
+        stage.run()
+        #expect(!writer.send("too late"))
+    }
+}

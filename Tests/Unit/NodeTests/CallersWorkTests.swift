@@ -1,0 +1,101 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import API
+import Antelope
+import HTTP
+import NIOConcurrencyHelpers
+import NIOCore
+import NIOEmbedded
+import Pacing
+import Testing
+import Transactions
+
+@testable import Node
+
+/// The bounds of what callers can ask of a peer.
+@Suite struct CallersWorkTests {
+    private static let ordinary = body("none", String(repeating: "00", count: 16))
+    /// A transaction with 100,000 bytes after it.
+    private static let inflating = body(
+        "zlib", "78daedc1010d000000c2a0f74f6d0e37a" + String(repeating: "00", count: 96) + "080170386bf0001")
+
+    private static func body(_ compression: String, _ hex: String) -> [UInt8] {
+        Array(#"{"compression":"\#(compression)","packed_trx":"\#(hex)"}"#.utf8)
+    }
+
+    @Test func inflatingTransactionsAreBoundedAndHoldUpNeitherOrdinaryOnesNorBlocks() throws {
+        let (thread, node) = (EmbeddedEventLoop(), EmbeddedEventLoop())
+        thread.advanceTime(by: .hours(1))
+        // Each job takes a millisecond.
+        let used = NIOLockedValueBox(TimeAmount.zero)
+        let queue = WorkQueue(eventLoop: thread) {
+            used.withLockedValue { time in
+                time += .milliseconds(1)
+                return time
+            }
+        }
+        let parser = Parser(on: queue, answeringOn: WorkQueue(eventLoop: node) { .zero })
+        var results: [String] = []
+        func read(_ body: [UInt8], as name: String) {
+            parser.transaction(in: body, of: .sendTransaction, from: .loopback).assumeIsolated().whenSuccess {
+                results.append((try? $0.get()) == nil ? "refused \(name)" : name)
+            }
+        }
+        for _ in 0..<1000 { read(Self.inflating, as: "inflating") }
+        read(Self.ordinary, as: "ordinary")
+        for name in ["block 1", "block 2"] {
+            parser.inOrder { name }.assumeIsolated().whenSuccess { results.append($0) }
+        }
+        node.run()
+        #expect(results.isEmpty, "nothing is parsed on the node's loop")
+        thread.advanceTime(by: .hours(1))
+        node.run()
+        #expect(results.count == 1003 && results.contains("inflating") && results.contains("refused inflating"))
+        let accepted = results.filter { !$0.hasPrefix("refused") }
+        #expect(accepted.prefix(5).filter { $0.hasPrefix("block") } == ["block 1", "block 2"])
+        #expect(accepted.contains("ordinary") && accepted.last == "inflating")
+    }
+
+    @Test func aTransactionWithoutRoomIsRefusedAtOnce() {
+        let (thread, node) = (EmbeddedEventLoop(), EmbeddedEventLoop())
+        let parser = Parser(
+            on: WorkQueue(eventLoop: thread) { .zero }, answeringOn: WorkQueue(eventLoop: node) { .zero })
+        var refused: [ClientOrigin] = []
+        let origins = Array(repeating: ClientOrigin.loopback, count: Parser.ordinaryLimits.jobs + 1) + [.network([1])]
+        for origin in origins {
+            parser.transaction(in: Self.ordinary, of: .sendTransaction, from: origin).assumeIsolated().whenSuccess {
+                if case .failure = $0 { refused.append(origin) }
+            }
+        }
+        #expect(refused == [.loopback, .loopback])
+        thread.run()
+        node.run()
+    }
+
+    @Test(arguments: [
+        ("/v1/prodha/region/head", RequestLanes.Kind.stored), ("/v1/prodha/log", .stored),
+        ("/v1/chain/get_block", .relayed), ("/v1/prodha/peer/east/2/v1/prodha/block", .relayed),
+        ("/v1/chain/send_transaction", .other), ("/v1/prodha/events", .other), ("/unknown", .other),
+    ])
+    func aStrangersRequestWaitsInTheLaneOfItsCost(path: String, kind: RequestLanes.Kind) {
+        var request = Request(method: .GET, path: path)
+        #expect(RequestLanes.place(of: request).kind == kind)
+        request.isTrusted = true
+        #expect(RequestLanes.place(of: request).kind == .trusted)
+    }
+
+    @Test func aCallerCannotInventTopicsToGetMoreTurns() {
+        let paths = ["/a", "/b", "/v1/chain/get_a", "/v1/chain/get_b", "/v1/prodha/peer/x/1/c"]
+        #expect(Set(paths.map { RequestLanes.place(of: Request(method: .GET, path: $0)).topic }) == [""])
+    }
+
+    @Test(arguments: [SlotLedger.Duty.all, .turns([false, true, false, true, false]), .unknown])
+    func aLongGapCountsTheSameAtOnceAsTurnByTurn(duty: SlotLedger.Duty) {
+        var atOnce = SlotLedger(start: 4, duty: duty, isDue: true)
+        var inSteps = atOnce
+        atOnce.pass(10_007, cause: "gap")
+        for end in stride(from: UInt32(7), through: 10_007, by: 10) { inSteps.pass(end, cause: "gap") }
+        #expect(atOnce.counts == inSteps.counts && atOnce.openGap == inSteps.openGap)
+        #expect(atOnce.missedTurns == inSteps.missedTurns && atOnce.lastTurns == inSteps.lastTurns)
+    }
+}
