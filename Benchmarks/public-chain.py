@@ -14,7 +14,6 @@ that its row names; 1 a row does not hold; 2 usage.
 """
 import argparse
 import os
-import shutil
 import signal
 import subprocess
 import sys
@@ -22,15 +21,9 @@ from pathlib import Path
 
 from public_chain import genesis, report, runner
 from public_chain.scenarios import scenarios
-from public_chain.workspace import Programs
+from public_chain.workspace import Programs, program
 
 ROUNDS, MINUTES = 3, 30
-
-
-def program(text: str) -> Path:
-    if not (found := shutil.which(text)):
-        raise argparse.ArgumentTypeError(f'{text} is not a program')
-    return Path(found).absolute()
 
 
 def make_parser() -> argparse.ArgumentParser:

@@ -4,6 +4,7 @@ import re
 import signal
 import subprocess
 import tarfile
+from collections.abc import Callable, Sequence
 from pathlib import Path
 
 from cluster import Peers
@@ -35,8 +36,15 @@ def replace_in(file: Path, old: str, new: str) -> None:
     file.write_text(text.replace(old, new))
 
 
+def give_guarded_keys(peer: int, node: Nodeos) -> None:
+    node.produce_as(GUARDED)
+    # The first machine has the finalizer key that the chain counts.
+    node.vote_as(GUARDED if peer == 1 else node.title)
+
+
 class GuardedGroup(Peers):
-    def __init__(self, workspace: Workspace, reference: Nodeos, peer_lines: list[str]) -> None:
+    def __init__(self, workspace: Workspace, reference: Nodeos, peer_lines: list[str],
+                 give_keys: Callable[[int, Nodeos], None] = give_guarded_keys, setup_options: Sequence[str] = ()) -> None:
         """`reference` is a nodeos that has the chain's head. `peer_lines` name the other producers' nodes."""
         self.workspace = workspace
         self.reference = reference
@@ -48,12 +56,10 @@ class GuardedGroup(Peers):
         self.gates = {peer: (host, public_port) for peer, host in HOSTS.items()}
         self.nodeos = {peer: Nodeos(workspace, f'{REGION}-{peer}', gate) for peer, gate in self.gates.items()}
         for peer, node in self.nodeos.items():
-            node.produce_as(GUARDED)
-            # The first machine has the finalizer key that the chain counts.
-            node.vote_as(GUARDED if peer == 1 else node.title)
+            give_keys(peer, node)
             node.lines += peer_lines
         self.unguarded_lines = {peer: node.lines for peer, node in self.nodeos.items()}
-        self.run_setup()
+        self.run_setup(setup_options)
         for peer in self.ids:
             self.unpack(peer)
 
@@ -62,10 +68,10 @@ class GuardedGroup(Peers):
     def file(self, peer: int) -> Path:
         return self.nodeos[peer].folder / 'etc/group.yaml'
 
-    def run_setup(self) -> None:
+    def run_setup(self, options: Sequence[str]) -> None:
         command: list[str | Path] = [
             self.workspace.programs.prodha, 'setup', f'{REGION}={",".join(map(written, self.raft.values()))}',
-            '--directory', self.workspace.folder / 'setup', '--yes']
+            '--directory', self.workspace.folder / 'setup', '--yes', *options]
         for node in self.nodeos.values():
             command += ['--nodeos-config', node.write_configuration()]
         done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)

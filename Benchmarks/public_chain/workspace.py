@@ -1,7 +1,9 @@
 # Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 """The programs, the folder, the ports and the processes of one chain."""
+import argparse
 import contextlib
 import os
+import shutil
 import signal
 import socket
 import subprocess
@@ -23,6 +25,12 @@ class Programs:
     nodeos: Path
     contracts: Path
     has_savanna: bool
+
+
+def program(text: str) -> Path:
+    if not (found := shutil.which(text)):
+        raise argparse.ArgumentTypeError(f'{text} is not a program')
+    return Path(found).absolute()
 
 
 def with_niceness(niceness: int) -> list[str]:

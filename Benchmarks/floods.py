@@ -1,0 +1,188 @@
+#!/usr/bin/env python3
+# Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+"""Whether strangers can cost a group an election or a slot, beside a plain nodeos as the control.
+
+Starts a group of three from the files of `prodha setup`, which makes all blocks of its chain, and a plain producer of
+another chain. One thread then sends each kind of input as fast as it can: first to all three peers, then to the plain
+nodeos, if that has such a port. Meanwhile an operator with a token asks each peer for its status once a second.
+
+Prints a Markdown table, and its progress on standard error. The input goes only to the programs that this one has
+started. They listen on loopback, at 127.0.0.1 and 127.0.0.11 to 127.0.0.13, and write below TMPDIR.
+
+Exit codes: 0 every row holds: no election, no more missed slots than the plain nodeos, and the operator was always
+answered; 1 a row does not hold; 2 usage.
+"""
+import argparse
+import http.client
+import resource
+import signal
+import subprocess
+import sys
+import threading
+import time
+from collections.abc import Callable
+from pathlib import Path
+
+from public_chain.floods import FLOODS, Flood, Port, Sender
+from public_chain.genesis import GENESIS
+from public_chain.group import GuardedGroup
+from public_chain.nodeos import Nodeos
+from public_chain.runner import new_workspace
+from public_chain.schedule import slot_at, time_in
+from public_chain.waiting import NO_ANSWER, say, until
+from public_chain.workspace import LOOPBACK, SIGNER_OFFSET, Address, Programs, Workspace, program
+
+HEADING = ('| input | sent to the group | elections | missed slots | missed by a plain nodeos | operator: unanswered, slowest | holds |\n'
+           '|---|---|---|---|---|---|---|')
+# Work that was queued may still cost a slot after the input has ended.
+AFTERMATH_SECONDS = 3
+OPERATOR_SECONDS = 5
+
+
+def empty_slots(node: Nodeos) -> int:
+    """The slots without a block so far, plus a constant. Waits for a block of the present, so that a halt counts."""
+    present = slot_at(time.time())
+
+    def look() -> tuple[int] | None:
+        info = node.info()
+        slot = slot_at(time_in(info['head_block_time']))
+        return (slot - info['head_block_num'],) if slot >= present else None
+    return until(f'nodeos {node.title} has a new block', look)[0]
+
+
+def missed_slots(node: Nodeos, during: Callable[[], None]) -> int:
+    before = empty_slots(node)
+    during()
+    time.sleep(AFTERMATH_SECONDS)
+    return empty_slots(node) - before
+
+
+class Operator(threading.Thread):
+    """Opens a new connection for each request, as a command does."""
+
+    def __init__(self, group: GuardedGroup) -> None:
+        super().__init__(daemon=True)
+        self.ports = list(group.api.values())
+        self.token = group.file(group.ids[0]).with_name('operator.token').read_text().split()[-1]
+        self.done = threading.Event()
+        self.unanswered = 0
+        self.slowest = 0.0
+
+    def run(self) -> None:
+        while not self.done.wait(1):
+            for port in self.ports:
+                start = time.monotonic()
+                self.unanswered += not self.ask(port)
+                self.slowest = max(self.slowest, time.monotonic() - start)
+
+    def ask(self, port: int) -> bool:
+        connection = http.client.HTTPConnection(LOOPBACK, port, timeout=OPERATOR_SECONDS)
+        try:
+            connection.request('GET', '/v1/prodha/status', headers={'authorization': f'Bearer {self.token}'})
+            return connection.getresponse().status == http.HTTPStatus.OK
+        except NO_ANSWER:
+            return False
+        finally:
+            connection.close()
+
+
+class Trial:
+    def __init__(self, workspace: Workspace, is_sole: bool) -> None:
+        self.plain = Nodeos(workspace, 'plain')
+        self.plain.produce_as_eosio()
+        self.plain.start('--genesis-json', GENESIS)
+        until('the chain has begun', lambda: self.plain.head() > 3)
+        snapshot = self.plain.snapshot()
+        # Its blocks are those that the group has published.
+        self.outside = Nodeos(workspace, 'outside')
+        self.outside.start('--snapshot', snapshot)
+        self.group = GuardedGroup(
+            workspace, self.outside, [f'p2p-peer-address = {LOOPBACK}:{self.outside.p2p[1]}'],
+            give_keys=lambda _, node: node.produce_as_eosio(), setup_options=['--sole-producer'] if is_sole else [])
+        self.group.begin(snapshot)
+
+    def ports_of_group(self, port: Port) -> list[Address]:
+        return {
+            Port.API: [(LOOPBACK, number) for number in self.group.api.values()],
+            Port.PEERS: list(self.group.raft.values()),
+            Port.SIGNER: [(LOOPBACK, number + SIGNER_OFFSET) for _, number in self.group.raft.values()],
+            Port.P2P: list(self.group.gates.values()),
+        }[port]
+
+    def term(self) -> int:
+        def terms() -> list[int] | None:
+            statuses = [self.group.get(peer, '/v1/prodha/status') or {} for peer in self.group.ids]
+            return [status['raft']['term'] for status in statuses] if all('raft' in status for status in statuses) else None
+        return max(until('every peer shows its status', terms))
+
+    def control(self, flood: Flood, seconds: float) -> int | None:
+        """The slots that the plain nodeos misses; None if it has no such port."""
+        if not (target := {Port.API: (LOOPBACK, self.plain.http), Port.P2P: self.plain.p2p}.get(flood.port)):
+            return None
+        sender = Sender(flood, self.plain.info())
+        return missed_slots(self.plain, lambda: sender.run([target], seconds))
+
+    def run(self, flood: Flood, seconds: float) -> tuple[str, bool]:
+        """The row of the table, and whether it holds."""
+        self.group.wait_until_well()
+        sender, operator, term = Sender(flood, self.outside.info()), Operator(self.group), self.term()
+        operator.start()
+        try:
+            missed = missed_slots(self.outside, lambda: sender.run(self.ports_of_group(flood.port), seconds))
+        finally:
+            operator.done.set()
+            operator.join()
+        elections = self.term() - term
+        control = self.control(flood, seconds)
+        holds = elections == 0 and missed <= (control or 0) and operator.unanswered == 0
+        cells = [
+            f'`{flood.name}`', f'{sender.sent_bytes / 1e6:.0f} MB on {sender.connections} connections', elections, missed,
+            'no such port' if control is None else control, f'{operator.unanswered}, {1000 * operator.slowest:.0f} ms',
+            'yes' if holds else '**no**']
+        return '| ' + ' | '.join(map(str, cells)) + ' |', holds
+
+
+def make_parser() -> argparse.ArgumentParser:
+    listing = '\n'.join(f'  {flood.name:24} {flood.port.value}' for flood in FLOODS)
+    parser = argparse.ArgumentParser(
+        description=__doc__, epilog=f'kinds of input, and their ports:\n{listing}',
+        formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument('names', nargs='*', metavar='NAME', help='kinds of input (default: all)')
+    parser.add_argument('--prodha', type=program, required=True)
+    parser.add_argument('--nodeos', type=program, required=True, help='Spring or Leap')
+    parser.add_argument('--seconds', type=float, default=60, help='of each kind, at each target (default: %(default)s)')
+    parser.add_argument('--sole-producer', action='store_true', help='give this option to `prodha setup`')
+    parser.add_argument('--keep', action='store_true', help='keep the folder with all logs')
+    return parser
+
+
+def main() -> int:
+    parser = make_parser()
+    options = parser.parse_args()
+    if not 0 < options.seconds < float('inf'):
+        parser.error('--seconds must be positive')
+    if unknown := set(options.names) - {flood.name for flood in FLOODS}:
+        parser.error(f'there is no input {", ".join(sorted(unknown))}; --help lists them')
+    has_savanna = b'--finalizers-dir' in subprocess.run([options.nodeos, '--help'], capture_output=True, check=False).stdout
+    # These signals end the processes as Ctrl-C does.
+    for number in (signal.SIGTERM, signal.SIGHUP):
+        signal.signal(number, lambda received, _: sys.exit(128 + received))
+    most_files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))
+    # The chain has no contracts.
+    programs = Programs(options.prodha, options.nodeos, Path(), has_savanna)
+    all_hold = True
+    with new_workspace(programs, options.keep) as workspace:
+        trial = Trial(workspace, options.sole_producer)
+        print(HEADING, flush=True)
+        for flood in FLOODS:
+            if not options.names or flood.name in options.names:
+                say(flood.name)
+                row, holds = trial.run(flood, options.seconds)
+                print(row, flush=True)
+                all_hold &= holds
+    return 0 if all_hold else 1
+
+
+if __name__ == '__main__':
+    sys.exit(main())

@@ -1,0 +1,185 @@
+# Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+"""The kinds of input that cost a server most, and one thread that sends them as fast as it can."""
+import contextlib
+import enum
+import itertools
+import json
+import os
+import selectors
+import socket
+import ssl
+import struct
+import time
+import zlib
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import Any
+
+from antelope import name, sized
+
+from . import p2p
+from .schedule import slot_at
+from .workspace import Address
+
+BLOCK = 7
+# Small messages are sent in batches, so that the sender is not the limit.
+BATCH = 2000
+BATCH_BYTES = 1 << 18
+
+
+class Port(enum.Enum):
+    API = 'API'
+    PEERS = "peers' port"
+    SIGNER = 'signing port'
+    P2P = 'p2p'
+
+
+class Manner(enum.Enum):
+    # Sends the message again and again on each link.
+    REPEAT = enum.auto()
+    # Sends it once, and opens a new link at the first byte of the response.
+    ONCE = enum.auto()
+    # Opens a new link as soon as one is established.
+    CHURN = enum.auto()
+
+
+@dataclass(frozen=True)
+class Flood:
+    name: str
+    port: Port
+    manner: Manner
+    # To each target.
+    links: int
+    # Takes an answer of get_info.
+    message: Callable[[Any], bytes]
+
+
+def request(path: str, body: object = None) -> bytes:
+    text = b'' if body is None else json.dumps(body).encode()
+    return f'POST {path} HTTP/1.1\r\nhost: 127.0.0.1\r\ncontent-length: {len(text)}\r\n\r\n'.encode() + text
+
+
+def counted(count: int, element: bytes) -> bytes:
+    """A list of equal elements."""
+    return sized(bytes(count))[:-count] + count * element
+
+
+def transaction(extensions: int, compression: str) -> bytes:
+    """Without a valid signature. Each empty extension has three bytes, and must be read by itself."""
+    packed = struct.pack('<I', int(time.time()) + 600) + os.urandom(6) + bytes(5) + counted(extensions, bytes(3))
+    return request('/v1/chain/send_transaction', {
+        'signatures': ['none'], 'compression': compression, 'packed_context_free_data': '',
+        'packed_trx': (zlib.compress(packed, 9) if compression == 'zlib' else packed).hex()})
+
+
+def client_hello(_: Any) -> bytes:
+    """It costs the sender nothing to repeat, and the server a key exchange and a signature."""
+    outgoing = ssl.MemoryBIO()
+    client = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).wrap_bio(ssl.MemoryBIO(), outgoing, server_hostname='localhost')
+    with contextlib.suppress(ssl.SSLWantReadError):
+        client.do_handshake()
+    return outgoing.read()
+
+
+def forged_block(info: Any, extensions: bytes = b'\0') -> bytes:
+    """It follows the head, and has a signature of zeros and an id of its own."""
+    header = b''.join([
+        struct.pack('<I', slot_at(time.time())), name('eosio'), bytes(2), bytes.fromhex(info['head_block_id']), bytes(32),
+        os.urandom(32), bytes(4 + 1), extensions])
+    return p2p.frame(BLOCK, header + p2p.EMPTY_SIGNATURE + bytes(2))
+
+
+def nothing(_: Any) -> bytes:
+    return b''
+
+
+FLOODS = [
+    Flood('inflating-transactions', Port.API, Manner.REPEAT, 100, lambda _: transaction(349_000, 'zlib')),
+    Flood('large-transactions', Port.API, Manner.REPEAT, 30, lambda _: transaction(340_000, 'none')),
+    Flood('small-transactions', Port.API, Manner.REPEAT, 100, lambda _: b''.join(transaction(1, 'none') for _ in range(BATCH))),
+    Flood('status-requests', Port.API, Manner.REPEAT, 100, lambda _: BATCH * request('/v1/prodha/status?group=true')),
+    Flood('chain-reads', Port.API, Manner.REPEAT, 100, lambda _: BATCH * request('/v1/chain/get_abi', {'account_name': 'eosio'})),
+    Flood('api-connections', Port.API, Manner.CHURN, 30, nothing),
+    Flood('peers-handshakes', Port.PEERS, Manner.ONCE, 100, client_hello),
+    Flood('peers-connections', Port.PEERS, Manner.CHURN, 30, nothing),
+    Flood('signing-requests', Port.SIGNER, Manner.ONCE, 100, lambda _: request('/v1/wallet/sign_digest/wrong', [])),
+    Flood('signing-connections', Port.SIGNER, Manner.CHURN, 30, nothing),
+    Flood('large-headers', Port.P2P, Manner.REPEAT, 25,
+          lambda info: forged_block(info, counted(1_000_000, bytes(2) + sized(bytes(5))))),
+    Flood('forged-blocks', Port.P2P, Manner.REPEAT, 25, lambda info: b''.join(forged_block(info) for _ in range(10 * BATCH))),
+    Flood('tiny-messages', Port.P2P, Manner.REPEAT, 25, lambda _: BATCH * p2p.frame(p2p.TIME, struct.pack('<4q', 0, 0, 1, 0))),
+    Flood('p2p-connections', Port.P2P, Manner.CHURN, 30, nothing),
+]
+
+
+@dataclass
+class Link:
+    target: Address
+    unsent: memoryview
+
+
+class Sender:
+    """Keeps the links of one flood busy, and replaces those that are closed."""
+
+    def __init__(self, flood: Flood, info: Any) -> None:
+        self.flood = flood
+        self.info = info
+        self.message = memoryview(flood.message(info))
+        self.selector = selectors.DefaultSelector()
+        # Many addresses, because nodeos and the gate limit the links from each.
+        self.sources = itertools.cycle(f'127.0.1.{number}' for number in range(1, 251))
+        self.sent_bytes = 0
+        self.connections = 0
+
+    def run(self, targets: list[Address], seconds: float) -> None:
+        end = time.monotonic() + seconds
+        try:
+            for target in self.flood.links * targets:
+                self.connect(target)
+            while time.monotonic() < end:
+                for key, events in self.selector.select(0.1):
+                    if not self.serve(key, events):
+                        self.close(key)
+                        self.connect(key.data.target)
+        finally:
+            for key in list(self.selector.get_map().values()):
+                self.close(key)
+            self.selector.close()
+
+    def connect(self, target: Address) -> None:
+        link, source = socket.socket(), next(self.sources)
+        link.setblocking(False)
+        # A reset leaves no port waiting.
+        link.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack('ii', 1, 0))
+        link.bind((source, 0))
+        link.connect_ex(target)
+        opening = p2p.handshake(self.info, f'{source}:9876') if self.flood.port is Port.P2P else self.message
+        self.selector.register(link, selectors.EVENT_READ | selectors.EVENT_WRITE, Link(target, memoryview(opening)))
+        self.connections += 1
+
+    def close(self, key: selectors.SelectorKey) -> None:
+        self.selector.unregister(key.fileobj)
+        assert isinstance(key.fileobj, socket.socket)
+        key.fileobj.close()
+
+    def serve(self, key: selectors.SelectorKey, events: int) -> bool:
+        """Whether the link goes on."""
+        link, manner = key.data, self.flood.manner
+        if manner is Manner.CHURN:
+            return False
+        try:
+            if events & selectors.EVENT_READ and (not os.read(key.fd, BATCH_BYTES) or manner is Manner.ONCE):
+                return False
+            if events & selectors.EVENT_WRITE:
+                count = os.write(key.fd, link.unsent[:BATCH_BYTES])
+                self.sent_bytes += count
+                link.unsent = link.unsent[count:]
+        except BlockingIOError:
+            return True
+        except OSError:
+            return False
+        if not link.unsent and manner is Manner.REPEAT:
+            link.unsent = self.message
+        elif not link.unsent:
+            self.selector.modify(key.fileobj, selectors.EVENT_READ, link)
+        return True
