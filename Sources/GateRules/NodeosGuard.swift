@@ -3,7 +3,8 @@
 // The decisions of the gates and of the control of nodeos, without I/O, clock or threads. `Gate` and `Node` carry them
 // out beside a real nodeos, and the simulator beside a model.
 //
-// Read in this order: NodeosGuard, Signing/SignaturePermit, P2P/P2PGateRule, P2P/P2PVerdicts, Control/NodeosControl.
+// Read in this order: NodeosGuard, Signing/SignaturePermit, P2P/P2PGateRule, P2P/P2PVerdicts, P2P/ProofQueue,
+// Control/NodeosControl.
 
 import Antelope
 import ProducerHA
@@ -52,6 +53,7 @@ package protocol NodeosGuard: AnyObject {
     /// Ids of committed blocks by height, as far as the log has them.
     var committedIDs: CommittedIDs { get set }
     var overdue: OverdueBlockWatch { get set }
+    var proofs: ProofQueue { get set }
     var publicBlocks: PublicBlockSearch { get set }
     var signedElsewhere: SignedElsewhereWatch { get set }
     var soleCheck: SoleProducerCheck { get }
@@ -86,7 +88,7 @@ extension NodeosGuard {
         new.lacksVotes = lacksVotes
         new.lacksOnlyOwnVotes = lacksOnlyOwnVotes
         if !new.mayProduce || new.lacksVotes { overdue.stop() }
-        publicBlocks.follow(state, nodeos: nodeosStatus, ids: committedIDs)
+        followPublicBlocks()
         return new
     }
 
@@ -115,9 +117,16 @@ extension NodeosGuard {
         // The block was replaced, or the clock was set.
         if let head = status.head, head != stampedAhead { stampedAhead = nil }
         if let irreversible = status.irreversible { votes.sawIrreversible(irreversible.blockNumber, now: now) }
-        let suspects = publicBlocks.nodeosChanged(to: nodeosStatus, state: groupState, ids: committedIDs)
-        signedElsewhere.suspect(suspects)
+        publicBlocks.nodeosChanged()
+        followPublicBlocks()
         if status.isReadyToProduce { overdue.start(at: now) }
+    }
+
+    func followPublicBlocks() {
+        let (state, status, ids) = (groupState, nodeosStatus, committedIDs)
+        publicBlocks.follow(state, nodeos: status, ids: ids)
+        let isOthers = status.hasHead(ofOtherThan: producers)
+        signedElsewhere.suspect(publicBlocks.followHead(of: status, isOfOtherProducer: isOthers, ids: ids))
     }
 
     /// See `SignaturePermit.confirmedPaused`.

@@ -11,6 +11,8 @@ import Vocabulary
 public final class NodeosClient {
     /// `unknown_block_exception`. `block_validate_exception` belongs to the same family but is not meant here.
     private static let unknownBlock: UInt64 = 3_100_002
+    /// In bytes of JSON. A header has a few hundred, and more if it brings a new schedule or finalizer policy.
+    private static let longestHeader = 2 << 20
 
     private let client: HTTPClient
     private let url: ServiceURL
@@ -43,8 +45,9 @@ public final class NodeosClient {
         case .isPaused: response = post(producerURL, "/v1/producer/paused")
         case .pause: response = post(producerURL, "/v1/producer/pause")
         case .resume: response = post(producerURL, "/v1/producer/resume")
-        case .blockID(let number): response = blockInfo(number)
-        case .previous(let id): response = blockInfo(id.blockNumber)
+        case .blockID(let number): response = post(url, "/v1/chain/get_block_info", #"{"block_num":\#(number)}"#)
+        case .header(let id): response = blockHeader(id.hex)
+        case .headerAt(let number): response = blockHeader("\(number)")
         case .rawBlock(let id):
             response = post(
                 url, "/v1/chain/get_raw_block", #"{"block_num_or_id":"\#(id.hex)"}"#, timeout: .seconds(2),
@@ -77,8 +80,8 @@ public final class NodeosClient {
         }
     }
 
-    private func blockInfo(_ number: UInt32) -> EventLoopFuture<HTTPAnswer> {
-        post(url, "/v1/chain/get_block_info", #"{"block_num":\#(number)}"#)
+    private func blockHeader(_ numberOrID: String) -> EventLoopFuture<HTTPAnswer> {
+        post(url, "/v1/chain/get_block_header", #"{"block_num_or_id":"\#(numberOrID)"}"#, maxBytes: Self.longestHeader)
     }
 
     /// The timeout is generous, because nodeos answers no calls while it waits for a signature.
@@ -105,12 +108,17 @@ public final class NodeosClient {
         case .isPaused: return .isPaused(try NodeosDocuments.bool(body))
         case .pause, .resume, .push: return .done
         case .blockID(let number):
-            let id = try NodeosDocuments.ids(ofBlock: body).own
+            let id = try NodeosDocuments.id(ofBlock: body)
             guard id.blockNumber == number else { throw NodeosFailure.garbage("it is about another block") }
             return .blockID(id)
-        case .previous(let id):
-            let ids = try NodeosDocuments.ids(ofBlock: body)
-            return .previous(ids.own == id ? ids.previous : nil)
+        case .header(let id):
+            let header = try NodeosDocuments.header(body)
+            guard header.id == id else { throw NodeosFailure.garbage("it is about another block") }
+            return .header(header)
+        case .headerAt(let number):
+            let header = try NodeosDocuments.header(body)
+            guard header.id.blockNumber == number else { throw NodeosFailure.garbage("it is about another block") }
+            return .header(header)
         case .rawBlock(let id):
             let block = try FeedBlock(SignedBlock(json: body).bytes)
             guard block.id == id else { throw NodeosFailure.garbage("it is another block") }
@@ -130,7 +138,7 @@ public final class NodeosClient {
         }
         switch (request, error.code) {
         case (.blockID, Self.unknownBlock): return .blockID(nil)
-        case (.previous, Self.unknownBlock): return .previous(nil)
+        case (.header, Self.unknownBlock), (.headerAt, Self.unknownBlock): return .header(nil)
         default: throw NodeosFailure.refused(status: status, message: error.message)
         }
     }

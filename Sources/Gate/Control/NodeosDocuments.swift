@@ -64,19 +64,40 @@ package enum NodeosDocuments {
         return "\(name) \(onOneLine(version)) cannot be guarded: use Spring 1.x, or Leap 4 or 5"
     }
 
-    /// The members `id` and `previous` of `get_block_info`.
-    static func ids(ofBlock json: [UInt8]) throws(InvalidJSON) -> (own: BlockID, previous: BlockID) {
+    /// The member `id` of `get_block_info`.
+    static func id(ofBlock json: [UInt8]) throws(InvalidJSON) -> BlockID {
         var scanner = JSONScanner(json)
-        var ids: [String: BlockID] = [:]
-        try scanner.object { scanner, name throws(InvalidJSON) in
-            guard name == "id" || name == "previous" else { return try scanner.skip() }
-            ids[name] = BlockID(try scanner.checksum())
+        var id: BlockID?
+        try scanner.visit(["id"]) { scanner throws(InvalidJSON) in id = BlockID(try scanner.checksum()) }
+        try scanner.end()
+        guard let id else { throw scanner.invalid("the member \"id\"") }
+        return id
+    }
+
+    /// The answer of `get_block_header`.
+    static func header(_ json: [UInt8]) throws(InvalidJSON) -> NodeosHeader {
+        var scanner = JSONScanner(json)
+        var (id, previous): (BlockID?, BlockID?)
+        var producer: Name?
+        var signature: Signature?
+        try scanner.object { scanner, member throws(InvalidJSON) in
+            switch member {
+            case "id": id = BlockID(try scanner.checksum())
+            case "signed_block_header":
+                try scanner.object { scanner, member throws(InvalidJSON) in
+                    switch member {
+                    case "previous": previous = BlockID(try scanner.checksum())
+                    case "producer": producer = try? Name(try scanner.string())
+                    case "producer_signature": signature = try? Signature(text: try scanner.string())
+                    default: try scanner.skip()
+                    }
+                }
+            default: try scanner.skip()
+            }
         }
         try scanner.end()
-        guard let own = ids["id"], let previous = ids["previous"] else {
-            throw scanner.invalid("the members \"id\" and \"previous\"")
-        }
-        return (own, previous)
+        guard let id, let previous, let producer else { throw scanner.invalid("a member of get_block_header") }
+        return NodeosHeader(id: id, previous: previous, producer: producer, signature: signature)
     }
 
     /// The active schedule in `get_producer_schedule`.

@@ -67,7 +67,7 @@ extension NodeosGuard {
             head.blockNumber > committed.number
         else { return nil }
         // The signature gate keeps nodeos within one block of the group's head.
-        let isForeign = head.blockNumber > committed.number + 1 || publicBlocks.hasArrived(head)
+        let isForeign = head.blockNumber > committed.number + 1 || publicBlocks.cameFromOutside(head)
         return isForeign ? status.headProducer : nil
     }
 

@@ -23,6 +23,23 @@ extension FeedBlock {
     }
 }
 
+/// What the gates need of a block's header, as the local nodeos has sent or reported it.
+public struct NodeosHeader: Hashable, Sendable {
+    public var id: BlockID
+    public var previous: BlockID
+    public var producer: Name
+    /// Nil if it was not read, or has a form that prodha does not know. It then matches no other.
+    public var signature: Signature?
+
+    public init(id: BlockID, previous: BlockID, producer: Name, signature: Signature?) {
+        (self.id, self.previous, self.producer, self.signature) = (id, previous, producer, signature)
+    }
+
+    public init(_ header: BlockHeader, signature: Signature?) {
+        self.init(id: header.id, previous: header.previous, producer: header.producer, signature: signature)
+    }
+}
+
 /// A call that `NodeosClient` can make.
 public enum NodeosRequest: Hashable, Sendable {
     case info
@@ -33,8 +50,10 @@ public enum NodeosRequest: Hashable, Sendable {
     /// Sends a block over p2p. The response does not say whether nodeos accepted it.
     case push(FeedBlock)
     case blockID(UInt32)
-    /// The id of the block before this one, if nodeos has this one in its chain.
-    case previous(BlockID)
+    /// The header of this block, on whichever branch nodeos has it. Since Leap 5, the main thread is not needed for it.
+    case header(BlockID)
+    /// The header of the block of this height in nodeos's chain.
+    case headerAt(UInt32)
     case rawBlock(BlockID)
 
     package var name: String {
@@ -44,8 +63,8 @@ public enum NodeosRequest: Hashable, Sendable {
         case .pause: "pause"
         case .resume: "resume"
         case .push(let block): "block \(block.number) over p2p"
-        case .blockID(let number): "block \(number)"
-        case .previous(let id): "block \(id.blockNumber)"
+        case .blockID(let number), .headerAt(let number): "block \(number)"
+        case .header(let id): "block \(id.blockNumber)"
         case .rawBlock(let id): "get_raw_block \(id.blockNumber)"
         }
     }
@@ -61,8 +80,8 @@ public enum NodeosAnswer: Hashable, Sendable {
     case done
     /// Nil: nodeos has no block there.
     case blockID(BlockID?)
-    /// Nil: nodeos does not have that block, or has another one in its chain.
-    case previous(BlockID?)
+    /// Nil: nodeos does not have that block.
+    case header(NodeosHeader?)
     case rawBlock(FeedBlock)
 }
 

@@ -171,7 +171,7 @@ extension NodeosControl {
         case .blockID:
             feed = nil
             lostContact()
-        case .info, .previous: break
+        case .info, .header, .headerAt: break
         }
     }
 

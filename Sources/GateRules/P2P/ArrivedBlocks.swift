@@ -5,8 +5,9 @@ import DequeModule
 
 /// The latest blocks that came through the p2p gate from outside.
 ///
-/// Anybody can send a block, so an arrival proves nothing. But an id is the hash of a header, which names the parent.
-/// Once the local nodeos reports a block as its head, the arrived headers below it are therefore genuine.
+/// Anybody can send a block, and anybody can predict the header of an empty one. So an arrival proves only what its id,
+/// the hash of its header, determines: the parent and the producer. That other nodes have the block is proved only when
+/// its signature equals the one in the local nodeos's copy.
 struct ArrivedBlocks {
     /// More than a nodeos that catches up applies between two reports of its head.
     static let capacity = 4096
@@ -15,6 +16,8 @@ struct ArrivedBlocks {
     struct Arrival: Hashable {
         var id: BlockID
         var previous: BlockID
+        /// The header names a guarded producer.
+        var isGuarded = true
         /// The block is of a guarded producer, and the group's log contradicted it or had not reached its height.
         var wasUncommitted = false
     }
@@ -39,14 +42,15 @@ struct ArrivedBlocks {
 
     func previous(of id: BlockID) -> BlockID? { arrivals[id]?.arrival.previous }
 
+    func isOfOtherProducer(_ id: BlockID) -> Bool { arrivals[id]?.arrival.isGuarded == false }
+
     /// Whether an outside node had the block with this very signature. A stranger can predict the header of an empty
     /// block, but not its signature.
     func contains(_ id: BlockID, signedWith signature: Signature) -> Bool {
         signed.contains(Signed(id: id, signature: signature))
     }
 
-    /// Returns the arrived ancestors of nodeos's head, each once, the latest first. The head itself is left out: it may
-    /// be an uncommitted block whose header a stranger has predicted.
+    /// Returns the arrived ancestors of nodeos's head, each once, the latest first. The head must be proved.
     mutating func verify(below head: BlockID) -> [Arrival] {
         var verified: [Arrival] = []
         var next = previous(of: head)

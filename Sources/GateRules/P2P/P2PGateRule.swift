@@ -25,12 +25,14 @@ public enum P2PDropReason: String, Hashable, Sendable, CaseIterable {
     case nodeosNotPaused = "nodeos_not_paused"
 }
 
-public enum P2PVoteVerdict: Hashable, Sendable {
-    case pass
-    /// Hold it until the block that it names is committed.
-    case hold
-    /// The group has committed another block at that height.
-    case drop
+/// What a peer knows from memory about a block that its nodeos wants to send or to name.
+package enum P2PStanding: Hashable, Sendable {
+    /// It is not a guarded producer's, or the log has committed it, or other nodes have it already.
+    case proved
+    /// It stays, unless a proved block links to it or nodeos's irreversible chain has its id.
+    case unproved
+    /// It stays, whatever nodeos says.
+    case barred
 }
 
 /// What the log knows about a block's height.
@@ -61,24 +63,24 @@ public enum P2PProduction: Hashable, Sendable {
 }
 
 public enum P2PGateRule {
-    /// Decides whether a block from the local nodeos may leave this machine.
+    /// The standing of a guarded block. Only its id can prove it: a height or a moment may bar it, but never lets it pass.
     /// - Parameters:
-    ///   - isSignedHere: the gate made its signature, and the block is not committed yet.
-    ///   - isIrreversible: the block is at or below nodeos's last irreversible block. This is never true for an own
-    ///     uncommitted block: at most the block before it is irreversible, because the permit stops nodeos there.
-    ///   - isPublic: the block lies below a block of the chain, or has arrived through this gate with the same signature.
-    public static func outgoing(
-        _ id: BlockID, isGuarded: Bool, height: P2PHeight, isSignedHere: Bool, isIrreversible: Bool, isPublic: Bool
-    ) -> P2POutgoingVerdict {
-        guard isGuarded else { return .pass }
+    ///   - isAmongOthers: the chain decides which blocks count, so a public block may leave even if the group committed
+    ///     another at its height.
+    ///   - isLogComplete: the group is active and makes all blocks, so the chain has none above its head.
+    ///   - isPublic: see `PublicBlockSearch.proves`.
+    package static func standing(
+        _ id: BlockID, height: P2PHeight, isAmongOthers: Bool, isLogComplete: Bool, isPublic: Bool
+    ) -> P2PStanding {
+        let withoutProof: P2PStanding
         switch height {
-        case .committed(let committed): return committed == id ? .pass : .hold
-        case .orphaned: return .hold
-        case .maybeOrphaned: return isPublic ? .pass : .hold
-        case .belowTheLog, .aboveTheHead: break
+        case .committed(id): return .proved
+        case .committed where !isAmongOthers, .orphaned: return .barred
+        // Without a signature gate, nodeos can make an uncommitted block irreversible. So can a region that was given up.
+        case .aboveTheHead where isLogComplete, .maybeOrphaned: withoutProof = .barred
+        case .committed, .aboveTheHead, .belowTheLog: withoutProof = .unproved
         }
-        if isSignedHere { return .hold }
-        return isIrreversible || isPublic ? .pass : .hold
+        return isPublic ? .proved : withoutProof
     }
 
     /// Decides whether a block from outside may reach the local nodeos.
@@ -109,15 +111,6 @@ public enum P2PGateRule {
     // Where other producers build the chain, too, the log does not say which blocks the chain has. A block that somebody
     // made with the producer's key outside the group is part of it as soon as another producer builds on it. A nodeos
     // that never gets that block can follow the chain no further.
-
-    /// Like `outgoing`, for a guarded block. A public block passes even if the group committed another at its height.
-    public static func outgoingAmongOthers(
-        _ id: BlockID, height: P2PHeight, isSignedHere: Bool, isIrreversible: Bool, isPublic: Bool
-    ) -> P2POutgoingVerdict {
-        if height == .committed(id) { return .pass }
-        guard !isSignedHere else { return .hold }
-        return isPublic || isIrreversible ? .pass : .hold
-    }
 
     /// Like `incoming`, for a guarded block while this group is active. nodeos checks the signature and chooses the
     /// branch, as it does for the blocks of other producers.

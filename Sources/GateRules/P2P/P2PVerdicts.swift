@@ -8,7 +8,8 @@ import ProducerHA
 extension NodeosGuard {
     /// nodeos is known to be paused or to produce, so the gate would not have to drop blocks for it.
     package var takesBlocksFromOutside: Bool {
-        (isNodeosKnownPaused || nodeosStatus.production == .resumed) && !publicBlocks.isSearching
+        // The headers that are still wanted may prove blocks that would be held back now.
+        (isNodeosKnownPaused || nodeosStatus.production == .resumed) && publicBlocks.wanted == nil
     }
 
     /// Whether nodeos's head, a block of a guarded producer, cannot be the group's. Blocks that were committed since a
@@ -16,8 +17,8 @@ extension NodeosGuard {
     package func isMadeElsewhere(_ head: BlockID) -> Bool {
         guard height(of: head) != .committed(head) else { return false }
         // The signature gate keeps a sole producer's nodeos within one block of the group's head.
-        let isFarAhead = producers == .all && head.blockNumber > (groupState.head?.block.number ?? 0) + 1
-        return isFarAhead || publicBlocks.hasArrived(head)
+        let isFarAhead = producers == .all && head.blockNumber > (groupState.lastBlock?.block.number ?? 0) + 1
+        return isFarAhead || publicBlocks.cameFromOutside(head)
     }
 
     private func height(of id: BlockID) -> P2PHeight {
@@ -28,36 +29,30 @@ extension NodeosGuard {
     /// by itself.
     package var isOrphaned: Bool { nodeosStatus.irreversible.map { height(of: $0) == .orphaned } ?? false }
 
-    /// Decides about a block from the local nodeos.
-    package func judgeOutgoing(_ block: BlockHeader, signature: @autoclosure () -> Signature?) -> P2POutgoingVerdict {
-        let isGuarded = producers.contains(block.producer)
+    /// The standing of a block that the local nodeos has sent.
+    func standing(of block: NodeosHeader) -> P2PStanding {
         // Most blocks of a public chain are other producers', and each passes here once for every link.
-        guard isGuarded else { return .pass }
-        let signature = signature()
-        let isSignedHere = signature.map(isOutstanding) ?? false
-        let isIrreversible = nodeosStatus.hasMadeIrreversible(block.number)
-        let isPublic = publicBlocks.contains(block.id, signedWith: signature)
-        guard isAmongOthers else {
-            return P2PGateRule.outgoing(
-                block.id, isGuarded: isGuarded, height: height(of: block.id), isSignedHere: isSignedHere,
-                isIrreversible: isIrreversible, isPublic: isPublic)
-        }
-        return P2PGateRule.outgoingAmongOthers(
-            block.id, height: height(of: block.id), isSignedHere: isSignedHere, isIrreversible: isIrreversible,
+        guard producers.contains(block.producer) else { return .proved }
+        // A block that was just signed is proposed when the gate holds it, even if another nodeos has made the same one.
+        let isSignedHere = block.signature.map(isOutstanding) ?? false
+        return standing(block.id, isPublic: !isSignedHere && publicBlocks.proves(block))
+    }
+
+    /// The standing of a block that a vote or a notice of the local nodeos names.
+    func standing(ofNamed id: BlockID) -> P2PStanding {
+        publicBlocks.isOfOtherProducer(id) ? .proved : standing(id, isPublic: publicBlocks.proves(id))
+    }
+
+    private func standing(_ id: BlockID, isPublic: Bool) -> P2PStanding {
+        P2PGateRule.standing(
+            id, height: height(of: id), isAmongOthers: isAmongOthers, isLogComplete: producers == .all && isActive,
             isPublic: isPublic)
     }
 
-    /// Decides about a vote from the local nodeos.
-    /// - Parameter wasHeld: nodeos sent the block that it names, and the gate held it back.
-    package func judgeOutgoing(voteFor id: BlockID, wasHeld: Bool) -> P2PVoteVerdict {
-        // nodeos sends its vote before the block. With Savanna, the signed digest is the block's id.
-        let isMadeHere = wasHeld || outstandingDigest == id.checksum
-        switch height(of: id) {
-        case .committed(let committed): return committed == id || !isMadeHere ? .pass : .drop
-        case .orphaned, .maybeOrphaned: return isMadeHere ? .drop : .pass
-        case .belowTheLog: return .pass
-        case .aboveTheHead: return isMadeHere ? .hold : .pass
-        }
+    /// Whether a block that was read from nodeos may be proposed. Its signature may show that another producer made it.
+    package func mayPropose(_ block: NodeosHeader) -> Bool {
+        publicBlocks.nodeosHas(block, isGuarded: producers.contains(block.producer))
+        return unexpectedProducers.isEmpty
     }
 
     /// This group makes the guarded blocks, or is changing to or from that state.
@@ -74,12 +69,12 @@ extension NodeosGuard {
     /// Decides about a block from outside, and remembers it if it passes.
     package func judgeIncoming(_ block: BlockHeader, signature: @autoclosure () -> Signature?) -> P2PIncomingVerdict {
         let (isActive, isAmongOthers, status) = (isActive, isAmongOthers, nodeosStatus)
+        let isGuarded = producers.contains(block.producer)
+        var arrival = ArrivedBlocks.Arrival(id: block.id, previous: block.previous, isGuarded: isGuarded)
         if !isAmongOthers, admitsUncommittedBlocks, production == .paused {
-            publicBlocks.received(
-                .init(id: block.id, previous: block.previous, wasUncommitted: false), signature: signature())
+            publicBlocks.received(arrival, signature: signature())
             return .pass
         }
-        let isGuarded = producers.contains(block.producer)
         let height = height(of: block.id)
         let nodeosHasIt =
             status.condition == .well && committedIDs[block.number] == block.id
@@ -92,11 +87,9 @@ extension NodeosGuard {
                 block.id, isGuarded: isGuarded, height: height, isActive: isActive, production: production,
                 nodeosHasIt: nodeosHasIt)
         guard verdict == .pass else { return verdict }
-        let wasUncommitted =
+        arrival.wasUncommitted =
             isForNodeosToJudge && isAmongOthers && ![.committed(block.id), .belowTheLog].contains(height)
-        publicBlocks.received(
-            .init(id: block.id, previous: block.previous, wasUncommitted: wasUncommitted),
-            signature: isGuarded ? signature() : nil)
+        publicBlocks.received(arrival, signature: isGuarded ? signature() : nil)
         return .pass
     }
 

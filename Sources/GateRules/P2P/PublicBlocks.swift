@@ -2,8 +2,8 @@
 
 import Antelope
 
-/// Blocks that are known to be part of the chain, whichever region made them: they are ancestors of the group's
-/// head, or of a block that nodeos accepted from outside. The log lacks other regions' blocks. As long as
+/// Blocks that are known to be part of the chain, whichever region made them: the group's head, heads that
+/// nodeos accepted from outside, and their ancestors. The log lacks other regions' blocks. As long as
 /// nodeos can undo them, nothing else distinguishes them from abandoned ones.
 struct PublicBlocks {
     /// nodeos stops 3600 blocks above its last irreversible one.

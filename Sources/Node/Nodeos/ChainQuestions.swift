@@ -26,16 +26,6 @@ extension NodeosAttachment {
         }
     }
 
-    /// Asks for the parents of public blocks, one after the other.
-    func searchPublicBlocks() {
-        guard let id = publicBlocks.nextQuestion(for: driver.status) else { return }
-        client.call(.previous(id)).assumeIsolated().whenComplete { [weak self] result in
-            guard let self else { return }
-            publicBlocks.answered(try? result.get(), ids: committedIDs)
-            searchPublicBlocks()
-        }
-    }
-
     func lookForBlocksSignedElsewhere() {
         guard let id = findBlockSignedElsewhere() else { return }
         group.announce(

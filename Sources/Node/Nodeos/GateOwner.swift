@@ -2,10 +2,10 @@
 
 import Antelope
 import Gate
-import NIOCore
 import ProducerHA
 
 // Supplies the facts on which the signature gate and the p2p gate decide. All of them come from memory.
+// ProofWaiters.swift has the answers that can take time.
 
 extension NodeosAttachment: SignatureGateOwner {
     func obstacleToSigning() -> SigningObstacle? { obstacleToProducing.map(SigningObstacle.init) }
@@ -28,21 +28,6 @@ extension NodeosAttachment: P2PGateOwner {
     var chainID: Checksum256? { driver.status.chainID }
 
     var isNodeosReady: Bool { takesBlocksFromOutside }
-
-    func outgoing(blocks: [SignedBlockView]) -> EventLoopFuture<[P2POutgoingVerdict]> {
-        group.eventLoop.makeSucceededFuture(blocks.map { judgeOutgoing($0.header, signature: $0.signature) })
-    }
-
-    func mayName(_ id: BlockID) -> EventLoopFuture<Bool> {
-        mayName(id, wasHeld: false, until: .now() + .seconds(5))
-    }
-
-    private func mayName(_ id: BlockID, wasHeld: Bool, until deadline: NIODeadline) -> EventLoopFuture<Bool> {
-        let verdict = judgeOutgoing(voteFor: id, wasHeld: wasHeld)
-        guard verdict == .hold, .now() < deadline else { return group.eventLoop.makeSucceededFuture(verdict == .pass) }
-        return group.eventLoop.scheduleTask(in: .milliseconds(1)) {}.futureResult.assumeIsolated()
-            .flatMap { self.mayName(id, wasHeld: true, until: deadline) }.nonisolated()
-    }
 
     func incoming(block: SignedBlockView) -> P2PIncomingVerdict {
         if mayBeOfSurvivor(height: block.number) { observer?.wasOffered(height: block.number, at: now) }

@@ -42,6 +42,8 @@ final class NodeosAttachment: NodeosDriverOwner {
     var committedIDs = CommittedIDs()
     /// The latest blocks that nodeos reported as its head or as irreversible.
     private(set) var recentBlocks = RecentIDs<BlockID>(limit: PeerReport.mostBlocks)
+    var proofs = ProofQueue()
+    var proofWaiters = ProofWaiters()
     var publicBlocks = PublicBlockSearch()
     /// When signing failed for the first time since the last success, and for the last time.
     var troubleSeen: (first: Instant, last: Instant)?
@@ -115,6 +117,7 @@ final class NodeosAttachment: NodeosDriverOwner {
         let loop = group.eventLoop
         return waitUntilPaused(deadline: .now() + .seconds(1)).assumeIsolated().flatMap { [self] in
             driver.stop()
+            stopProofs()
             feed.stop()
             return signingServer?.stop() ?? loop.makeSucceededVoidFuture()
         }.flatMap { [self] in p2p?.stop() ?? loop.makeSucceededVoidFuture() }
@@ -138,7 +141,7 @@ final class NodeosAttachment: NodeosDriverOwner {
             orders = new
             driver.handle(.orders(new))
         }
-        searchPublicBlocks()
+        carryOutProofs()
         if orders.mayProduce { readSchedule() }
         checkWhenLeaseEnds(now)
         finalizerActivation?.follow()
@@ -183,6 +186,8 @@ final class NodeosAttachment: NodeosDriverOwner {
             if signatures.gave(signature) { observer?.queue?.overtaking.ownBlockCommitted() }
             signatures.committed(signature)
         }
+        // The votes that waited for the block follow it.
+        carryOutProofs()
         if let halt {
             let sent = p2p?.commandsReceived() ?? group.eventLoop.makeSucceededVoidFuture()
             sent.whenSuccess { halt.at(.released) }
@@ -216,6 +221,7 @@ final class NodeosAttachment: NodeosDriverOwner {
         // The block came as JSON. It must be identical to the one that nodeos has.
         guard let whole = try? SignedBlock(checking: block.bytes)
         else { return group.logger.error("nodeos's block \(block.number) cannot be read") }
+        guard mayPropose(NodeosHeader(whole.header, signature: block.signature)) else { return follow(now) }
         propose(BlockRef(whole.header), block.bytes)
     }
 
@@ -260,7 +266,7 @@ final class NodeosAttachment: NodeosDriverOwner {
         if status.isPortClosed { signatures?.nodeosMayHaveRestarted() }
         if confirmsPause(status) { signatures?.confirmedPaused() }
         if isIdle(status) { signatures?.confirmWhileIdle() }
-        searchPublicBlocks()
+        carryOutProofs()
         readSchedule()
         lookForDroppedBlock()
         observer?.nodeosChanged(to: status)

@@ -13,7 +13,6 @@ struct LostBlocks {
     static let mostLostBlocks = 1000
     static let mostLostTransactions = 20_000
 
-
     /// Lists the blocks that this region committed above the one from which another region continued. If the log does
     /// not have that block, lists all that may be lost.
     func loss() -> EventLoopFuture<LossDocument> {

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
+import GateRules
 import Transactions
 import Vocabulary
 
@@ -36,6 +37,14 @@ final class Block: CustomStringConvertible {
         (claim, irreversible) = (finality.claim, finality.irreversible)
     }
 
+    /// A stranger's copy, which has the same id and another signature.
+    init(forging block: Block) {
+        (serial, bytes, header) = (block.serial, block.bytes, block.header)
+        (parent, transactions) = (block.parent, block.transactions)
+        (claim, irreversible) = (block.claim, block.irreversible)
+        sign(with: .zero, isGenuine: false)
+    }
+
     struct Finality {
         var claim: Block?
         var irreversible: Block?
@@ -44,6 +53,7 @@ final class Block: CustomStringConvertible {
     var id: BlockID { header.id }
     var number: UInt32 { header.number }
     var slot: BlockTimestamp { header.timestamp }
+    var asNodeosHasIt: NodeosHeader { NodeosHeader(header, signature: signature) }
     var claimedSlot: BlockTimestamp { claim?.slot ?? BlockTimestamp(slot: 0) }
     var description: String { "block \(number)/\(id.hex.suffix(4)) of slot \(slot.time.inSeconds)" }
 

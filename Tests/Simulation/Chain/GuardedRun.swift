@@ -54,6 +54,7 @@ final class GuardedRun: PeerProgram {
         spare?.stop()
         group.begin()
         scheduleFaults()
+        for case let machine? in machines { watch(machine) }
         // The group must stop when nodeos announces the other producers, or has their blocks.
         if let turn = plan.othersAreVotedIn { disturbed = turn.start..<Time.max }
         timeline.after(milliseconds(3000)) { [self] in nextClient() }

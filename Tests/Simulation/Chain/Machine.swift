@@ -18,12 +18,15 @@ final class Machine {
     var peer: Peer?
     /// The link of strangers.
     let strangerPort: Port
+    /// The link of a node that reads only now and then.
+    let slowPort: Port
     private var signingRequests = 0
     private var connections: UInt64 = 0
 
     init(host: Int, nodeos: Nodeos, group: SimulatedGroup) {
         (self.host, self.nodeos, self.group) = (host, nodeos, group)
         strangerPort = Port(of: nodeos, delay: 0)
+        slowPort = Port(of: nodeos, delay: 0)
         nodeos.machine = self
     }
 
@@ -39,7 +42,7 @@ final class Machine {
     /// Calls nodeos over HTTP. A call that has timed out may still be carried out.
     /// - Parameter work: runs in nodeos, and is given the function that responds.
     func call<Answer>(
-        isInfo: Bool = false, timeout: Time = callTimeout,
+        needsMainThread: Bool = true, timeout: Time = callTimeout,
         _ work: @escaping (_ respond: @escaping (Result<Answer, NodeosFailure>) -> Void) -> Void,
         then done: @escaping (Peer, Result<Answer, NodeosFailure>) -> Void
     ) {
@@ -55,7 +58,7 @@ final class Machine {
         }
         timeline.after(Self.loopback) { [timeline] in
             guard nodeos.life == life else { return end(.failure(.noAnswer("connection closed"))) }
-            nodeos.serve(isInfo: isInfo) { work(end) }
+            nodeos.serve(onMainThread: needsMainThread) { work(end) }
             guard !call.isOver else { return }
             timeline.after(timeout) {
                 end(.failure(nodeos.life == life ? .late("no answer in time") : .noAnswer("connection closed")))

@@ -11,10 +11,17 @@ import Transactions
 extension Nodeos {
     static let chainID = Checksum256.sha256([1])
 
-    /// Runs `work` in the thread that serves this call. Spring answers `get_info` from a copy, also while its main thread
-    /// is busy.
-    func serve(isInfo: Bool, _ work: @escaping () -> Void) {
-        guard isSpring, isInfo else { return onMainThread(work) }
+    /// Spring answers `get_info` and `get_block_header` also while its main thread is busy.
+    func needsMainThread(for request: NodeosRequest) -> Bool {
+        switch request {
+        case .info, .header, .headerAt: !isSpring
+        default: true
+        }
+    }
+
+    /// Runs `work` in the thread that serves a call.
+    func serve(onMainThread isForMainThread: Bool, _ work: @escaping () -> Void) {
+        guard !isForMainThread else { return onMainThread(work) }
         if isFrozen { whenNotHanging(work) } else { work() }
     }
 
@@ -35,9 +42,9 @@ extension Nodeos {
             resume()
         case .push(let block): if let block = chain.block(block.id) { receive(.block(block), over: nil) }
         case .blockID(let number): return .success(.blockID(shownBlock(at: number)?.id))
-        case .previous(let id):
-            return .success(
-                .previous(shownBlock(at: id.blockNumber).flatMap { $0.id == id ? $0.header.previous : nil }))
+        case .header(let id):
+            return .success(.header(chain.block(id).flatMap { canShow($0) ? $0.asNodeosHasIt : nil }))
+        case .headerAt(let number): return .success(.header(shownBlock(at: number)?.asNodeosHasIt))
         case .rawBlock(let id):
             guard let block = chain.block(id), canShow(block), let found = try? FeedBlock(block.bytes) else {
                 return .failure(.refused(status: 400, message: "unknown block"))

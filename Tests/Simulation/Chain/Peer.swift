@@ -48,6 +48,7 @@ final class Peer: NodeosGuard {
     var agreedClock = AgreedClock()
     var committedIDs = CommittedIDs()
     var overdue: OverdueBlockWatch
+    var proofs = ProofQueue()
     var publicBlocks = PublicBlockSearch()
     var signedElsewhere = SignedElsewhereWatch()
     var soleCheck: SoleProducerCheck
@@ -158,7 +159,7 @@ final class Peer: NodeosGuard {
             orders = new
             handle(.orders(new))
         }
-        searchPublicBlocks()
+        carryOutProofs()
         if orders.mayProduce { readSchedule() }
         guard !isLeaseCheckSet, isLeader, case .held(let rest) = process.replica?.raft.lease(at: now) else { return }
         isLeaseCheckSet = true
@@ -185,6 +186,7 @@ final class Peer: NodeosGuard {
         noteCommitted(id)
         leadership.policy.sawBlock()
         release(block)
+        carryOutProofs()
         signatureWasCommitted(block.signature)
         resumeDrains()
         after(0) { $0.trackCommitted(block) }
@@ -286,12 +288,13 @@ final class Peer: NodeosGuard {
             let bytes = committedBlock(height)
             after(Machine.loopback) { $0.handle(.loaded(height, bytes.flatMap { try? FeedBlock($0) })) }
         case .confirmed(let question, let head): headWasConfirmed(question, head: head)
-        case .propose(let block): if let block = run.chain.block(block.id) { propose(block) }
+        case .propose(let block):
+            if let block = run.chain.block(block.id), mayPropose(block.asNodeosHasIt) { propose(block) }
         case .statusChanged(let status): statusChanged(status)
         }
     }
 
-    private func call(
+    func call(
         _ request: NodeosRequest, then done: @escaping (Peer, Result<NodeosAnswer, NodeosFailure>) -> Void
     ) {
         // A block goes over p2p, and nothing waits for nodeos.
@@ -299,7 +302,9 @@ final class Peer: NodeosGuard {
             nodeos.after(Machine.loopback) { [nodeos] in _ = nodeos.answer(request) }
             return after(0) { done($0, .success(.done)) }
         }
-        machine.call(isInfo: request == .info, { [nodeos] respond in respond(nodeos.answer(request)) }, then: done)
+        machine.call(
+            needsMainThread: nodeos.needsMainThread(for: request),
+            { [nodeos] respond in respond(nodeos.answer(request)) }, then: done)
     }
 
     private func committedBlock(_ height: UInt32) -> [UInt8]? {
@@ -311,7 +316,7 @@ final class Peer: NodeosGuard {
         note { "sees nodeos \(status.condition), \(status.production), at \(status.head?.blockNumber ?? 0)" }
         noteStatus(status)
         followWithPermit(status)
-        searchPublicBlocks()
+        carryOutProofs()
         readSchedule()
         if reportedAsHealthy != couldTakeOver { sendReport() }
         if !isLeader, isHeadUrgent, status.head != lastUrgentHead {
@@ -332,14 +337,6 @@ final class Peer: NodeosGuard {
             let isNew = schedule != peer.turns.active
             _ = peer.scheduleWasRead(schedule)
             if isNew { peer.follow() }
-        }
-    }
-
-    private func searchPublicBlocks() {
-        guard let id = publicBlocks.nextQuestion(for: nodeosStatus) else { return }
-        call(.previous(id)) { peer, result in
-            peer.publicBlocks.answered(try? result.get(), ids: peer.committedIDs)
-            peer.searchPublicBlocks()
         }
     }
 }

@@ -28,7 +28,11 @@ extension Peer {
     struct Gate {
         var votes = P2PVotes()
         var held: Set<BlockID> = []
-        var heldVotes: [(vote: Vote, port: Port)] = []
+        /// By port: what nodeos has sent, and the gate has not judged yet.
+        var backlogs: [UInt64: [P2PMessage]] = [:]
+        var runs: [ProofQueue.Ticket: (blocks: [Block], port: Port)] = [:]
+        var heldVotes: [ProofQueue.Ticket: (vote: Vote, port: Port)] = [:]
+        var proofTimer: Instant?
         /// The peer has started, or nodeos has ended, since the links were last made.
         var awaitsNodeos = true
         var nodeosIsBackSince: Time?
@@ -156,19 +160,60 @@ extension Peer {
     }
 
     func passOut(_ message: P2PMessage, over port: Port) {
-        switch message {
-        case .block(let block):
-            guard judgeOutgoing(block.header, signature: block.signature) == .pass else { return hold(block) }
-        case .vote(let vote):
-            _ = gate.votes.sent(vote.parsed, signatureEnd: vote.signatureEnd, link: port.number, at: now)
-            switch judgeOutgoing(voteFor: vote.block.id, wasHeld: gate.held.contains(vote.block.id)) {
-            case .pass: break
-            case .hold: return gate.heldVotes.append((vote, port))
-            case .drop: return
+        gate.backlogs[port.number, default: []].append(message)
+        readBacklog(of: port)
+    }
+
+    /// Messages keep their order behind a run of blocks. Votes wait aside.
+    func readBacklog(of port: Port) {
+        while port.isRead, !gate.runs.values.contains(where: { $0.port === port }),
+            let message = gate.backlogs[port.number]?.first
+        {
+            let blocks = gate.backlogs[port.number]?.prefix { $0.block != nil }.compactMap(\.block) ?? []
+            gate.backlogs[port.number]?.removeFirst(max(1, blocks.count))
+            switch message {
+            case .block: gate.runs[submit(outgoing: blocks.map(\.asNodeosHasIt))] = (blocks, port)
+            case .vote(let vote):
+                _ = gate.votes.sent(vote.parsed, signatureEnd: vote.signatureEnd, link: port.number, at: now)
+                gate.heldVotes[submit(naming: vote.block.id)] = (vote, port)
+            case .handshake, .request, .transaction:
+                publish(message, over: port)
+                continue
             }
-        case .handshake, .request, .transaction: break
+            carryOutProofs()
         }
-        publish(message, over: port)
+    }
+
+    func carryOutProofs() {
+        for action in advanceProofs() {
+            switch action {
+            case .ask(let request):
+                call(request) { peer, result in
+                    peer.proofAnswered(result)
+                    peer.follow()
+                }
+            case .judged(let ticket, let verdicts):
+                guard let (blocks, port) = gate.runs.removeValue(forKey: ticket) else { break }
+                for (block, verdict) in zip(blocks, verdicts) {
+                    if verdict == .pass { publish(.block(block), over: port) } else { hold(block) }
+                }
+                if gate.backlogs[port.number]?.isEmpty == false { after(0) { $0.readBacklog(of: port) } }
+            case .failed(let ticket, _):
+                guard let port = gate.runs.removeValue(forKey: ticket)?.port else { break }
+                gate.backlogs[port.number] = nil
+                port.close()
+            case .named(let ticket, let mayLeave):
+                guard let (vote, port) = gate.heldVotes.removeValue(forKey: ticket), mayLeave else { break }
+                publish(.vote(vote), over: port)
+            }
+        }
+        guard let wake = proofs.nextWake, gate.proofTimer.map({ wake < $0 }) ?? true else { return }
+        gate.proofTimer = wake
+        at(wake) { peer in
+            guard peer.gate.proofTimer == wake else { return }
+            peer.gate.proofTimer = nil
+            peer.carryOutProofs()
+        }
     }
 
     private func hold(_ block: Block) {
@@ -179,7 +224,7 @@ extension Peer {
         propose(block)
     }
 
-    /// Sends a committed block to the nodes that can use it, and then the votes that waited for it.
+    /// Sends a committed block to the nodes that can use it.
     func release(_ block: Block) {
         for port in nodeos.ports {
             guard let other = port.far?.nodeos, !other.has(block) else { continue }
@@ -187,8 +232,6 @@ extension Peer {
                 publish(.block(block), over: port)
             }
         }
-        for (vote, port) in gate.heldVotes where vote.block === block { publish(.vote(vote), over: port) }
-        gate.heldVotes.removeAll { $0.vote.block.number <= block.number }
     }
 
     private func publish(_ message: P2PMessage, over port: Port) {

@@ -9,6 +9,8 @@ enum P2PMessage {
     /// Asks for the blocks that the sender lacks.
     case request
     case transaction(Transaction)
+
+    var block: Block? { if case .block(let block) = self { block } else { nil } }
 }
 
 /// One end of a p2p link. Messages arrive in order, or not at all if the link breaks before.
@@ -18,7 +20,7 @@ final class Port {
 
     let number: UInt64
     unowned let nodeos: Nodeos
-    /// Nil for a stranger, who reads nothing.
+    /// Nil for a stranger, who runs no nodeos.
     private(set) weak var far: Port?
     private let delay: Time
     private var session = 0
@@ -29,6 +31,8 @@ final class Port {
     /// What is sent from here arrives no earlier.
     var stalledUntil: Time = 0
     var nextRequest: Time = 0
+    /// False while the other node reads nothing. The gate then reads nothing of nodeos either, and judges it later.
+    var isRead = true
 
     init(of nodeos: Nodeos, delay: Time) {
         number = UInt64(nodeos.ports.count)
@@ -53,6 +57,9 @@ final class Port {
         (isUp, far.isUp) = (true, true)
         for end in [self, far] { end.nodeos.send(.handshake(head: end.nodeos.head), over: end) }
     }
+
+    /// A stranger connects.
+    func accept() { if nodeos.acceptsLinks { isUp = true } }
 
     func close() {
         for end in [self, far].compactMap({ $0 }) where end.isUp {

@@ -16,6 +16,8 @@ final class RawLink {
 
     private let socket: Socket
     private var bytes: [UInt8] = []
+    /// Runs after each read from the socket, which may be in the middle of a frame.
+    var afterRead: () throws -> Void = {}
 
     init(port: Int, within bound: Duration = Bound.call) throws {
         socket = try Socket(port: port, deadline: .now + bound)
@@ -71,6 +73,7 @@ final class RawLink {
                 let more = try socket.receive(deadline: deadline)
                 if more.isEmpty { return nil }
                 bytes += more
+                try afterRead()
             } catch SocketError.closed {
                 return nil
             }

@@ -33,7 +33,8 @@ struct RivalChain {
 
     /// Runs `test` while the group is still the only producer in the schedule, and the rival follows it.
     static func run(
-        isGuardingAll: Bool = false, sharesKey: Bool = false, _ test: (RivalChain) async throws -> Void
+        isGuardingAll: Bool = false, sharesKey: Bool = false, prepare more: (GuardedChain) throws -> Void = { _ in },
+        _ test: (RivalChain) async throws -> Void
     ) async throws {
         let relay = try Relay()
         defer { relay.stop() }
@@ -44,6 +45,7 @@ struct RivalChain {
                 try machine.peer.edit { $0["nodeos.p2p.peers"] = [.string("127.0.0.1:\(port)")] }
                 if !isGuardingAll { try guardOwnBlocksOnly(machine) }
             }
+            try more(group)
         }
         var settings = GroupSettings.calm
         settings.hasGaps = true

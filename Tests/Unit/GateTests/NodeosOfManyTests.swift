@@ -108,7 +108,7 @@ private struct NodeosOfMany {
         case .isPaused: return .isPaused(isPaused)
         case .blockID(let number):
             return .blockID(chain.dropFirst(hasBlockLog ? 0 : 1).first { $0.number == number }?.id)
-        case .previous(let id): return .previous(chain.contains { $0.id == id } ? known[id]?.previous : nil)
+        case .header, .headerAt: preconditionFailure("the control of nodeos asks for no headers")
         case .rawBlock(let id): return .rawBlock(FeedBlock(id: id, previous: known[id]?.previous ?? .zero))
         case .pause: isPaused = true
         case .resume: isPaused = false

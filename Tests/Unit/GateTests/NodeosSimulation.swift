@@ -283,7 +283,7 @@ extension NodeosSimulation {
                 accept(Block(id: block.id, previous: block.previous))
             }
         case .blockID(let number): return .blockID(chain.first { $0.id.blockNumber == number }?.id)
-        case .previous(let id): return .previous(chain.contains { $0.id == id } ? known[id]?.previous : nil)
+        case .header, .headerAt: preconditionFailure("the control of nodeos asks for no headers")
         case .rawBlock(let id):
             return .rawBlock(FeedBlock(id: id, previous: known[id]?.previous ?? .zero))
         }

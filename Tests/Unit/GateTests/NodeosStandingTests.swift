@@ -79,22 +79,6 @@ import Testing
 }
 
 @Suite struct GateAmongOthersTests {
-    private let id = BlockID(number: 7, digest: .zero)
-    private let other = BlockID(number: 7, digest: .sha256([1]))
-
-    @Test func aBlockLeavesOnlyIfItIsCommittedOrKnownOutside() {
-        func leaves(_ height: P2PHeight, signedHere: Bool = false, final: Bool = false, known: Bool = false) -> Bool {
-            P2PGateRule.outgoingAmongOthers(
-                id, height: height, isSignedHere: signedHere, isIrreversible: final, isPublic: known) == .pass
-        }
-        #expect(leaves(.committed(id)))
-        for height in [P2PHeight.committed(other), .aboveTheHead, .belowTheLog] {
-            #expect(!leaves(height))
-            #expect(!leaves(height, signedHere: true, final: true, known: true))
-            #expect(leaves(height, final: true) && leaves(height, known: true))
-        }
-    }
-
     @Test func nodeosGetsTheProducersBlocksUnlessItWouldLoseThem() {
         #expect(P2PGateRule.incomingAmongOthers(production: .paused, nodeosHasIt: false) == .pass)
         #expect(P2PGateRule.incomingAmongOthers(production: .leading, nodeosHasIt: false) == .pass)

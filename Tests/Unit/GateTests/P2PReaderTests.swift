@@ -148,27 +148,22 @@ private func passed(_ pieces: [ArraySlice<UInt8>], blocks: P2PFrameReader.Verdic
     }
 
     /// Every combination, since a block that gets out cannot be taken back.
-    @Test func onlyCommittedOrPublicBlocksGoOut() {
-        for height in [
-            P2PHeight.committed(id), .committed(other), .aboveTheHead, .belowTheLog, .orphaned, .maybeOrphaned,
-        ] {
-            for bits in 0..<8 {
-                let (isSignedHere, isIrreversible, isPublic) = (bits & 1 != 0, bits & 2 != 0, bits & 4 != 0)
-                func verdict(_ producer: Producer) -> P2POutgoingVerdict {
-                    P2PGateRule.outgoing(
-                        id, isGuarded: producer == .guarded, height: height, isSignedHere: isSignedHere,
-                        isIrreversible: isIrreversible, isPublic: isPublic)
-                }
-                #expect(verdict(.unguarded) == .pass)
-                let passes =
-                    switch height {
-                    case .committed(let committed): committed == id
-                    case .orphaned: false
-                    case .maybeOrphaned: isPublic
-                    case .aboveTheHead, .belowTheLog: !isSignedHere && (isIrreversible || isPublic)
-                    }
-                #expect(verdict(.guarded) == (passes ? .pass : .hold), "\(height) \(bits)")
+    @Test(arguments: [false, true], [false, true])
+    func onlyACommittedOrPublicBlockIsProved(isAmongOthers: Bool, isLogComplete: Bool) {
+        let table: [(P2PHeight, unknown: P2PStanding, ifPublic: P2PStanding)] = [
+            (.committed(id), .proved, .proved),
+            isAmongOthers ? (.committed(other), .unproved, .proved) : (.committed(other), .barred, .barred),
+            (.aboveTheHead, isLogComplete ? .barred : .unproved, .proved),
+            (.belowTheLog, .unproved, .proved),
+            (.orphaned, .barred, .barred),
+            (.maybeOrphaned, .barred, .proved),
+        ]
+        for (height, unknown, ifPublic) in table {
+            let standings = [false, true].map {
+                P2PGateRule.standing(
+                    id, height: height, isAmongOthers: isAmongOthers, isLogComplete: isLogComplete, isPublic: $0)
             }
+            #expect(standings == [unknown, ifPublic], "\(height)")
         }
     }
 }

@@ -29,7 +29,7 @@ import Testing
             #expect(blocks.contains(try id(number)))
             #expect(!blocks.contains(try id(number, 0xbb)))
         }
-        // Blocks at or below this height are irreversible, and need no proof.
+        // Blocks at or below this height are irreversible. nodeos is asked about them when they are to leave.
         #expect(!blocks.contains(try id(2)))
     }
 

@@ -1,0 +1,193 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import ProducerHA
+import Raft
+import Testing
+
+@testable import GateRules
+@testable import Node
+
+/// What leaves the p2p gate, and on which proof. The group's head is block 100, and nodeos's block 99 is irreversible.
+@Suite struct ProofTests {
+    private static let (own, rival) = (Name(rawValue: 1), Name(rawValue: 2))
+    private let peer: FakeGuard
+    private let signature: Signature
+    private let head: BlockID
+
+    init() throws {
+        peer = try FakeGuard()
+        signature = try #require(Signature(k1: [UInt8](repeating: 31, count: 65)))
+        head = try #require(peer.groupState.head?.block.id)
+        peer.prepareCommittedIDs()
+        (peer.nodeosStatus.head, peer.nodeosStatus.irreversible) = (head, BlockID(number: 99, digest: .zero))
+    }
+
+    private func header(on previous: BlockID, slot: UInt32 = 0, by producer: Name = own) throws -> BlockHeader {
+        let builder = BlockBuilder(previous: previous, timestamp: BlockTimestamp(slot: slot), producer: producer)
+        return try BlockHeader(parsingPrefixOf: try builder.build())
+    }
+
+    private func signed(_ header: BlockHeader) -> NodeosHeader { NodeosHeader(header, signature: signature) }
+
+    /// Blocks of the own producer, each on the one before.
+    private func chain(_ heights: ClosedRange<UInt32>) throws -> [NodeosHeader] {
+        var previous = BlockID(number: heights.lowerBound - 1, digest: .zero)
+        return try heights.map { _ in
+            let block = signed(try header(on: previous))
+            previous = block.id
+            return block
+        }
+    }
+
+    private func beAmongOthers() {
+        peer.producers = .only([Self.own])
+        let keys: [Name: Set<String>] = [Self.own: ["a"], Self.rival: ["b"]]
+        _ = peer.scheduleWasRead(ActiveSchedule(turns: ProducerSchedule([Self.own, Self.rival]), keys: keys))
+    }
+
+    private func answer(_ header: NodeosHeader?) -> [ProofQueue.Action] {
+        peer.proofAnswered(.success(.header(header)))
+        return peer.advanceProofs()
+    }
+
+    // MARK: - Blocks
+
+    @Test func aRunOfOldBlocksNeedsOneQuestion() throws {
+        let blocks = try chain(10...60)
+        let ticket = peer.submit(outgoing: blocks)
+        #expect(peer.advanceProofs() == [.ask(.headerAt(60))])
+        #expect(answer(blocks.last) == [.judged(ticket, blocks.map { _ in .pass })])
+    }
+
+    @Test(arguments: [false, true]) func anAbandonedBlockStaysAlthoughItsHeightIsIrreversible(isKnown: Bool) throws {
+        beAmongOthers()
+        let kept = try chain(50...52)
+        let abandoned = signed(try header(on: kept[0].id, slot: 7))
+        let ticket = peer.submit(outgoing: [kept[0], abandoned, kept[2]])
+        #expect(peer.advanceProofs() == [.ask(.headerAt(52))])
+        #expect(answer(kept[2]) == [.ask(.headerAt(51))])
+        #expect(answer(isKnown ? kept[1] : nil) == [.ask(.headerAt(50))])
+        #expect(answer(kept[0]) == [.judged(ticket, [.pass, .hold, .pass])])
+    }
+
+    @Test func anotherProducersBlockProvesItsAncestorsWithoutAQuestion() throws {
+        beAmongOthers()
+        let blocks = try chain(101...103)
+        let ticket = peer.submit(outgoing: blocks + [signed(try header(on: blocks[1].id, by: Self.rival))])
+        #expect(peer.advanceProofs() == [.judged(ticket, [.pass, .pass, .hold, .pass])])
+    }
+
+    @Test func aSoleProducersUncommittedBlockStaysAlthoughNodeosHasMadeItIrreversible() throws {
+        let block = signed(try header(on: head))
+        peer.nodeosStatus.irreversible = block.id
+        let ticket = peer.submit(outgoing: [block])
+        #expect(peer.advanceProofs() == [.judged(ticket, [.hold])])
+    }
+
+    @Test func aBlockFromOutsideLeavesOnlyWithTheSignatureThatArrived() throws {
+        beAmongOthers()
+        let block = try header(on: head)
+        for (arrived, verdict) in [(Signature.zero, P2POutgoingVerdict.hold), (signature, .pass)] {
+            #expect(peer.judgeIncoming(block, signature: arrived) == .pass)
+            let ticket = peer.submit(outgoing: [signed(block)])
+            #expect(peer.advanceProofs() == [.judged(ticket, [verdict])])
+        }
+        peer.outstandingSignature = signature
+        let ticket = peer.submit(outgoing: [signed(block)])
+        #expect(peer.advanceProofs() == [.judged(ticket, [.hold])])
+    }
+
+    @Test func aRunIsJudgedAnewAfterItsAnswer() throws {
+        let blocks = try chain(10...10)
+        let ticket = peer.submit(outgoing: blocks)
+        #expect(peer.advanceProofs() == [.ask(.headerAt(10))])
+        peer.nodeosStatus.condition = .diverged(head)
+        #expect(answer(blocks[0]) == [.judged(ticket, [.hold])])
+    }
+
+    @Test func aSilentNodeosIsAskedAgainAndAtLastTheLinkEnds() throws {
+        let ticket = peer.submit(outgoing: try chain(10...10))
+        #expect(peer.advanceProofs() == [.ask(.headerAt(10))])
+        peer.proofAnswered(.failure(.late("no answer")))
+        #expect(peer.advanceProofs() == [])
+        #expect(peer.proofs.nextWake == peer.now + ProofQueue.pauseAfterFailure)
+        peer.now = peer.now + ProofQueue.runWait
+        #expect(peer.advanceProofs() == [.ask(.headerAt(10))])
+        peer.proofAnswered(.failure(.late("no answer")))
+        #expect(peer.advanceProofs() == [.failed(ticket, reason: "the local nodeos does not confirm its block 10")])
+    }
+
+    @Test func strangersCannotMakeThePeerAskNodeosWithoutPause() throws {
+        let blocks = try chain(10...10)
+        for _ in 0..<200 { _ = peer.submit(outgoing: blocks) }
+        var (questions, actions) = (0, peer.advanceProofs())
+        while actions.contains(.ask(.headerAt(10))) { (questions, actions) = (questions + 1, answer(blocks[0])) }
+        #expect(questions == 51)
+        #expect(peer.proofs.nextWake == peer.now + ProofQueue.runPace)
+    }
+
+    // MARK: - Votes and notices
+
+    @Test func aVoteForASignedBlockWaitsForItsCommit() throws {
+        let block = try header(on: head)
+        peer.outstandingDigest = block.id.checksum
+        let ticket = peer.submit(naming: block.id)
+        #expect(peer.advanceProofs() == [])
+        peer.noteCommitted(block.id)
+        peer.groupState = try FakeGroup(activeAt: .block(on: head, slot: 0)).replica.state
+        #expect(peer.advanceProofs() == [.named(ticket, mayLeave: true)])
+    }
+
+    /// The peer has restarted since it signed the block, and a stranger has predicted the header.
+    @Test(arguments: [nil, Signature.zero]) func aVoteForAnAbandonedBlockNeverLeaves(arrived: Signature?) throws {
+        beAmongOthers()
+        let block = try header(on: BlockID(number: 50, digest: .zero))
+        if let arrived { #expect(peer.judgeIncoming(block, signature: arrived) == .pass) }
+        let ticket = peer.submit(naming: block.id)
+        #expect(peer.advanceProofs() == [.ask(.header(block.id))])
+        #expect(answer(signed(block)) == [])
+        peer.now = try #require(peer.proofs.nextWake)
+        #expect(peer.advanceProofs() == [.named(ticket, mayLeave: false)])
+    }
+
+    @Test func aVoteForAnotherProducersBlockLeavesEvenIfTheGateHasForgottenIt() throws {
+        beAmongOthers()
+        let (remembered, forgotten) = (
+            try header(on: head, by: Self.rival), try header(on: head, slot: 1, by: Self.rival)
+        )
+        #expect(peer.judgeIncoming(remembered, signature: nil) == .pass)
+        let tickets = [remembered, forgotten].map { peer.submit(naming: $0.id) }
+        #expect(peer.advanceProofs() == [.named(tickets[0], mayLeave: true), .ask(.header(forgotten.id))])
+        #expect(answer(signed(forgotten)) == [.named(tickets[1], mayLeave: true)])
+    }
+
+    // MARK: - Evidence
+
+    @Test(arguments: [false, true]) func onlyTheSignatureShowsThatNodeosHeadWasMadeElsewhere(isGenuine: Bool) throws {
+        let block = try header(on: head)
+        peer.admitsUncommittedBlocks = true
+        peer.noteStatus(peer.nodeosStatus)
+        #expect(peer.judgeIncoming(block, signature: isGenuine ? signature : .zero) == .pass)
+        peer.nodeosStatus.head = block.id
+        peer.noteStatus(peer.nodeosStatus)
+        #expect(!peer.isMadeElsewhere(block.id))
+        #expect(peer.advanceProofs() == [.ask(.header(block.id))])
+        #expect(answer(signed(block)) == [])
+        #expect(peer.isMadeElsewhere(block.id) == isGenuine)
+    }
+
+    @Test func predictedHeadersMakeNoUncommittedParentPublic() throws {
+        beAmongOthers()
+        peer.noteStatus(peer.nodeosStatus)
+        let first = try header(on: head)
+        let second = try header(on: first.id)
+        for block in [first, second] { #expect(peer.judgeIncoming(block, signature: .zero) == .pass) }
+        (peer.nodeosStatus.head, peer.nodeosStatus.headProducer) = (second.id, Self.own)
+        peer.noteStatus(peer.nodeosStatus)
+        #expect(peer.advanceProofs() == [.ask(.header(second.id))])
+        #expect(answer(signed(second)) == [])
+        #expect(!peer.publicBlocks.isInChain(first.id))
+        #expect(peer.findBlockSignedElsewhere() == nil)
+    }
+}
