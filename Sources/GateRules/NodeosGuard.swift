@@ -118,6 +118,7 @@ extension NodeosGuard {
         if let head = status.head, head != stampedAhead { stampedAhead = nil }
         if let irreversible = status.irreversible { votes.sawIrreversible(irreversible.blockNumber, now: now) }
         publicBlocks.nodeosChanged()
+        proofs.nodeosChanged()
         followPublicBlocks()
         if status.isReadyToProduce { overdue.start(at: now) }
     }

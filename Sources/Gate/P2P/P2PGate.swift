@@ -240,7 +240,10 @@ final class P2PGate {
         refusals = [:]
         if wasUp {
             logger.info("p2p link \(link.number) (\(link.direction.rawValue)) to \(address) ended: \(reason)")
-            if cause == .local, !links.contains(where: \.isUp) { callOwner { calls, _ in calls.owner?.nodeosLeft() } }
+            // A link that nodeos has closed may still wait for verdicts.
+            if cause == .local, !links.contains(where: { $0.isUp && $0.local?.loss == nil }) {
+                callOwner { calls, _ in calls.owner?.nodeosLeft() }
+            }
         } else if link.direction == .dialedIn, !isDuplicate(link) {
             turnedAway += 1
             warn(kind: "before", "p2p: no link with \(address): \(reason)")

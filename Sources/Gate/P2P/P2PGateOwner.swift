@@ -51,6 +51,8 @@ public struct SignedBlockView: Sendable {
     private static let usualHeaderBytes = 512
 
     public let header: BlockHeader
+    /// It came from outside, over a link without a reserved place.
+    public internal(set) var isFromStranger = false
     /// The packed block. Shares its memory with what the socket delivered.
     private let content: ByteBuffer
 

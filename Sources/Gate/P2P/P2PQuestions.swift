@@ -54,11 +54,11 @@ final class P2PQuestions {
     /// The accounts that pay for the batch in flight.
     private var payers: [(account: P2PWorkQueue.Account, weight: Int)] = []
 
-    init(eventLoop: any EventLoop, owner: NIOLoopBound<P2POwnerCalls>, limits: P2PLimits) {
+    init(eventLoop: any EventLoop, owner: NIOLoopBound<P2POwnerCalls>, limits: P2PLimits, budget: WorkBudget) {
         self.eventLoop = eventLoop
         self.owner = owner
         self.limits = limits
-        queue = P2PWorkQueue(eventLoop: eventLoop, budget: limits.ownerBudget)
+        queue = P2PWorkQueue(eventLoop: eventLoop, budget: budget)
         queue.work = { [unowned self] in sendBatch() }
     }
 
@@ -77,6 +77,8 @@ final class P2PQuestions {
             lastTicket += 1
             var question = P2PQuestion(ticket: lastTicket, side: end.side)
             end.backlog.fill(&question, most: end.side == .local ? limits.maxBacklogItems : limits.batchWeight)
+            let isFromStranger = end.side == .outside && end.link?.isStranger != false
+            for index in question.blocks.indices { question.blocks[index].isFromStranger = isFromStranger }
             asking[lastTicket] = end
             batch.append(question)
             let own = max(1, question.weight)

@@ -33,8 +33,9 @@ final class P2PWorkload {
         )
         examinations = P2PWorkQueue(eventLoop: eventLoop, budget: limits.examinationBudget)
         questions = (
-            P2PQuestions(eventLoop: eventLoop, owner: owner, limits: limits),
-            P2PQuestions(eventLoop: eventLoop, owner: owner, limits: limits)
+            // The leader's new block comes this way, and must not wait for a budget that a syncing peer has used.
+            P2PQuestions(eventLoop: eventLoop, owner: owner, limits: limits, budget: unlimited),
+            P2PQuestions(eventLoop: eventLoop, owner: owner, limits: limits, budget: limits.ownerBudget)
         )
         reading.outside.work = { [unowned self] in read(reading.outside) }
         reading.local.work = { [unowned self] in read(reading.local) }

@@ -33,9 +33,10 @@ extension NodeosGuard {
     func standing(of block: NodeosHeader) -> P2PStanding {
         // Most blocks of a public chain are other producers', and each passes here once for every link.
         guard producers.contains(block.producer) else { return .proved }
-        // A block that was just signed is proposed when the gate holds it, even if another nodeos has made the same one.
+        // Only its commit releases a block that was just signed, even if somebody has made the same one or built on it.
         let isSignedHere = block.signature.map(isOutstanding) ?? false
-        return standing(block.id, isPublic: !isSignedHere && publicBlocks.proves(block))
+        if isSignedHere, height(of: block.id) != .committed(block.id) { return .barred }
+        return standing(block.id, isPublic: publicBlocks.proves(block))
     }
 
     /// The standing of a block that a vote or a notice of the local nodeos names.
@@ -67,10 +68,13 @@ extension NodeosGuard {
     }
 
     /// Decides about a block from outside, and remembers it if it passes.
-    package func judgeIncoming(_ block: BlockHeader, signature: @autoclosure () -> Signature?) -> P2PIncomingVerdict {
+    package func judgeIncoming(_ block: BlockHeader, signature: @autoclosure () -> Signature?, isFromStranger: Bool)
+        -> P2PIncomingVerdict
+    {
         let (isActive, isAmongOthers, status) = (isActive, isAmongOthers, nodeosStatus)
         let isGuarded = producers.contains(block.producer)
         var arrival = ArrivedBlocks.Arrival(id: block.id, previous: block.previous, isGuarded: isGuarded)
+        arrival.isFromStranger = isFromStranger
         if !isAmongOthers, admitsUncommittedBlocks, production == .paused {
             publicBlocks.received(arrival, signature: signature())
             return .pass

@@ -16,9 +16,10 @@ package struct ProofQueue {
     /// A link has one run at a time, and one id is named by all links.
     static let maxRuns = 4096
     static let maxNames = 256
-    /// Strangers choose how many runs there are, so the questions about them keep this distance on average. A run has up
-    /// to a thousand blocks, which no node applies in that time.
+    /// Strangers choose how many runs there are, so the questions about them keep this distance on average, and a longer
+    /// one after a long run, whose blocks must all be judged. No node applies blocks that fast.
     static let runPace = Duration.milliseconds(2)
+    static let blockPace = Duration.microseconds(20)
     /// Unused time that may be caught up on.
     static let runBurst = Duration.milliseconds(100)
     static let pauseAfterFailure = Duration.milliseconds(200)
@@ -63,6 +64,9 @@ package struct ProofQueue {
     package var nextWake: Instant? {
         [names.first?.deadline, runs.isEmpty || question != nil ? nil : nextRunAt].compactMap { $0 }.min()
     }
+
+    /// Spring votes for a block just before it can report its header.
+    mutating func nodeosChanged() { for index in names.indices { names[index].wasAsked = false } }
 
     fileprivate mutating func newTicket() -> Ticket {
         lastTicket += 1
@@ -172,7 +176,8 @@ extension NodeosGuard {
         while let run = proofs.runs.popFirst() {
             guard let height = decide(run) else { continue }
             let earliest = now + (.zero - ProofQueue.runBurst)
-            let next = max(proofs.nextRunAt ?? earliest, earliest) + ProofQueue.runPace
+            let pace = max(ProofQueue.runPace, ProofQueue.blockPace * run.blocks.count)
+            let next = max(proofs.nextRunAt ?? earliest, earliest) + pace
             (proofs.question, proofs.nextRunAt) = (.irreversible(height, run), next)
             return .headerAt(height)
         }

@@ -33,7 +33,7 @@ extension NodeosAttachment: P2PGateOwner {
         if mayBeOfSurvivor(height: block.number) { observer?.wasOffered(height: block.number, at: now) }
         // The group's own blocks come from its log.
         let isNew = !producers.contains(block.header.producer) && !publicBlocks.hasArrived(block.id)
-        let verdict = judgeIncoming(block.header, signature: block.signature)
+        let verdict = judgeIncoming(block.header, signature: block.signature, isFromStranger: block.isFromStranger)
         if verdict == .pass, isNew { observer?.arrived(block) }
         return verdict
     }

@@ -148,7 +148,9 @@ extension Peer {
     func passIn(_ message: P2PMessage, over port: Port) {
         switch message {
         case .block(let block):
-            if case .drop(let reason) = judgeIncoming(block.header, signature: block.signature) {
+            if case .drop(let reason) = judgeIncoming(
+                block.header, signature: block.signature, isFromStranger: port.far == nil)
+            {
                 return note { "keeps \(block) out: \(reason.rawValue)" }
             }
             shelve(block)

@@ -220,7 +220,7 @@ extension NodeosSimulation {
             if !control.isKnownPaused { failures.append("pushes without knowing nodeos paused") }
             if open.values.contains(where: { $0.kind == "push" }) { failures.append("two pushes at once") }
         case .info: break
-        case .pause, .isPaused, .blockID, .previous, .rawBlock: break
+        case .pause, .isPaused, .blockID, .header, .headerAt, .rawBlock: break
         }
         if request.kind != "info", open.values.contains(where: { $0.kind != "info" }) {
             failures.append("\(request.name) beside another call")
@@ -392,7 +392,7 @@ extension NodeosRequest {
         case .resume: "resume"
         case .push: "push"
         case .blockID: "id"
-        case .previous: "previous"
+        case .header, .headerAt: "header"
         case .rawBlock: "raw"
         }
     }
@@ -407,7 +407,7 @@ extension NodeosRequest {
     /// When a simulated call fails.
     var timeout: Duration {
         switch self {
-        case .info, .isPaused, .pause, .resume, .blockID, .previous: .milliseconds(1000)
+        case .info, .isPaused, .pause, .resume, .blockID, .header, .headerAt: .milliseconds(1000)
         case .rawBlock: .milliseconds(2000)
         case .push: .milliseconds(5000)
         }

@@ -89,13 +89,32 @@ import Testing
         beAmongOthers()
         let block = try header(on: head)
         for (arrived, verdict) in [(Signature.zero, P2POutgoingVerdict.hold), (signature, .pass)] {
-            #expect(peer.judgeIncoming(block, signature: arrived) == .pass)
+            #expect(peer.judgeIncoming(block, signature: arrived, isFromStranger: true) == .pass)
             let ticket = peer.submit(outgoing: [signed(block)])
             #expect(peer.advanceProofs() == [.judged(ticket, [verdict])])
         }
         peer.outstandingSignature = signature
         let ticket = peer.submit(outgoing: [signed(block)])
         #expect(peer.advanceProofs() == [.judged(ticket, [.hold])])
+    }
+
+    @Test func aBlockThatWasJustSignedStaysAlthoughAnotherProducerBuildsOnIt() throws {
+        beAmongOthers()
+        let block = try header(on: head)
+        peer.outstandingSignature = signature
+        let ticket = peer.submit(outgoing: [signed(block), signed(try header(on: block.id, by: Self.rival))])
+        #expect(peer.advanceProofs() == [.judged(ticket, [.hold, .pass])])
+    }
+
+    @Test func aStrangersFloodDoesNotMakeTheGateForgetWhatAConfiguredPeerHasSent() throws {
+        beAmongOthers()
+        let block = try header(on: head)
+        #expect(peer.judgeIncoming(block, signature: signature, isFromStranger: false) == .pass)
+        for slot in 1...UInt32(ArrivedBlocks.capacity) {
+            _ = peer.judgeIncoming(try header(on: head, slot: slot), signature: .zero, isFromStranger: true)
+        }
+        let ticket = peer.submit(outgoing: [signed(block)])
+        #expect(peer.advanceProofs() == [.judged(ticket, [.pass])])
     }
 
     @Test func aRunIsJudgedAnewAfterItsAnswer() throws {
@@ -143,7 +162,7 @@ import Testing
     @Test(arguments: [nil, Signature.zero]) func aVoteForAnAbandonedBlockNeverLeaves(arrived: Signature?) throws {
         beAmongOthers()
         let block = try header(on: BlockID(number: 50, digest: .zero))
-        if let arrived { #expect(peer.judgeIncoming(block, signature: arrived) == .pass) }
+        if let arrived { #expect(peer.judgeIncoming(block, signature: arrived, isFromStranger: true) == .pass) }
         let ticket = peer.submit(naming: block.id)
         #expect(peer.advanceProofs() == [.ask(.header(block.id))])
         #expect(answer(signed(block)) == [])
@@ -156,7 +175,7 @@ import Testing
         let (remembered, forgotten) = (
             try header(on: head, by: Self.rival), try header(on: head, slot: 1, by: Self.rival)
         )
-        #expect(peer.judgeIncoming(remembered, signature: nil) == .pass)
+        #expect(peer.judgeIncoming(remembered, signature: nil, isFromStranger: true) == .pass)
         let tickets = [remembered, forgotten].map { peer.submit(naming: $0.id) }
         #expect(peer.advanceProofs() == [.named(tickets[0], mayLeave: true), .ask(.header(forgotten.id))])
         #expect(answer(signed(forgotten)) == [.named(tickets[1], mayLeave: true)])
@@ -168,7 +187,7 @@ import Testing
         let block = try header(on: head)
         peer.admitsUncommittedBlocks = true
         peer.noteStatus(peer.nodeosStatus)
-        #expect(peer.judgeIncoming(block, signature: isGenuine ? signature : .zero) == .pass)
+        #expect(peer.judgeIncoming(block, signature: isGenuine ? signature : .zero, isFromStranger: true) == .pass)
         peer.nodeosStatus.head = block.id
         peer.noteStatus(peer.nodeosStatus)
         #expect(!peer.isMadeElsewhere(block.id))
@@ -182,7 +201,9 @@ import Testing
         peer.noteStatus(peer.nodeosStatus)
         let first = try header(on: head)
         let second = try header(on: first.id)
-        for block in [first, second] { #expect(peer.judgeIncoming(block, signature: .zero) == .pass) }
+        for block in [first, second] {
+            #expect(peer.judgeIncoming(block, signature: .zero, isFromStranger: true) == .pass)
+        }
         (peer.nodeosStatus.head, peer.nodeosStatus.headProducer) = (second.id, Self.own)
         peer.noteStatus(peer.nodeosStatus)
         #expect(peer.advanceProofs() == [.ask(.header(second.id))])
