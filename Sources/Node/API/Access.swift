@@ -102,7 +102,7 @@ struct Access {
         return caller != .nobody
     }
 
-    private static let guardedPaths = Set(Endpoints.all.filter { $0.permission != .nothing }.map(\.path))
+    static let guardedPaths = Set(Endpoints.all.filter { $0.permission != .nothing }.map(\.path))
 
     /// The caller's highest permission, for forwarding its request. It is at least `reading`.
     func permission(of request: Request) -> (Permission, Caller) {

@@ -16,6 +16,8 @@ struct RequestLanes: Sendable {
         case stored
         /// The response comes from a nodeos or another peer, and may be large.
         case relayed
+        /// A read that another peer has passed on. In one lane with `relayed`, two peers could wait for each other.
+        case passedOn
         case other
     }
 
@@ -35,6 +37,7 @@ struct RequestLanes: Sendable {
     private let trusted: Lane
     private let stored: Lane
     private let relayed: Lane
+    private let passedOn: Lane
     private let other: Lane
 
     init(_ queue: WorkQueue) {
@@ -44,6 +47,7 @@ struct RequestLanes: Sendable {
         stored = queue.lane(Lane.Limits(jobs: 256, share: TimeShare(oneIn: 5, burst: Self.burst), openJobs: 1))
         // A leader passes reads to at least two followers.
         relayed = queue.lane(Lane.Limits(jobs: 256, share: tenth, openJobs: 2 * ChainReads.most))
+        passedOn = queue.lane(Lane.Limits(jobs: 256, share: tenth, openJobs: 2 * ChainReads.most))
         other = queue.lane(
             Lane.Limits(jobs: Self.most, bytes: Self.mostBytes, share: TimeShare(oneIn: 5, burst: Self.burst)))
     }
@@ -55,7 +59,11 @@ struct RequestLanes: Sendable {
         let path = target?.path ?? request.path
         let topic = paths.contains(path) ? path : ""
         if request.isTrusted { return (.trusted, topic) }
-        if ChainReads.isRead(path) { return (.relayed, topic) }
+        // Its token is wrong. The refusal is slow on purpose, and must not occupy a lane that has few places.
+        if request.voucher == nil, request.headers.contains(name: "authorization"), Access.guardedPaths.contains(path) {
+            return (.other, topic)
+        }
+        if ChainReads.isRead(path) { return (request.voucher == nil ? .relayed : .passedOn, topic) }
         guard pathsOfStore.contains(path) else { return (.other, topic) }
         return (target == nil ? .stored : .relayed, topic)
     }
@@ -68,11 +76,12 @@ struct RequestLanes: Sendable {
             case .trusted: trusted
             case .stored: stored
             case .relayed: relayed
+            case .passedOn: passedOn
             case .other: other
             }
         return handler.handle(request, through: lane, topic: topic, from: loop) { response, time in
             if kind == .stored { lane.close(cost: time) }
-            guard kind == .relayed else { return }
+            guard kind == .relayed || kind == .passedOn else { return }
             let bytes = if case .bytes(let body) = response?.body { body.readableBytes } else { 0 }
             lane.close(cost: .nanoseconds(Int64(bytes) * Self.nanosecondsPerByte))
         }

@@ -84,6 +84,19 @@ import Transactions
         #expect(RequestLanes.place(of: request).kind == .trusted)
     }
 
+    @Test(arguments: [("/v1/prodha/log", RequestLanes.Kind.other), ("/v1/prodha/region/head", .stored)])
+    func aWrongTokenNeitherOccupiesTheStoresLaneNorAvoidsIt(path: String, kind: RequestLanes.Kind) {
+        var request = Request(method: .GET, path: path)
+        request.headers.add(name: "Authorization", value: "Bearer wrong")
+        #expect(RequestLanes.place(of: request).kind == kind)
+    }
+
+    @Test func aReadFromAnotherPeerDoesNotWaitBehindThoseThatWaitForIt() {
+        var request = Request(method: .GET, path: "/v1/chain/get_block")
+        request.voucher = Access.Voucher(permission: .reading, from: "peer 2", isAnonymous: true)
+        #expect(RequestLanes.place(of: request).kind == .passedOn)
+    }
+
     @Test func aCallerCannotInventTopicsToGetMoreTurns() {
         let paths = ["/a", "/b", "/v1/chain/get_a", "/v1/chain/get_b", "/v1/prodha/peer/x/1/c"]
         #expect(Set(paths.map { RequestLanes.place(of: Request(method: .GET, path: $0)).topic }) == [""])
