@@ -20,17 +20,25 @@ extension Guarded {
             let relay = try Relay()
             defer { relay.stop() }
             var network: Network?
-            func prepare(_ group: GuardedChain) throws { network = try Network(group.cluster, through: relay) }
+            func prepare(_ group: GuardedChain) throws {
+                network = try Network(group.cluster, through: relay)
+                // The lease must outlast a slot, or the leader signs nothing once it is cut off.
+                for peer in group.cluster.peers { try peer.edit { $0["leadership_expiry_ms"] = 1400 } }
+            }
             try await RivalChain.run(prepare: prepare) { chain in
                 try await chain.elect([RivalChain.name, "eosio"])
                 let network = try #require(network)
-                for _ in 0..<max(1, rounds / 2) {
+                var (missing, attempts) = (max(1, rounds / 2), rounds + 2)
+                while missing > 0 {
+                    try #require(attempts > 0, "no block was abandoned")
+                    attempts -= 1
                     let leader = try await chain.group.producer()
                     let (slow, fast) = (try await watch(leader), try await watch(chain.group.others(than: leader)[0]))
                     defer { for link in [slow, fast] { link.stop() } }
                     slow.set(isSlow: true)
                     try await fillLinks(of: leader)
-                    let height = try await abandonBlock(of: leader, in: chain, by: network)
+                    guard let height = try await abandonBlock(of: leader, in: chain, by: network) else { continue }
+                    missing -= 1
                     try await eventually("that height is irreversible", within: RivalChain.patience) {
                         try await leader.nodeos.info()["last_irreversible_block_num"]?.int ?? 0 > height + 1
                     }
@@ -88,13 +96,17 @@ extension Guarded {
             }
         }
 
-        /// Returns the height of the block that the leader has signed after it was cut off.
-        private func abandonBlock(of leader: Machine, in chain: RivalChain, by network: Network) async throws -> Int {
+        /// Returns the height of the block that the leader has signed after it was cut off, or nil if the chain has
+        /// that block after all.
+        private func abandonBlock(of leader: Machine, in chain: RivalChain, by network: Network) async throws -> Int? {
             let place = Int.random(in: 0..<4)
             try await eventually("the group's turn has begun", within: RivalChain.patience) {
                 let info = try await leader.nodeos.info()
                 let slot = try Heights.slot(try #require(info["head_block_time"]?.string))
-                return info["head_block_producer"]?.string == "eosio" && (place...place + 2).contains(slot % 12)
+                guard info["head_block_producer"]?.string == "eosio", (place...place + 2).contains(slot % 12)
+                else { return false }
+                // A block that is on its way to the followers would be committed by the next leader.
+                return try await leader.peer.committedHeight() == info["head_block_num"]?.int
             }
             network.separate([leader.peer], by: .drop)
             let head = try await value("the leader signs one more block") {
@@ -110,11 +122,9 @@ extension Guarded {
             let stranger = try RawLink(port: leader.gatePort)
             try stranger.send(try RawLink.handshake(try await chain.rival.info()) + RawLink.frame(7, forged))
             _ = try stranger.isClosed(within: .milliseconds(200))
-            try await eventually("the chain has another block there") {
-                try await chain.rival.id(at: head.number).map { $0 != head.id } ?? false
-            }
+            let kept = try await value("the chain has that height") { try await chain.rival.id(at: head.number) }
             try network.join()
-            return head.number
+            return kept == head.id ? nil : head.number
         }
 
         /// Each of the producer's blocks that one node got or heard of, the other one got, too, and it has no rival.
