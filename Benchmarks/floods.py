@@ -92,10 +92,16 @@ class Trial:
         self.plain.produce_as_eosio()
         self.plain.start('--genesis-json', GENESIS)
         until('the chain has begun', lambda: self.plain.head() > 3)
-        snapshot = self.plain.snapshot()
         # Its blocks are those that the group has published.
         self.outside = Nodeos(workspace, 'outside')
-        self.outside.start('--snapshot', snapshot)
+        self.outside.produce_as_eosio()
+        self.outside.start('--genesis-json', GENESIS)
+        until('the chain of the group has begun', lambda: self.outside.head() > 3)
+        snapshot = self.outside.snapshot()
+        # A group begins only at a block that its nodeos can show, and they cannot show that of a snapshot.
+        goal = self.outside.head() + 3
+        until('the chain has blocks after the snapshot', lambda: self.outside.head() >= goal)
+        self.outside.call('producer/pause')
         self.group = GuardedGroup(
             workspace, self.outside, [f'p2p-peer-address = {LOOPBACK}:{self.outside.p2p[1]}'],
             give_keys=lambda _, node: node.produce_as_eosio(), setup_options=['--sole-producer'] if is_sole else [])
