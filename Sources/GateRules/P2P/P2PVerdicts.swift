@@ -33,20 +33,23 @@ extension NodeosGuard {
     func standing(of block: NodeosHeader) -> P2PStanding {
         // Most blocks of a public chain are other producers', and each passes here once for every link.
         guard producers.contains(block.producer) else { return .proved }
-        // Only its commit releases a block that was just signed, even if somebody has made the same one or built on it.
-        let isSignedHere = block.signature.map(isOutstanding) ?? false
-        if isSignedHere, height(of: block.id) != .committed(block.id) { return .barred }
-        return standing(block.id, isPublic: publicBlocks.proves(block))
+        let isJustSigned = block.signature.map(isOutstanding) ?? false
+        return standing(block.id, isJustSigned: isJustSigned, isPublic: publicBlocks.proves(block))
     }
 
     /// The standing of a block that a vote or a notice of the local nodeos names.
     func standing(ofNamed id: BlockID) -> P2PStanding {
-        publicBlocks.isOfOtherProducer(id) ? .proved : standing(id, isPublic: publicBlocks.proves(id))
+        guard !publicBlocks.isOfOtherProducer(id) else { return .proved }
+        // With Savanna, the signed digest is the block's id.
+        return standing(id, isJustSigned: id.checksum == outstandingDigest, isPublic: publicBlocks.proves(id))
     }
 
-    private func standing(_ id: BlockID, isPublic: Bool) -> P2PStanding {
-        P2PGateRule.standing(
-            id, height: height(of: id), isAmongOthers: isAmongOthers, isLogComplete: producers == .all && isActive,
+    private func standing(_ id: BlockID, isJustSigned: Bool, isPublic: Bool) -> P2PStanding {
+        let height = height(of: id)
+        // Only its commit releases a block that was just signed, even if somebody has made the same one or built on it.
+        if isJustSigned, height != .committed(id) { return .barred }
+        return P2PGateRule.standing(
+            id, height: height, isAmongOthers: isAmongOthers, isLogComplete: producers == .all && isActive,
             isPublic: isPublic)
     }
 

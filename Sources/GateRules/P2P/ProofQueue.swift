@@ -161,7 +161,7 @@ extension NodeosGuard {
 
     /// Votes come first, because finality waits for them.
     private func nextHeaderQuestion() -> NodeosRequest? {
-        // With Savanna, the signed digest is the block's id. Only the log can prove that block.
+        // Only the log can prove a block that was just signed.
         let place = proofs.names.firstIndex {
             !$0.wasAsked && $0.id.checksum != outstandingDigest && !publicBlocks.hasCopy(of: $0.id)
         }

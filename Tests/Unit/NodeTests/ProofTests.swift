@@ -146,6 +146,16 @@ import Testing
         #expect(peer.proofs.nextWake == peer.now + ProofQueue.runPace)
     }
 
+    @Test func aLongRunIsFollowedByALongerPause() throws {
+        let blocks = try chain(10...60).flatMap { repeatElement($0, count: 200) }
+        for _ in 0..<2 { _ = peer.submit(outgoing: blocks) }
+        #expect(peer.advanceProofs() == [.ask(.headerAt(60))])
+        peer.proofAnswered(.success(.header(blocks.last)))
+        #expect(peer.advanceProofs() == [])
+        let pause = ProofQueue.blockPace * blocks.count - ProofQueue.runBurst
+        #expect(peer.proofs.nextWake == peer.now + pause)
+    }
+
     // MARK: - Votes and notices
 
     @Test func aVoteForASignedBlockWaitsForItsCommit() throws {
@@ -156,6 +166,31 @@ import Testing
         peer.noteCommitted(block.id)
         peer.groupState = try FakeGroup(activeAt: .block(on: head, slot: 0)).replica.state
         #expect(peer.advanceProofs() == [.named(ticket, mayLeave: true)])
+    }
+
+    @Test func aVoteForABlockThatWasJustSignedStaysAlthoughAnotherProducerBuildsOnIt() throws {
+        beAmongOthers()
+        let block = try header(on: head)
+        let child = try header(on: block.id, by: Self.rival)
+        peer.outstandingDigest = block.id.checksum
+        peer.noteStatus(peer.nodeosStatus)
+        #expect(peer.judgeIncoming(child, signature: nil, isFromStranger: true) == .pass)
+        (peer.nodeosStatus.head, peer.nodeosStatus.headProducer) = (child.id, Self.rival)
+        peer.noteStatus(peer.nodeosStatus)
+        #expect(peer.publicBlocks.isInChain(block.id))
+        #expect(peer.standing(ofNamed: block.id) == .barred)
+    }
+
+    /// Spring votes for a block just before it can report its header.
+    @Test func theHeaderForAVoteIsAskedForAgainWhenNodeosHasChanged() throws {
+        beAmongOthers()
+        let block = try header(on: head, by: Self.rival)
+        let ticket = peer.submit(naming: block.id)
+        #expect(peer.advanceProofs() == [.ask(.header(block.id))])
+        #expect(answer(nil) == [])
+        peer.noteStatus(peer.nodeosStatus)
+        #expect(peer.advanceProofs() == [.ask(.header(block.id))])
+        #expect(answer(signed(block)) == [.named(ticket, mayLeave: true)])
     }
 
     /// The peer has restarted since it signed the block, and a stranger has predicted the header.
@@ -190,10 +225,10 @@ import Testing
         #expect(peer.judgeIncoming(block, signature: isGenuine ? signature : .zero, isFromStranger: true) == .pass)
         peer.nodeosStatus.head = block.id
         peer.noteStatus(peer.nodeosStatus)
-        #expect(!peer.isMadeElsewhere(block.id))
+        let wasMadeElsewhere = peer.isMadeElsewhere(block.id)
         #expect(peer.advanceProofs() == [.ask(.header(block.id))])
         #expect(answer(signed(block)) == [])
-        #expect(peer.isMadeElsewhere(block.id) == isGenuine)
+        #expect([wasMadeElsewhere, peer.isMadeElsewhere(block.id)] == [false, isGenuine])
     }
 
     @Test func predictedHeadersMakeNoUncommittedParentPublic() throws {
