@@ -74,7 +74,7 @@ let layers: [Target] = [
         name: "Gate",
         dependencies: [
             "API", "Antelope", "Configuration", "GateRules", "HTTP", "Keys", "Names", "ProducerHA", "Raft",
-            "Transport", "Vocabulary",
+            "Transactions", "Transport", "Vocabulary",
             product("DequeModule", "swift-collections"),
             product("Logging", "swift-log"), product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"),
             product("NIOHTTP1", "swift-nio"), product("NIOConcurrencyHelpers", "swift-nio"),

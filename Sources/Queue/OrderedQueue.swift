@@ -83,9 +83,8 @@ public struct OrderedQueue: Sendable {
     }
 
     public enum Action: Hashable, Sendable {
-        /// Give the transaction to this peer's nodeos with `send_transaction`. `packed`: the digest of the packed
-        /// transaction in it.
-        case execute(body: [UInt8], packed: Checksum256, id: TransactionID)
+        /// Give the transaction to this peer's nodeos with `send_transaction`.
+        case execute(body: [UInt8], id: TransactionID)
         case publish(QueueReply)
         /// Publish the reply only when the broker has received this message's acknowledgement.
         case publishAfterAcknowledgement(QueueReply, tag: UInt64)
@@ -121,7 +120,6 @@ public struct OrderedQueue: Sendable {
         let delivery: Delivery
         /// The request for nodeos. Empty once nodeos has executed it.
         var body: [UInt8]
-        let packed: Checksum256
         let since: Instant
         let transaction: UnpackedTransaction
         /// It is proved that no block so far contains it. The proof outlasts the eviction of old blocks from the index.
@@ -212,8 +210,7 @@ public struct OrderedQueue: Sendable {
             for twin in twins { items[twin].mayBeElsewhere = true }
             items.append(
                 Item(
-                    delivery: delivery, body: message.body, packed: message.packed, since: now,
-                    transaction: message.transaction,
+                    delivery: delivery, body: message.body, since: now, transaction: message.transaction,
                     mayBeElsewhere: delivery.isRedelivered || !twins.isEmpty,
                     mayAcknowledge: mode == .received, id: id))
         } catch {
@@ -253,7 +250,7 @@ public struct OrderedQueue: Sendable {
             }
             guard facts.mayExecute else { return }
             items[index].phase = .sending
-            actions.append(.execute(body: items[index].body, packed: items[index].packed, id: items[index].id))
+            actions.append(.execute(body: items[index].body, id: items[index].id))
         }
     }
 

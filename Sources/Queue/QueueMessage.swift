@@ -21,8 +21,6 @@ struct QueueMessage: Hashable, Sendable {
     let transaction: UnpackedTransaction
     /// The body of `send_transaction`.
     let body: [UInt8]
-    /// The digest of the packed transaction in it, compressed or not.
-    let packed: Checksum256
 
     /// Why a message is not a transaction.
     enum Malformed: Error, Hashable, CustomStringConvertible {
@@ -64,7 +62,6 @@ struct QueueMessage: Hashable, Sendable {
             throw .unreadableTransaction
         }
         self.transaction = transaction
-        packed = message.packedDigest
         let signatures = message.signatures.map { "\"\($0.text)\"" }.joined(separator: ",")
         let json = """
             {"signatures":[\(signatures)],"compression":"\(message.compression)",\

@@ -81,9 +81,7 @@ extension CommittedBlock {
         case .id(let id): return id
         case .packed(let packed):
             // The chain has accepted it. If it could not be read, its sender would make every peer miss the block.
-            let bytes = block.bytes[packed.transaction]
-            return UnpackedTransaction(
-                unpacking: packed.compression == .zlib ? Inflate.start(of: bytes).bytes[...] : bytes)?.id
+            return UnpackedTransaction(accepted: block.bytes[packed.transaction], packed.compression)?.id
         }
     }
 }

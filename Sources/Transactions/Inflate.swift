@@ -40,4 +40,9 @@ extension UnpackedTransaction {
             self.init(unpacking: inflated[...])
         }
     }
+
+    /// Reads a packed transaction that a nodeos has accepted, and so overlooks the same errors of compression.
+    public init?(accepted bytes: ArraySlice<UInt8>, _ compression: PackedTransaction.Compression) {
+        self.init(unpacking: compression == .zlib ? Inflate.start(of: bytes).bytes[...] : bytes)
+    }
 }

@@ -27,7 +27,7 @@ struct P2PBacklog {
         case handshake(ByteBuffer)
         case block(SignedBlockView, frame: ByteBuffer)
         /// A transaction of the local nodeos, with the digest of its packed form.
-        case transaction(Checksum256, frame: ByteBuffer)
+        case transaction(TransactionID, frame: ByteBuffer)
         /// A vote or notice of the local nodeos, with the block that it names.
         case naming(BlockID, frame: ByteBuffer)
         /// A stranger's long frame, of which nothing is known yet.
@@ -72,7 +72,7 @@ struct P2PBacklog {
         for item in items {
             switch item {
             case .block(let block, _): question.blocks.append(block)
-            case .transaction(let digest, _): question.transactions.append(digest)
+            case .transaction(let id, _): question.transactions.append(id)
             case .unexamined: return
             case .frames, .handshake, .naming, .release, .garbage: continue
             }

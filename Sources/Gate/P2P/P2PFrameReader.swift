@@ -187,10 +187,10 @@ struct P2PFrame: Sendable {
         return Checksum256(content.readableBytesView.suffix(32)).map { BlockID($0) }
     }
 
-    /// The digest of a transaction in the form in which it is packed; nil if it is malformed.
-    var transactionDigest: Checksum256? {
+    /// The content of a transaction's message; nil if it is malformed.
+    var transaction: TransactionMessage? {
         // A message of the queue begins with its type: 0 is packed_transaction_v0.
-        try? TransactionMessage(parsing: [0] + content.readableBytesView).packedDigest
+        try? TransactionMessage(parsing: [0] + content.readableBytesView)
     }
 }
 

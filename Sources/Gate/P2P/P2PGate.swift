@@ -58,6 +58,7 @@ final class P2PGate {
     private(set) var links: [P2PLink] = []
     private var lastNumber: UInt64 = 0
     var namedBlocks: P2PNamedBlocks
+    var transactionIDs = P2PTransactionIDs()
     var votes = P2PVotes()
     private var reportedVotes = LatestVotes()
     /// Separate, so that the outside cannot displace what nodeos sends over all links.

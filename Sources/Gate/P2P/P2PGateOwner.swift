@@ -34,9 +34,8 @@ public protocol P2PGateOwner: AnyObject {
     func incoming(block: SignedBlockView) -> P2PIncomingVerdict
     /// Some transactions of the local nodeos may have to be held back: see `withholds`. Read once, at the gate's start.
     var mayWithholdTransactions: Bool { get }
-    /// A transaction from the local nodeos must never leave this machine. `packed`: the digest of the packed
-    /// transaction as it is in the message, compressed or not.
-    func withholds(packed: Checksum256) -> Bool
+    /// A transaction from the local nodeos must never leave this machine.
+    func withholds(_ id: TransactionID) -> Bool
     /// A block got the verdict `hold`. Called once for each id, as far as the last `P2PLimits.maxRememberedBlocks` ids
     /// are concerned. Only `P2PGateHandle.release` sends the block.
     func held(block: SignedBlockView)

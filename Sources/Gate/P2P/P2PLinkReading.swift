@@ -154,13 +154,17 @@ extension P2PLink {
         case .blockNotice: return frame.noticedBlock.map { verdict(on: frame, naming: $0) } ?? .swallow
         case .packedTransaction:
             // One that cannot be read did not come from the message queue.
-            guard gate.mayWithholdTransactions, let digest = frame.transactionDigest else { return .pass }
-            return .queue(.transaction(digest, frame: frame.bytes))
+            guard gate.mayWithholdTransactions, let message = frame.transaction,
+                let id = gate.transactionIDs.id(of: message)
+            else { return .pass }
+            return .queue(.transaction(id, frame: frame.bytes))
+        case .transactionNotice:
+            // nodeos names only transactions that another node has sent to it, and nobody can execute an id.
+            return .pass
         case .goAway:
             if frame.reportsDuplicate { isDuplicate = true }
             return .pass
-        case .chainSize, .time, .notice, .request, .syncRequest, .blockNack, .producerGossip, .transactionNotice:
-            return .pass
+        case .chainSize, .time, .notice, .request, .syncRequest, .blockNack, .producerGossip: return .pass
         case .unknown: return .swallow
         }
     }

@@ -62,7 +62,7 @@ final class P2POwnerCalls {
                 answer.blocks = question.blocks.map { P2PRuling(owner.incoming(block: $0)) }
                 batch?.answers.append(answer)
             case .local:
-                answer.transactions = question.transactions.map { owner.withholds(packed: $0) ? .withhold : .pass }
+                answer.transactions = question.transactions.map { owner.withholds($0) ? .withhold : .pass }
                 withheldTransactions += UInt64(answer.transactions.count { $0 == .withhold })
                 let verdicts =
                     question.blocks.isEmpty

@@ -12,8 +12,8 @@ struct P2PQuestion: Sendable {
     /// The side that sent the messages.
     let side: P2PLinkEnd.Side
     var blocks: [SignedBlockView] = []
-    /// The digests of the local nodeos's packed transactions.
-    var transactions: [Checksum256] = []
+    /// The transactions that the local nodeos relays.
+    var transactions: [TransactionID] = []
 
     /// An estimate of the owner's work; 1 for a short block.
     var weight: Int { blocks.reduce(transactions.count) { $0 + 1 + $1.size / Self.bytesPerWeight } }

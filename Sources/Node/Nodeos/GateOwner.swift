@@ -40,7 +40,7 @@ extension NodeosAttachment: P2PGateOwner {
 
     var mayWithholdTransactions: Bool { observer?.queue != nil }
 
-    func withholds(packed: Checksum256) -> Bool { observer?.queue?.given.contains(packed) ?? false }
+    func withholds(_ id: TransactionID) -> Bool { observer?.queue?.given.contains(id) ?? false }
 
     func nodeosLeft() { driver.handle(.linksLost) }
 

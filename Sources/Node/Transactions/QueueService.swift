@@ -58,7 +58,7 @@ final class QueueService {
 
     /// The transactions that nodeos received recently. They are held back from other nodes, which could pass them to
     /// the next leader's nodeos in another order than the queue's.
-    private(set) var given = RecentIDs<Checksum256>(limit: 32_768)
+    private(set) var given = RecentIDs<TransactionID>(limit: 32_768)
     var overtaking = OvertakingWatch()
     private let events = EventQueue<OrderedQueue.Event>()
 
@@ -261,8 +261,8 @@ final class QueueService {
 
     private func carryOut(_ action: OrderedQueue.Action, _ session: Session) {
         switch action {
-        case .execute(let body, let packed, let id):
-            given.insert(packed)
+        case .execute(let body, let id):
+            given.insert(id)
             // In the other modes, a lost transaction is not delivered again.
             let isWatched = queue.mode == .inBlock && attachment?.signatures != nil
             if isWatched { overtaking.gave(id) }

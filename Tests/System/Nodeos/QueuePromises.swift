@@ -51,15 +51,31 @@ final class QueuePromises: Sendable {
     func stop() { state.withLock { $0.stops = true } }
 
     /// Encodes a wallet's transaction as a queue message of one of the two kinds.
-    static func message(_ transaction: JSON, kind: UInt8) throws -> [UInt8] {
+    static func message(_ transaction: JSON, kind: UInt8, compressed: Bool = false) throws -> [UInt8] {
         let signatures = try (transaction["signatures"]?.array ?? []).flatMap {
             try Signature(text: try #require($0.string)).packed
         }
         let hex = try #require(transaction["packed_trx"]?.string)
         let packed = stride(from: 0, to: hex.count, by: 2).compactMap { UInt8(hex.dropFirst($0).prefix(2), radix: 16) }
         let count = UInt8(transaction["signatures"]?.array?.count ?? 0)
-        let tail = EosioAction.length(packed) + packed
-        return kind == 0 ? [0, count] + signatures + [0, 0] + tail : [1, 0, 0, count] + signatures + [0] + tail
+        let (mark, bytes): (UInt8, [UInt8]) = compressed ? (1, zlibStream(packed)) : (0, packed)
+        let tail = [0] + EosioAction.length(bytes) + bytes
+        return kind == 0 ? [0, count] + signatures + [mark] + tail : [1, mark, 0, count] + signatures + tail
+    }
+
+    /// How many bytes precede the data in a `zlibStream`.
+    static let zlibHeaderBytes = 7
+
+    /// A stream with one stored block (RFC 1950 and 1951).
+    private static func zlibStream(_ bytes: [UInt8]) -> [UInt8] {
+        var (sum, total): (UInt32, UInt32) = (1, 0)
+        for byte in bytes {
+            sum = (sum + UInt32(byte)) % 65521
+            total = (total + sum) % 65521
+        }
+        let count = UInt16(bytes.count)
+        let header: [UInt8] = [0x78, 1, 1] + EosioAction.bytes(count) + EosioAction.bytes(~count)
+        return header + bytes + EosioAction.bytes((total << 16 | sum).byteSwapped)
     }
 
     func run() async throws {

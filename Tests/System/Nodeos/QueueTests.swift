@@ -119,8 +119,8 @@ extension Guarded {
             }
         }
 
-        private func message(_ transaction: JSON, _ id: String) throws -> BrokerMessage {
-            var message = BrokerMessage(body: try QueuePromises.message(transaction, kind: 0))
+        private func message(_ transaction: JSON, _ id: String, compressed: Bool = false) throws -> BrokerMessage {
+            var message = BrokerMessage(body: try QueuePromises.message(transaction, kind: 0, compressed: compressed))
             message.replyTo = QueuePromises.replies
             message.correlationID = Array(id.utf8)
             return message
@@ -221,7 +221,10 @@ extension Guarded {
                     return now.count > links && now.allSatisfy { $0["up"]?.bool == true }
                 }
                 let queued = try (0..<20).map { _ in try NewAccount.transaction(info) }
-                let messages = try queued.map { try message($0, try NewAccount.id($0)) }
+                // Spring 2.0 relays a compressed transaction inflated.
+                let messages = try queued.enumerated().map {
+                    try message($1, try NewAccount.id($1), compressed: $0.isMultiple(of: 2))
+                }
                 try await broker.publish(messages, to: QueuePromises.queue)
                 try await eventually("all are committed") { try await machine.queue()["committed"]?.int == 20 }
                 #expect(try await machine.peer.post("/v1/chain/send_transaction", last).status == 202)
@@ -329,7 +332,8 @@ private func transactions(port: Int, _ info: JSON, until wanted: String) throws 
         guard let frame = try link.receive(within: .seconds(30)) else { throw SocketError.closed }
         guard frame.kind == 8 else { continue }
         let message = try TransactionMessage(parsing: [0] + frame.content)
-        if let transaction = UnpackedTransaction(unpacking: message.transaction[...]) {
+        let start = message.compression == .zlib ? QueuePromises.zlibHeaderBytes : 0
+        if let transaction = UnpackedTransaction(unpacking: message.transaction.dropFirst(start)) {
             seen.insert("\(transaction.id)")
         }
     }

@@ -212,7 +212,7 @@ final class FakeOwner: P2PGateOwner, Sendable {
         var drop: @Sendable (SignedBlockView) -> P2PDropReason? = { _ in nil }
         var chainID: Checksum256? = .zero
         var isNodeosReady = true
-        var withheld: Set<Checksum256>?
+        var withheld: Set<TransactionID>?
         /// Blocks that may be named only when a test says so, and the open questions about them.
         var unproved: Set<BlockID> = []
         var naming: [BlockID: EventLoopPromise<Bool>] = [:]
@@ -264,7 +264,7 @@ final class FakeOwner: P2PGateOwner, Sendable {
         return state.withLockedValue { $0.drop }(block).map { .drop($0) } ?? .pass
     }
     var mayWithholdTransactions: Bool { state.withLockedValue { $0.withheld != nil } }
-    func withholds(packed: Checksum256) -> Bool { state.withLockedValue { $0.withheld?.contains(packed) ?? false } }
+    func withholds(_ id: TransactionID) -> Bool { state.withLockedValue { $0.withheld?.contains(id) ?? false } }
     func nodeosLeft() {}
     func held(block: SignedBlockView) {
         state.withLockedValue {
@@ -286,7 +286,7 @@ struct TestGate {
 
     static func run(
         node: Int?, peers: [Int] = [], limits: P2PLimits = P2PLimits(), hold: Bool = false,
-        chainID: Checksum256 = .zero, withheld: Set<Checksum256>? = nil, maxLinks: Int = 256, maxPerAddress: Int = 32,
+        chainID: Checksum256 = .zero, withheld: Set<TransactionID>? = nil, maxLinks: Int = 256, maxPerAddress: Int = 32,
         traffic: P2PEndpoint.Traffic = .all, members: [String] = [], isNodeosReady: Bool = true,
         _ body: (TestGate) async throws -> Void
     ) async throws {

@@ -82,12 +82,11 @@ import Testing
     }
 
     /// Transactions from a message queue are withheld on the way out only. Incoming ones pass.
-    @Test func withheldTransactionsAreKeptFromEveryLink() async throws {
-        // No signatures, not compressed, no context-free data, three bytes of a transaction.
-        let (kept, other) = ([0, 0, 0, 3, 7, 7, 7] as [UInt8], [0, 0, 0, 3, 7, 7, 8] as [UInt8])
-        let digest = try TransactionMessage(parsing: [0] + kept).packedDigest
+    @Test(arguments: TransactionForms.all)
+    func withheldTransactionsAreKeptFromEveryLinkInEveryForm(kept: [UInt8]) async throws {
+        let other = TransactionForms.content([1] + TransactionForms.plain.dropFirst())
         let node = try await FakeNode.start()
-        try await TestGate.run(node: node.port, withheld: [digest]) { gate in
+        try await TestGate.run(node: node.port, withheld: [TransactionForms.id]) { gate in
             for mark in [1, 3] as [UInt8] {
                 let (outside, local) = try await gate.link(node, mark)
                 let broken = Frames.frame(8, Array(kept.dropLast()))

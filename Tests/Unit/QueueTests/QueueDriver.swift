@@ -98,7 +98,7 @@ final class Stage {
         facts.isInNoBlock = { self.covers && self.known[$0.id] == nil }
         for action in queue.step(event, at: now, facts: facts) {
             switch action {
-            case .execute(let body, _, _): executed.append(body)
+            case .execute(let body, _): executed.append(body)
             case .publish(let reply):
                 replies.append(reply)
                 order.append("reply \(reply.queue)")

@@ -208,7 +208,7 @@ private final class ReturningConsumers {
         facts.isInNoBlock = { self.committed[$0.id] == nil }
         for action in queue.step(event, at: Instant(nanoseconds: 0), facts: facts) {
             switch action {
-            case .execute(_, _, let id): atNodeos = broker.map { Sample($0) }.first { $0.id == id }
+            case .execute(_, let id): atNodeos = broker.map { Sample($0) }.first { $0.id == id }
             case .acknowledge(let tag): acknowledgements.append((tag, nil))
             case .publishAfterAcknowledgement(let reply, let tag): acknowledgements.append((tag, reply))
             case .publish(let reply): note(reply)
