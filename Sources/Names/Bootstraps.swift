@@ -9,16 +9,19 @@ import Vocabulary
 
 extension ClientBootstrap {
     /// Connects to the first address of `place` that accepts. Call it on `eventLoop`, which must be the bootstrap's.
-    /// - Parameter limit: for the look-up and the connection together.
+    /// - Parameters:
+    ///   - limit: for the look-up and the connection together, unless the look-up has its own.
+    ///   - lookUpLimit: for a caller that would rather wait for a slow name server than never connect.
     public func connect(
         to place: HostPort, owner: NameResolver.Owner = .producer, within limit: TimeAmount,
-        on eventLoop: any EventLoop, names: NameResolver = .shared
+        afterLookUpOf lookUpLimit: TimeAmount? = nil, on eventLoop: any EventLoop, names: NameResolver = .shared
     ) -> EventLoopFuture<any Channel> {
         if let address = place.numeric { return connectTimeout(limit).connect(to: address) }
         let deadline = eventLoop.now + limit
-        return names.addresses(of: place, owner: owner, within: limit, on: eventLoop).assumeIsolated().flatMap {
+        let addresses = names.addresses(of: place, owner: owner, within: lookUpLimit ?? limit, on: eventLoop)
+        return addresses.assumeIsolated().flatMap {
             self.resolver(KnownAddresses(addresses: $0, eventLoop: eventLoop))
-                .connectTimeout(max(deadline - eventLoop.now, .milliseconds(1)))
+                .connectTimeout(lookUpLimit == nil ? max(deadline - eventLoop.now, .milliseconds(1)) : limit)
                 .connect(host: place.host, port: place.port)
         }.nonisolated()
     }

@@ -136,16 +136,16 @@ extension P2PGate {
 
     private static let unreachable = "the local nodeos cannot be reached"
 
-    /// nodeos has connected to its gate and gets the first peer without a link.
+    /// nodeos has connected to its gate and gets the peer without a link that has failed least often.
     func acceptNodeos(_ end: P2PLinkEnd) {
         guard isRunning, end.isOpen else { return end.close() }
-        let free = peers.first {
+        let free = peers.filter {
             switch $0.state {
             case .idle, .pausing, .waitingForNodeos: true
             case .dialling, .linked: false
             }
         }
-        guard let peer = free else {
+        guard let peer = free.min(by: { $0.failures < $1.failures }) else {
             warn(
                 kind: "local", "p2p: refused a connection from the local nodeos: all nodeos.p2p.peers have links")
             return end.close()
@@ -297,7 +297,7 @@ extension P2PGate {
             }
         let channel = bootstrap.connect(
             to: address, owner: settings.owner(ofHost: address.host), within: TimeAmount(limits.connectTimeout),
-            on: eventLoop)
+            afterLookUpOf: NameResolver.longestWait, on: eventLoop)
         channel.assumeIsolated().whenComplete { result in
             let end = result.flatMap { channel in
                 Result { try channel.pipeline.syncOperations.handler(type: P2PLinkEnd.self) }

@@ -274,6 +274,20 @@ import Testing
         for peer in peers { await peer.stop() }
     }
 
+    @Test func aDeadPeerDoesNotGetEveryConnectionOfNodeos() async throws {
+        let (dead, living) = (try await FakeNode.start(), try await FakeNode.start())
+        await dead.stop()
+        try await TestGate.run(node: nil, peers: [dead.port, living.port], limits: quick()) { gate in
+            let first = try await Wire.dial(gate.localPort)
+            try await eventually("it waits for the dead peer") { try await gate.status.links.count == 1 }
+            await first.close()
+            try await eventually("no link is left") { try await gate.status.links.isEmpty }
+            try await Wire.dial(gate.localPort).send(Frames.handshake(1))
+            try await living.wire(0).receives(Frames.handshake(1))
+        }
+        await living.stop()
+    }
+
     @Test func aRefusedOpeningSaysWhy() async throws {
         let (node, peer) = (try await FakeNode.start(), try await FakeNode.start())
         try await TestGate.run(node: node.port, peers: [peer.port], limits: quick()) { gate in

@@ -10,6 +10,7 @@ import Vocabulary
 @testable import Names
 
 /// A name service in which names that begin with "dead" hang until they are released, and all others are 127.0.0.1.
+/// The name "slow" hangs before that answer.
 private final class NameService: Sendable {
     private let asked = NIOLockedValueBox<[String]>([])
     private let entered = DispatchSemaphore(value: 0)
@@ -20,10 +21,11 @@ private final class NameService: Sendable {
     func resolver(maxOutsiderThreads: Int = 256) -> NameResolver {
         NameResolver(maxOutsiderThreads: maxOutsiderThreads) { name in
             self.asked.withLockedValue { $0.append(name) }
-            guard name.hasPrefix("dead") else { return .success([address("127.0.0.1")]) }
-            self.entered.signal()
-            self.released.wait()
-            return .failure(.unknown("no such name"))
+            if name.hasPrefix("dead") || name == "slow" {
+                self.entered.signal()
+                self.released.wait()
+            }
+            return name.hasPrefix("dead") ? .failure(.unknown("no such name")) : .success([address("127.0.0.1")])
         }
     }
 
@@ -132,6 +134,23 @@ extension NameResolver {
         service.release(1)
         await #expect(throws: NameResolver.Failure.unknown("no such name")) { _ = try await dead.get() }
         #expect(service.questions == ["dead", "listener", "nodeos"])
+    }
+
+    @Test func aLookUpWithALimitOfItsOwnMayOutlastTheConnections() async throws {
+        let resolver = service.resolver()
+        let loop = MultiThreadedEventLoopGroup.singleton.next()
+        let server = try await ServerBootstrap(group: loop).bind(to: address("127.0.0.1")).get()
+        let place = HostPort(host: "slow", port: try #require(server.localAddress?.port))
+        let connections = [TimeAmount.hours(1), nil].map { limit in
+            loop.flatSubmit {
+                ClientBootstrap(group: loop)
+                    .connect(to: place, within: .seconds(1), afterLookUpOf: limit, on: loop, names: resolver)
+            }
+        }
+        await #expect(throws: NameResolver.Failure.noAnswer) { _ = try await connections[1].get() }
+        service.release(1)
+        try await connections[0].get().close()
+        try await server.close()
     }
 
     @Test func aListenerPrefersAFamilyThatTheMachineHas() {
