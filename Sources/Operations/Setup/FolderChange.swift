@@ -58,7 +58,8 @@ public struct FolderChange {
     public mutating func addPeer(_ text: String, witnesses: [String]) throws(CommandError) {
         let regions = plan.regions.map(\.name)
         guard text.contains("=") || regions.count == 1 else {
-            throw .usage("the group has the regions \(enumeration(regions)): write --add-peer \(regions[0])=\(text)")
+            let option = shell("--add-peer \(regions[0] + "=" + text)")
+            throw .usage("the group has the regions \(enumeration(regions)): write \(option)")
         }
         let wanted = try GroupPlan([text.contains("=") ? text : "\(regions[0])=\(text)"], witnesses: witnesses).machines
         guard wanted.count == 1, var machine = wanted.first else {
