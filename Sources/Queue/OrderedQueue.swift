@@ -277,7 +277,7 @@ public struct OrderedQueue: Sendable {
         case .duplicate:
             if let place = items[index].place ?? facts.known(items[index].id) { return commit(index, place, now) }
             // It is in a block that this peer does not know, or nodeos has another idea of what a duplicate is.
-            if items[index].wasDuplicate { return fail(index, reply, now) }
+            if items[index].wasDuplicate { return giveUp(index, reply, now) }
             if mode == .executed { items[index].mayAcknowledge = true }
             items[index].phase = .duplicate(blocks: 0)
             items[index].slot = latestSlot

@@ -27,6 +27,7 @@ struct QueueMessage: Hashable, Sendable {
         case bytes(MalformedBlock)
         case unreadableTransaction
         case tooLong
+        case tooLongForNodeos
         case signaturesTooLong
 
         var description: String {
@@ -34,6 +35,7 @@ struct QueueMessage: Hashable, Sendable {
             case .bytes(let error): "\(error)"
             case .unreadableTransaction: "the transaction in it cannot be read"
             case .tooLong: "it has more than \(QueueMessage.longest) bytes"
+            case .tooLongForNodeos: "as a request to nodeos it has more than \(TransactionCall.longestBody) bytes"
             case .signaturesTooLong: "its WebAuthn signatures have more than \(QueueMessage.maxWebAuthnBytes) bytes"
             }
         }
@@ -67,6 +69,8 @@ struct QueueMessage: Hashable, Sendable {
             {"signatures":[\(signatures)],"compression":"\(message.compression)",\
             "packed_context_free_data":"\(Hex.encode(data))","packed_trx":"\(Hex.encode(message.transaction))"}
             """
+        // nodeos would close the connection without an answer, and the broker would deliver the message again for ever.
+        guard json.utf8.count <= TransactionCall.longestBody else { throw .tooLongForNodeos }
         body = Array(json.utf8)
     }
 }

@@ -90,7 +90,7 @@ extension OrderedQueue {
         finish(index, .failed, QueueReply.failed(items[index].id, reply), needsDeletion: needsDeletion, now)
     }
 
-    private mutating func giveUp(_ index: Int, _ refusal: NodeosReply?, _ now: Instant) {
+    mutating func giveUp(_ index: Int, _ refusal: NodeosReply?, _ now: Instant) {
         counters.failed += 1
         finish(index, .unknown, QueueReply.unknown(items[index].id, refusal: refusal), now)
     }

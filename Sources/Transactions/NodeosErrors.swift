@@ -31,8 +31,8 @@ enum NodeosErrors {
         3_040_000...3_040_004, 3_040_006...3_040_007, 3_040_009...3_040_011, 3_040_013...3_040_016,
         // An action failed, for example by a contract's assertion.
         3_050_000...3_050_012, 3_050_014...3_050_014,
-        // An unknown permission.
-        3_060_001...3_060_001,
+        // An unknown permission or account.
+        3_060_001...3_060_002,
         // WebAssembly.
         3_070_000...3_070_005,
         // The RAM, NET and CPU of the account or of the transaction.

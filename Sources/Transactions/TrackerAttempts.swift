@@ -102,7 +102,8 @@ extension TransactionTracker {
 
     private mutating func answered(_ key: Key, _ reply: NodeosReply, _ now: Instant) {
         guard let entry = entries[key] else { return }
-        switch NodeosVerdict(reply) {
+        let verdict = NodeosVerdict(reply)
+        switch verdict {
         case .executed(let id):
             // The body may be unreadable here, or nodeos may read it differently. nodeos's id counts, because nodeos
             // makes the block.
@@ -112,29 +113,35 @@ extension TransactionTracker {
             }
             keep(reply, for: key)
             entries[key]?.mayBeHandedIn = true
+            entries[key]?.wasAccepted = true
             if hasBlocksBeforeIndex(nodeosOf: reply) { entries[key]?.isInNoBlock = true }
             keep(nil, for: key, as: \.refusal)
             answerClients(of: key, .nodeos(reply), waitingFor: .executed)
             if let place = index[id] { return finish(key, in: place, now) }
-            dropIfAbandoned(key)
             scheduleResend(key, now)
         case .duplicate:
             entries[key]?.mayBeHandedIn = true
-            if entry.id == nil { return finishWithoutID(key, reply, now) }
+            entries[key]?.wasAccepted = true
+            // No block can decide about a transaction whose id is unknown here.
+            if entry.id == nil { return giveUp(key, reply, now) }
             scheduleResend(key, now)
+        case .inconclusive where entry.wasInconclusive && !entry.wasAccepted:
+            // If the first error had followed the effect, nodeos would call this attempt a duplicate. That is no proof,
+            // but waiting would hardly bring one, and anybody can cause such errors without a signature.
+            giveUp(key, reply, now)
         case .unclear, .inconclusive:
+            let isFirstOfItsKind = verdict == .inconclusive && !entry.wasInconclusive
+            if isFirstOfItsKind { entries[key]?.wasInconclusive = true }
             entries[key]?.mayBeHandedIn = true
             keep(reply, for: key, as: \.refusal)
-            scheduleResend(key, now)
-        case .expired:
-            if entry.call.mayAskForRetries(entry.body) { entries[key]?.mayBeHandedIn = true }
-            refused(key, reply, now)
-        case .refused: refused(key, reply, now)
+            scheduleResend(key, for: isFirstOfItsKind ? bounds.resendDelayIfUnknown : nil, now)
+        case .expired, .refused: refused(key, reply, now)
         }
+        dropIfAbandoned(key)
     }
 
-    /// nodeos has a transaction whose id is unknown here, so no block can decide about it.
-    private mutating func finishWithoutID(_ key: Key, _ reply: NodeosReply, _ now: Instant) {
+    /// Tells the clients now that the outcome is unknown.
+    private mutating func giveUp(_ key: Key, _ reply: NodeosReply, _ now: Instant) {
         keep(reply, for: key, as: \.refusal)
         guard let entry = entries[key] else { return }
         counters.unknown += UInt64(entry.clients.count)

@@ -26,25 +26,6 @@ public enum TransactionCall: String, Hashable, Sendable, CaseIterable {
         (try? packed(in: body)).flatMap { UnpackedTransaction($0.bytes[...], $0.compression, limit: limit) }
     }
 
-    /// Whether the body may ask nodeos to keep the transaction and relay it again (`retry_trx`). nodeos then reports an
-    /// expiration after it has executed the transaction (`trx_retry_db.cpp`, `clear_expired`).
-    func mayAskForRetries(_ body: [UInt8]) -> Bool {
-        guard self == .sendTransaction2 else { return false }
-        // This runs on the node's loop, so a long body is not read.
-        guard body.count <= 16 << 10 else { return true }
-        var asks = false
-        var scanner = JSONScanner(body)
-        do {
-            try scanner.object { scanner, name throws(InvalidJSON) in
-                guard name == "retry_trx" else { return try scanner.skip() }
-                if try scanner.bool() { asks = true }
-            }
-        } catch {
-            return true
-        }
-        return asks
-    }
-
     private typealias Packed = (compression: PackedTransaction.Compression, bytes: [UInt8])
 
     private func packed(in body: [UInt8]) throws(InvalidJSON) -> Packed? {

@@ -40,6 +40,10 @@ public struct TransactionTracker: Sendable {
         var phase = Phase.queued
         var resendDelay: Duration
         var mayBeHandedIn = false
+        /// A nodeos has executed it, or has called it a duplicate.
+        var wasAccepted = false
+        /// An attempt has ended with `NodeosVerdict.inconclusive`.
+        var wasInconclusive = false
         /// It is proved that no block up to the index's last contains it. The proof outlasts the eviction of old blocks
         /// from the index, but not a missed block.
         var isInNoBlock = false
@@ -205,10 +209,13 @@ public struct TransactionTracker: Sendable {
         dropIfAbandoned(key)
     }
 
-    /// An entry without clients is kept only while its result can still be determined.
+    /// An entry without clients is kept only while its result can still be determined. One that has only had errors may
+    /// not even be signed, so such entries never take more than half of the room.
     mutating func dropIfAbandoned(_ key: Key) {
         guard let entry = entries[key], entry.clients.isEmpty else { return }
-        if let expiration = entry.expiration, !isPast(expiration), !entry.isOverdue { return }
+        let isCrowded = entries.count > bounds.waiting / 2 || waitingBytes > bounds.bytes / 2
+        let isInTheWay = isCrowded && !entry.wasAccepted && (entry.mayBeHandedIn || entry.refusal != nil)
+        if let expiration = entry.expiration, !isPast(expiration), !entry.isOverdue, !isInTheWay { return }
         remove(key)
     }
 
@@ -250,6 +257,10 @@ public struct TransactionTracker: Sendable {
     }
 
     private mutating func remove(_ key: Key) {
+        // A nodeos may still hold this body, so no refusal of another one is final.
+        if let entry = entries[key], entry.mayBeHandedIn, let id = entry.id {
+            for twin in keys[id, default: []] { entries[twin]?.mayBeHandedIn = true }
+        }
         setID(nil, of: key)
         guard let entry = entries.removeValue(forKey: key) else { return }
         for ticket in entry.clients.keys { tickets[ticket] = nil }

@@ -141,6 +141,7 @@ import Vocabulary
         #expect(stage.acknowledged == [2] && stage.ended == nil)
         stage.step(.outcome(Sample.duplicate))
         #expect(stage.acknowledged == [2, 1] && stage.replies[0].text.contains("3040008"))
+        #expect(stage.replies[0].text.contains(#""name":"transaction_unknown""#))
         #expect(stage.queue.counters.failed == 1)
     }
 

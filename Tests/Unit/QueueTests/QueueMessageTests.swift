@@ -85,6 +85,18 @@ import Vocabulary
         }
     }
 
+    @Test func aMessageThatGrowsBeyondWhatNodeosTakesIsRejected() throws {
+        // A transaction with an extension of 128 KiB of zeros.
+        let compressed = try Hex.decode(
+            "78daedc1410d00200c04b01bf0402e12269d9020a36d9253a931579e4aba77" + String(repeating: "0", count: 254)
+                + "be0b38ac0185")
+        func message(segment: Int) -> [UInt8] {
+            [1, 1, 3, 0, 1] + .counted([UInt8](repeating: 0, count: segment)) + .counted(compressed)
+        }
+        #expect(try QueueMessage(message(segment: 900_000)).body.count > 2_000_000)
+        #expect(throws: QueueMessage.Malformed.tooLongForNodeos) { try QueueMessage(message(segment: 990_000)) }
+    }
+
     @Test func otherMessageKindsAreRejected() {
         #expect(throws: QueueMessage.Malformed.self) { try QueueMessage([1, 0, 1] + [UInt8](repeating: 0, count: 33)) }
         #expect(throws: QueueMessage.Malformed.self) { try QueueMessage([1, 0, 2, 0, 0, 0]) }

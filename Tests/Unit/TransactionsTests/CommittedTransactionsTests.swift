@@ -95,6 +95,7 @@ import Testing
         var waiting: [UInt64: (transaction: UInt64, wait: TransactionTracker.Wait, deadline: Instant)] = [:]
         var underWay: [UInt64: UInt64] = [:]
         var executedIDs: Set<TransactionID> = []
+        var generalErrors: [UInt64: Int] = [:]
         stage.commit(2, [])
 
         func check(_ actions: [TransactionTracker.Action]) {
@@ -121,7 +122,11 @@ import Testing
                             #expect(committedAt[id] == nil, "seed \(seed): refused, and in a block")
                             #expect(ErrorAnswer.refusals.map { NodeosReply($0) }.contains(reply), "seed \(seed)")
                         }
-                    case .unknown: #expect(stage.now >= client.deadline, "seed \(seed)")
+                    case .unknown(let facts):
+                        let isGivenUp =
+                            generalErrors[client.transaction, default: 0] >= 2
+                            && facts.refusal.map { NodeosVerdict($0) == .inconclusive } != false
+                        #expect(stage.now >= client.deadline || isGivenUp, "seed \(seed)")
                     case .overloaded: #expect(stage.tracker.status.overloaded > 0, "seed \(seed)")
                     }
                 case .ended, .resent: break
@@ -162,6 +167,7 @@ import Testing
                     if Bool.random(using: &random) { executedIDs.insert(id(number)) }
                     let error = ErrorAnswer.ambiguous[Int.random(in: ErrorAnswer.ambiguous.indices, using: &random)]
                     outcome = .answered(NodeosReply(error))
+                    if NodeosVerdict(NodeosReply(error)) == .inconclusive { generalErrors[number, default: 0] += 1 }
                 default:
                     guard committedAt[id(number)] == nil else {
                         outcome = .answered(duplicate)

@@ -48,13 +48,46 @@ extension TransactionTracker.Answer {
         #expect(stage.answers(stage.commit(10, [1])) == [1: .committed(stage.place(10, 1), reply: nil)])
     }
 
-    @Test(arguments: [
-        ("{}", true), (#"{"retry_trx":false}"#, true), (#"{"retry_trx":true}"#, false), (#"{"retry_trx":1}"#, false),
-    ])
-    func nodeossExpiryIsNotFinalIfItWasAskedToRetry(body: String, isFinal: Bool) {
+    private let generalError = NodeosReply(status: 500, body: Array(#"{"code":500,"error":{"code":8}}"#.utf8))
+
+    private func resend(_ stage: Stage) {
+        stage.wait(stage.tracker.bounds.maxResendDelay)
+        stage.step(.tick)
+    }
+
+    @Test(arguments: [false, true]) func aRepeatedGeneralErrorEndsTheWaitUnlessNodeosHasIt(wasExecuted: Bool) {
         let stage = Stage(leader: 2)
-        stage.handIn(1, trx(1), call: .sendTransaction2, body: Array(body.utf8))
-        #expect(stage.answers(stage.step(.outcome(1, .answered(tooOld)))).isEmpty == !isFinal)
+        stage.handIn(1, trx(1), timeout: .seconds(300))
+        stage.step(.outcome(1, wasExecuted ? executed(1) : .unknown("closed")))
+        resend(stage)
+        #expect(stage.step(.outcome(2, .answered(generalError))) == [])
+        resend(stage)
+        let facts = stage.answers(stage.step(.outcome(3, .answered(generalError))))[1]?.unknown
+        #expect(facts?.refusal == (wasExecuted ? nil : generalError))
+        #expect(stage.tracker.waiting == (wasExecuted ? 1 : 0))
+    }
+
+    @Test func aBodyThatWasGivenUpStillKeepsAnotherFromBeingRefused() {
+        let stage = Stage(leader: 2)
+        stage.handIn(1, trx(1), timeout: .seconds(300))
+        stage.step(.outcome(1, .answered(generalError)))
+        resend(stage)
+        stage.handIn(2, trx(1), body: [9])
+        #expect(stage.answers(stage.step(.outcome(2, .answered(generalError))))[1]?.unknown != nil)
+        #expect(stage.step(.outcome(3, refused)) == [])
+    }
+
+    @Test func transactionsWithoutClientsThatHaveOnlyHadErrorsLeaveRoomForOthers() {
+        var bounds = TransactionTracker.Bounds()
+        bounds.waiting = 10
+        let stage = Stage(leader: 2, bounds: bounds)
+        for number: UInt64 in 1...20 {
+            #expect(stage.answers(stage.handIn(number, trx(number))).isEmpty)
+            let busy = TransactionTracker.Outcome.answered(NodeosReply(status: 429, body: []))
+            stage.step(.outcome(number, number == 20 ? executed(number) : busy))
+            stage.step(.gone(number))
+        }
+        #expect(stage.tracker.waiting == 6 && stage.tracker.lookUp(id(20)).state == .waiting)
     }
 
     @Test func twoBodiesOfOneTransactionAreRefusedTogether() {
