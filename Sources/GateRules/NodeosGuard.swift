@@ -42,6 +42,7 @@ package protocol NodeosGuard: AnyObject {
     var isNodeosKnownPaused: Bool { get }
     var isNodeosSteady: Bool { get }
     var latestVotes: LatestVotes { get }
+    var hasSignatureGate: Bool { get }
     var isSignerFailing: Bool { get }
     /// The digest that the gate has signed for a block that is not committed yet.
     var outstandingDigest: Checksum256? { get }

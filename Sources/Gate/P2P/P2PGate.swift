@@ -73,7 +73,7 @@ final class P2PGate {
     private var refusals: [Entrance: [String: String]] = [:]
     private lazy var warnings = WarningLimiter(interval: limits.warningInterval)
     /// By how much nodeos's clock was ahead, and when that was measured.
-    private var nodeosClock: (ahead: Int64, at: NIODeadline)?
+    private var nodeosClock = P2PNodeosClock()
     /// See P2PGateDialling.swift.
     var peers: [P2PGatePeer]
     var nodeos = P2PNodeosState()
@@ -306,6 +306,7 @@ final class P2PGate {
         callOwner { [report, latest = votes.latest] calls, _ in (calls.report, calls.latestVotes) = (report, latest) }
         refreshFacts {
             self.isReporting = false
+            if let height = self.facts.nodeosHeight { self.votes.nodeosReported(head: height, at: self.now()) }
             self.dialPeers()
         }
     }
@@ -347,9 +348,9 @@ final class P2PGate {
 
     // MARK: - Status
 
-    func sawNodeosTime(unixMilliseconds time: Int64) { nodeosClock = (time - wallClock(), .now()) }
+    func sawNodeosTime(unixMilliseconds time: Int64) { nodeosClock.saw(ahead: time - wallClock(), at: now()) }
 
-    var nodeosClockOffset: Int64? { nodeosClock.flatMap { .now() - $0.at < .minutes(1) ? $0.ahead : nil } }
+    var nodeosClockOffset: Int64? { nodeosClock.ahead(at: now()) }
 
     /// Logs a warning, but each kind only once in `P2PLimits.warningInterval`.
     func warn(kind: String, _ message: String) {

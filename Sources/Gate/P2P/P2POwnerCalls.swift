@@ -10,6 +10,7 @@ final class P2POwnerCalls {
     struct Facts {
         var chainID: Checksum256?
         var isNodeosReady = false
+        var nodeosHeight: UInt32?
     }
 
     /// Runs on the gate's loop. `cost` is the processor time of a batch; nil for an answer that follows its batch.
@@ -37,7 +38,9 @@ final class P2POwnerCalls {
 
     func stop() { owner = nil }
 
-    var facts: Facts { Facts(chainID: owner?.chainID, isNodeosReady: owner?.isNodeosReady ?? false) }
+    var facts: Facts {
+        Facts(chainID: owner?.chainID, isNodeosReady: owner?.isNodeosReady ?? false, nodeosHeight: owner?.nodeosHeight)
+    }
 
     /// Answers travel in one queue with the handle's commands, so the gate sees both in the order in which they arose.
     func tellGate(_ body: @escaping @Sendable () -> Void) {

@@ -47,13 +47,7 @@ public struct NodeosStatus: Hashable, Sendable {
         headProducer.map { !producers.contains($0) } ?? false
     }
 
-    /// Whether nodeos's block of this height is irreversible and belongs to the chain. That says nothing about
-    /// another block of this height. If nodeos has diverged from the group, even an irreversible block may be one that
-    /// another region abandoned.
-    public func hasMadeIrreversible(_ number: UInt32) -> Bool {
-        if case .diverged = condition { return false }
-        return number <= irreversible?.blockNumber ?? 0
-    }
+    var isDiverged: Bool { if case .diverged = condition { true } else { false } }
 
     /// The raw value is the name in the status document.
     public enum Production: String, Hashable, Sendable {

@@ -11,6 +11,14 @@ struct OutgoingRun {
         case decided([P2POutgoingVerdict])
         /// The id of nodeos's irreversible block of this height is needed.
         case ask(UInt32)
+        /// Nothing shows whether nodeos's irreversible block of this height is the chain's.
+        case undecidable(UInt32)
+    }
+
+    /// nodeos's last irreversible block.
+    struct Irreversible {
+        var height: UInt32
+        var isProved: Bool
     }
 
     private let blocks: [NodeosHeader]
@@ -25,20 +33,22 @@ struct OutgoingRun {
     mutating func answered(_ id: BlockID?, at height: UInt32) { irreversible[height] = .some(id) }
 
     /// Judges all blocks anew, because the log may have changed while nodeos was asked.
-    func judge(standing: (NodeosHeader) -> P2PStanding, isIrreversible: (UInt32) -> Bool) -> Outcome {
+    func judge(standing: (NodeosHeader) -> P2PStanding, last: @autoclosure () -> Irreversible) -> Outcome {
         var verdicts: [P2POutgoingVerdict] = []
         var provedParent: BlockID?
         for block in blocks.reversed() {
             let height = block.id.blockNumber
             let isProved: Bool
-            switch standing(block) {
+            let standing = standing(block)
+            switch standing {
             case .proved: isProved = true
             case .barred: isProved = false
-            case .unproved where provedParent == block.id: isProved = true
-            case .unproved where isIrreversible(height):
+            case _ where provedParent == block.id: isProved = true
+            case _ where height <= last().height:
+                guard standing == .unproved || last().isProved else { return .undecidable(height) }
                 guard let id = irreversible[height] else { return .ask(height) }
                 isProved = id == block.id
-            case .unproved: isProved = false
+            case .unproved, .doubtful: isProved = false
             }
             if isProved { provedParent = block.previous }
             verdicts.append(isProved ? .pass : .hold)

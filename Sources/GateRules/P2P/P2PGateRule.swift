@@ -31,6 +31,8 @@ package enum P2PStanding: Hashable, Sendable {
     case proved
     /// It stays, unless a proved block links to it or nodeos's irreversible chain has its id.
     case unproved
+    /// The same, but nodeos may have made an abandoned branch irreversible. So its irreversible block must be proved, too.
+    case doubtful
     /// It stays, whatever nodeos says.
     case barred
 }
@@ -68,17 +70,19 @@ public enum P2PGateRule {
     ///   - isAmongOthers: the chain decides which blocks count, so a public block may leave even if the group committed
     ///     another at its height.
     ///   - isLogComplete: the group is active and makes all blocks, so the chain has none above its head.
+    ///   - isNodeosInDoubt: it is on another branch than the group, or no signature gate keeps it from making one.
     ///   - isPublic: see `PublicBlockSearch.proves`.
     package static func standing(
-        _ id: BlockID, height: P2PHeight, isAmongOthers: Bool, isLogComplete: Bool, isPublic: Bool
+        _ id: BlockID, height: P2PHeight, isAmongOthers: Bool, isLogComplete: Bool, isNodeosInDoubt: Bool,
+        isPublic: Bool
     ) -> P2PStanding {
         let withoutProof: P2PStanding
         switch height {
         case .committed(id): return .proved
         case .committed where !isAmongOthers, .orphaned: return .barred
-        // Without a signature gate, nodeos can make an uncommitted block irreversible. So can a region that was given up.
-        case .aboveTheHead where isLogComplete, .maybeOrphaned: withoutProof = .barred
-        case .committed, .aboveTheHead, .belowTheLog: withoutProof = .unproved
+        case .aboveTheHead where isLogComplete: withoutProof = .barred
+        case .maybeOrphaned: withoutProof = .doubtful
+        case .committed, .aboveTheHead, .belowTheLog: withoutProof = isNodeosInDoubt ? .doubtful : .unproved
         }
         return isPublic ? .proved : withoutProof
     }

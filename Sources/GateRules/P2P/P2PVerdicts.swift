@@ -50,7 +50,12 @@ extension NodeosGuard {
         if isJustSigned, height != .committed(id) { return .barred }
         return P2PGateRule.standing(
             id, height: height, isAmongOthers: isAmongOthers, isLogComplete: producers == .all && isActive,
-            isPublic: isPublic)
+            isNodeosInDoubt: nodeosStatus.isDiverged || !hasSignatureGate, isPublic: isPublic)
+    }
+
+    var irreversibleChain: OutgoingRun.Irreversible {
+        guard let last = nodeosStatus.irreversible else { return .init(height: 0, isProved: false) }
+        return .init(height: last.blockNumber, isProved: standing(ofNamed: last) == .proved)
     }
 
     /// Whether a block that was read from nodeos may be proposed. Its signature may show that another producer made it.

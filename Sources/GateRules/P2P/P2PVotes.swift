@@ -12,6 +12,10 @@ package struct P2PVotes {
     static let maxVotes = 2048
     /// nodeos passes a vote on within this time, or never. It keeps one for 5 s if it lacks the block.
     static let longestRelay = Duration.seconds(20)
+    /// A slow link can deliver nodeos's vote after any time. It is recent if its block is at most so many below a head
+    /// that nodeos has reached within `longestStall`. With the 5 s for which nodeos keeps it, that fits into `longestRelay`.
+    static let recentBlocks: UInt32 = 20
+    static let longestStall = Duration.seconds(5)
     package static let maxKeys = 16
     /// How long a key counts as shared after another node voted with it.
     static let sharedTime = Duration.seconds(60)
@@ -34,8 +38,10 @@ package struct P2PVotes {
     }
 
     /// The links over which a vote arrived before nodeos sent it, without those over which nodeos has sent it since.
-    private var arrivals: [Vote: Set<UInt64>] = [:]
-    private var order: Deque<(vote: Vote, at: Instant)> = []
+    private var arrivals: [Vote: (links: Set<UInt64>, at: Instant)] = [:]
+    private var order: Deque<Vote> = []
+    private var hasForgotten = false
+    private var head: (number: UInt32, since: Instant)?
     /// When a flood of votes last pushed one out of `arrivals` that nodeos might still pass on.
     private var overflowedAt: Instant?
     package private(set) var own: [Own] = []
@@ -45,11 +51,15 @@ package struct P2PVotes {
 
     package init() {}
 
+    package mutating func nodeosReported(head number: UInt32, at now: Instant) {
+        if number != head?.number { head = (number, now) }
+    }
+
     package mutating func received(_ vote: FinalizerVote, signatureEnd: UInt64, link: UInt64, at now: Instant) {
         let vote = Vote(block: vote.blockID, key: vote.key, signatureEnd: signatureEnd)
-        if let links = arrivals[vote] {
+        if let links = arrivals[vote]?.links {
             // Our own vote comes back.
-            if !links.isEmpty { arrivals[vote]?.insert(link) }
+            if !links.isEmpty { arrivals[vote]?.links.insert(link) }
         } else {
             remember(vote, [link], at: now)
         }
@@ -62,19 +72,26 @@ package struct P2PVotes {
     {
         let id = Vote(block: vote.blockID, key: vote.key, signatureEnd: signatureEnd)
         guard let key = FinalizerKey(bytes: vote.key) else { return nil }
+        let isOld = head.map { UInt64(vote.blockID.blockNumber) + UInt64(Self.recentBlocks) < $0.number } ?? false
+        let isNews = !isOld || arrivals[id].map { now - $0.at <= Self.longestRelay } ?? false
         defer {
             let isOfGroup = peerKeys.contains(key.fingerprint) || own.contains { $0.key == key }
-            if isOfGroup { latest.ofGroup = now } else { latest.ofOthers = now }
+            if isNews, isOfGroup { latest.ofGroup = now }
+            if isNews, !isOfGroup { latest.ofOthers = now }
         }
-        // Anybody can flood the gate. A vote that it has forgotten must not make another producer's key look like its own.
-        let knowsAllArrivals = overflowedAt.map { now - $0 > Self.longestRelay } ?? true
-        guard let links = arrivals[id] else {
+        // Anybody can flood the gate, or read slowly. A vote that it has forgotten must not make another producer's key look
+        // like its own.
+        let isRecent = !isOld && head.map { now - $0.since <= Self.longestStall } ?? false
+        let isFlooded = overflowedAt.map { now - $0 <= Self.longestRelay } ?? false
+        let knowsAllArrivals = !hasForgotten || isRecent && !isFlooded
+        guard let links = arrivals[id]?.links else {
             remember(id, [], at: now)
-            if knowsAllArrivals || own.contains(where: { $0.key == key }) { recordOwn(key, vote.blockID, at: now) }
+            let isKnownOwn = !isOld && own.contains { $0.key == key }
+            if knowsAllArrivals || isKnownOwn { recordOwn(key, vote.blockID, at: now) }
             return nil
         }
         guard knowsAllArrivals, links.contains(link) else { return nil }
-        arrivals[id]?.remove(link)
+        arrivals[id]?.links.remove(link)
         guard links.count == 1 else { return nil }
         // nodeos sent it over all links from which it had come. So the vote is its own, and another node had made the
         // same one before.
@@ -96,11 +113,12 @@ package struct P2PVotes {
     }
 
     private mutating func remember(_ vote: Vote, _ links: Set<UInt64>, at now: Instant) {
-        arrivals[vote] = links
-        order.append((vote, now))
-        guard order.count > Self.maxVotes else { return }
-        let oldest = order.removeFirst()
-        arrivals[oldest.vote] = nil
+        arrivals[vote] = (links, now)
+        order.append(vote)
+        guard order.count > Self.maxVotes, let oldest = arrivals.removeValue(forKey: order.removeFirst()) else {
+            return
+        }
+        hasForgotten = true
         if now - oldest.at <= Self.longestRelay { overflowedAt = now }
     }
 }

@@ -128,10 +128,14 @@ extension NodeosGuard {
         }
     }
 
-    /// Returns the height about which nodeos must be asked, or nil after it has given the run its verdicts.
+    /// Returns the height about which nodeos must be asked, or nil after it has settled the run.
     private func decide(_ run: ProofQueue.Run) -> UInt32? {
-        switch run.blocks.judge(standing: standing(of:), isIrreversible: nodeosStatus.hasMadeIrreversible) {
+        switch run.blocks.judge(standing: standing(of:), last: irreversibleChain) {
         case .ask(let height): return height
+        case .undecidable(let height):
+            let reason = "the local nodeos may have its block \(height) from a branch that the group has left"
+            proofs.actions.append(.failed(run.ticket, reason: reason))
+            return nil
         case .decided(let verdicts):
             proofs.actions.append(.judged(run.ticket, verdicts))
             return nil

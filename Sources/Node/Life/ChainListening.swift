@@ -29,7 +29,8 @@ struct ChainListening {
     /// Somebody has sent a block above the group's head, with the name of one of its producers.
     mutating func wasOffered(height: UInt32, at now: Instant) {
         let recent = offer.flatMap { now - $0.at < Self.memory ? $0 : nil }
-        if height >= recent?.height ?? 0 { offer = (height, now) }
+        // A stranger's higher offer must not make a later, real one expire early.
+        offer = (max(height, recent?.height ?? 0), now)
     }
 
     func hasOffer(above height: UInt32, at now: Instant) -> Bool {

@@ -29,6 +29,8 @@ extension NodeosAttachment: P2PGateOwner {
 
     var isNodeosReady: Bool { takesBlocksFromOutside }
 
+    var nodeosHeight: UInt32? { driver.status.head?.blockNumber }
+
     func incoming(block: SignedBlockView) -> P2PIncomingVerdict {
         if mayBeOfSurvivor(height: block.number) { observer?.wasOffered(height: block.number, at: now) }
         // The group's own blocks come from its log.

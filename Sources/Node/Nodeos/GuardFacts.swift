@@ -28,6 +28,7 @@ extension NodeosAttachment: NodeosGuard {
     var isNodeosKnownPaused: Bool { driver.isKnownPaused }
     var isNodeosSteady: Bool { driver.isHealthy }
     var latestVotes: LatestVotes { p2p?.latestVotes ?? LatestVotes() }
+    var hasSignatureGate: Bool { signatures != nil }
     var isSignerFailing: Bool { hasSignerTrouble(now) }
     var outstandingDigest: Checksum256? { signatures?.permit.outstanding?.digest }
     func isOutstanding(_ signature: Signature) -> Bool { signatures?.gave(signature) ?? false }

@@ -89,6 +89,7 @@ final class Peer: NodeosGuard {
     var isNodeosKnownPaused: Bool { control.isKnownPaused }
     var isNodeosSteady: Bool { control.isHealthy(at: now) }
     var latestVotes: LatestVotes { gate.votes.latest }
+    var hasSignatureGate: Bool { true }
     var isSignerFailing: Bool { false }
     var outstandingDigest: Checksum256? { signer.permit.outstanding?.digest }
 
@@ -315,6 +316,7 @@ final class Peer: NodeosGuard {
     private func statusChanged(_ status: NodeosStatus) {
         note { "sees nodeos \(status.condition), \(status.production), at \(status.head?.blockNumber ?? 0)" }
         noteStatus(status)
+        if let head = status.head { gate.votes.nodeosReported(head: head.blockNumber, at: now) }
         followWithPermit(status)
         carryOutProofs()
         readSchedule()

@@ -263,12 +263,4 @@ private struct ManualDriver {
         try driver.answer(.rawBlock(six), .rawBlock(FeedBlock(id: six, previous: follows ? five : other)))
         #expect(driver.proposed.map(\.id) == (follows ? [six] : []))
     }
-
-    /// Its irreversible blocks may be orphaned.
-    @Test func irreversibleBlocksOfADivergedNodeosAreIgnored() {
-        var status = NodeosStatus(condition: .well, irreversible: five)
-        #expect(status.hasMadeIrreversible(5) && !status.hasMadeIrreversible(6))
-        status.condition = .diverged(six)
-        #expect(!status.hasMadeIrreversible(5))
-    }
 }

@@ -156,14 +156,19 @@ private func passed(_ pieces: [ArraySlice<UInt8>], blocks: P2PFrameReader.Verdic
             (.aboveTheHead, isLogComplete ? .barred : .unproved, .proved),
             (.belowTheLog, .unproved, .proved),
             (.orphaned, .barred, .barred),
-            (.maybeOrphaned, .barred, .proved),
+            (.maybeOrphaned, .doubtful, .proved),
         ]
         for (height, unknown, ifPublic) in table {
-            let standings = [false, true].map {
+            func standing(isNodeosInDoubt: Bool, isPublic: Bool) -> P2PStanding {
                 P2PGateRule.standing(
-                    id, height: height, isAmongOthers: isAmongOthers, isLogComplete: isLogComplete, isPublic: $0)
+                    id, height: height, isAmongOthers: isAmongOthers, isLogComplete: isLogComplete,
+                    isNodeosInDoubt: isNodeosInDoubt, isPublic: isPublic)
             }
-            #expect(standings == [unknown, ifPublic], "\(height)")
+            #expect(
+                [false, true].map { standing(isNodeosInDoubt: false, isPublic: $0) } == [unknown, ifPublic], "\(height)"
+            )
+            let inDoubt = [unknown == .unproved ? .doubtful : unknown, ifPublic]
+            #expect([false, true].map { standing(isNodeosInDoubt: true, isPublic: $0) } == inDoubt, "\(height)")
         }
     }
 }

@@ -221,16 +221,6 @@ import Vocabulary
         #expect(try keptHeights { try .block(on: $0.own(104), slot: 400) } == Array(100...104))
         #expect(try keptHeights { try .block(on: $0.own(104), slot: 105) } == Array(100...104))
     }
-
-    /// A nodeos that cannot accept the group's blocks may have made orphaned blocks irreversible.
-    @Test func irreversibleBlocksOfADivergedNodeosAreIgnored() throws {
-        var status = NodeosStatus(condition: .well)
-        #expect(!status.hasMadeIrreversible(1))
-        status.irreversible = try other(110)
-        #expect(status.hasMadeIrreversible(110) && !status.hasMadeIrreversible(111))
-        status.condition = .diverged(try other(110))
-        #expect(!status.hasMadeIrreversible(110))
-    }
 }
 
 extension [UInt8] {

@@ -28,6 +28,7 @@ final class FakeGuard: NodeosGuard {
     let isNodeosKnownPaused = true
     let isNodeosSteady = true
     let latestVotes = LatestVotes()
+    var hasSignatureGate = true
     let isSignerFailing = false
     var outstandingDigest: Checksum256?
     var outstandingSignature: Signature?

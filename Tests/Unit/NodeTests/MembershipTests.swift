@@ -50,6 +50,14 @@ import Vocabulary
         #expect(steps.count { $0 == .relink } == rounds && steps.firstIndex(of: .done) == 3 * rounds)
     }
 
+    @Test func aStrangersHigherOfferDoesNotShortenTheLifeOfARealOne() {
+        var listening = ChainListening()
+        let start = Instant(nanoseconds: 0)
+        listening.wasOffered(height: .max, at: start)
+        listening.wasOffered(height: 101, at: start + .seconds(55))
+        #expect(listening.hasOffer(above: 100, at: start + .seconds(70)))
+    }
+
     @Test func rejoiningSetsTheDataAsideOnce() throws {
         let folder = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString)
         try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)

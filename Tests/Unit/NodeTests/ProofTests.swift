@@ -122,7 +122,29 @@ import Testing
         let ticket = peer.submit(outgoing: blocks)
         #expect(peer.advanceProofs() == [.ask(.headerAt(10))])
         peer.nodeosStatus.condition = .diverged(head)
-        #expect(answer(blocks[0]) == [.judged(ticket, [.hold])])
+        #expect(answer(blocks[0]) == [.failed(ticket, reason: leftBranch(10))])
+    }
+
+    private func leftBranch(_ height: UInt32) -> String {
+        "the local nodeos may have its block \(height) from a branch that the group has left"
+    }
+
+    @Test func aNodeosWithAnUncommittedHeadStillServesOldBlocks() throws {
+        let blocks = try chain(10...12)
+        peer.nodeosStatus.condition = .diverged(try header(on: head).id)
+        peer.nodeosStatus.irreversible = head
+        let ticket = peer.submit(outgoing: blocks)
+        #expect(peer.advanceProofs() == [.ask(.headerAt(12))])
+        #expect(answer(blocks.last) == [.judged(ticket, [.pass, .pass, .pass])])
+    }
+
+    @Test func withoutASignatureGateNodeosCannotProveItsOwnUncommittedBlocks() throws {
+        peer.producers = .only([Self.own])
+        peer.hasSignatureGate = false
+        let block = signed(try header(on: head))
+        peer.nodeosStatus.irreversible = block.id
+        let ticket = peer.submit(outgoing: [block])
+        #expect(peer.advanceProofs() == [.failed(ticket, reason: leftBranch(101))])
     }
 
     @Test func aSilentNodeosIsAskedAgainAndAtLastTheLinkEnds() throws {
