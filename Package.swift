@@ -189,8 +189,9 @@ let tests: [Target] = [
         ]),
     .target(
         name: "Simulation",
-        dependencies: ["Antelope", "Failover", "ProducerHA", "Raft", "SimulatedDisk", "Storage", "Vocabulary"],
-        path: "Tests/Simulation/Replicas"),
+        dependencies: [
+            "Antelope", "Failover", "ProducerHA", "Raft", "SimulatedDisk", "Storage", "Transactions", "Vocabulary",
+        ], path: "Tests/Simulation/Replicas"),
     .target(
         name: "ChainSimulation",
         dependencies: [

@@ -66,7 +66,7 @@ extension Group {
     /// The committed block at this height. Nil if the log does not have it, or if another region may have gone on
     /// without it.
     func committedBlock(_ number: UInt32) -> EventLoopFuture<(block: BlockRef, bytes: [UInt8])?> {
-        replica.mayHaveLost(height: number) ? eventLoop.makeSucceededFuture(nil) : committedOrLostBlock(number)
+        replica.hasCommitted(height: number) ? committedOrLostBlock(number) : eventLoop.makeSucceededFuture(nil)
     }
 
     func committedOrLostBlock(_ number: UInt32) -> EventLoopFuture<(block: BlockRef, bytes: [UInt8])?> {

@@ -37,7 +37,8 @@ struct LogScan {
         let id = entry.blockID.flatMap {
             group.replica.blocks.index(ofHeight: $0.blockNumber) == entry.index ? $0 : nil
         }
-        if let id { attachment?.committedIDs.insert(id) }
+        // A provisional block is added when it is released.
+        if let id, entry.index <= group.replica.state.lastShownIndex { attachment?.committedIDs.insert(id) }
         let header = entry.kind == .block && id != nil ? try? BlockHeader(parsingPrefixOf: entry.payload) : nil
         if let header { attachment?.soleCheck.ownNames.insert(header.producer) }
         missed.saw(entry, header.map { BlockRef($0) })

@@ -23,7 +23,8 @@ public enum Action: Sendable {
     case notice(Notice)
 }
 
-/// A write to the store.
+/// A write to the store. The writes of one call to the replica must become durable together or not at all: a commit
+/// index must not be stored without the snapshot that says which of its blocks are provisional.
 public enum StoreWrite: Sendable {
     case persist(Persist)
     /// A snapshot of this peer's own, and up to where entries may be dropped.

@@ -70,7 +70,7 @@ public struct GroupState: Hashable, Sendable {
     /// The last block that is proved to be committed.
     public internal(set) var head: Head?
     /// A later block that may or may not be part of the chain: see ProvisionalBlock.swift.
-    public internal(set) var provisional: Head?
+    var doubt: Doubt?
     public internal(set) var region = RegionState()
     /// The latest refused entries, oldest first; at most `refusedKept`.
     public internal(set) var refused: [LogIndex] = []
@@ -95,7 +95,11 @@ public struct GroupState: Hashable, Sendable {
         index = entry.index
         term = entry.term
         let applied =
-            provisional == nil ? change(by: entry, decoded: block) : changeBesideProvisional(by: entry, decoded: block)
+            if let origin = doubt?.origin {
+                change(by: entry, decoded: block, beside: origin)
+            } else {
+                change(by: entry, decoded: block)
+            }
         if case .refused = applied {
             refused.append(entry.index)
             if refused.count > Self.refusedKept { refused.removeFirst() }
@@ -103,13 +107,13 @@ public struct GroupState: Hashable, Sendable {
         return applied
     }
 
-    /// The block stays provisional until an entry says from which block the region continues.
-    private mutating func changeBesideProvisional(by entry: Entry, decoded block: BlockRef?) -> Applied {
+    /// The block stays provisional until an entry says what has become of it.
+    private mutating func change(by entry: Entry, decoded block: BlockRef?, beside origin: Doubt.Origin) -> Applied {
         let proved = head
         settle()
         let applied = change(by: entry, decoded: block)
-        let continues = applied == .accepted && (entry.kind == .block || entry.turn?.discardsOrphans == true)
-        if !continues { unsettle(to: proved) }
+        let isDecided = applied == .accepted && origin.isDecided(by: entry)
+        if !isDecided { unsettle(to: proved, as: origin) }
         return applied
     }
 

@@ -42,7 +42,7 @@ extension Replica {
         let block = submission.block
         guard raft.role == .leader else { return .refused(.init(obstacle(at: now) ?? .noLeader)) }
         // A committed block stays committed, whatever may prevent new ones, unless another region went on without it.
-        if let head = state.head, block.number <= head.block.number, !mayHaveLost(height: block.number) {
+        if let head = state.head, hasCommitted(height: block.number) {
             if block == head.block { return .committed(index: head.index, term: head.term, block) }
             if block.number == head.block.number { return .refused(.conflictsWithHead) }
             if let index = blocks.index(ofHeight: block.number) { return .compareWithEntry(index, block) }

@@ -3,30 +3,58 @@
 import Antelope
 import Raft
 
-// A provisional block is in the log, but nothing proves that it is part of the chain. It has two origins:
-// - It was uncommitted when a survivor went on alone. The lost peers may have published it, or replaced it.
-// - A region committed it late, and another one may have taken over without it: see `WithheldBlocks`.
-//
-// So it must not be shown, and must not get a rival either. `GroupState.head` never holds it, which keeps it from
-// everything that shows or sends blocks. Only the choice of a base and the limits of signing read `lastBlock`.
+// A provisional block is in the log, but nothing proves that it is part of the chain. So it must not be shown, and must
+// not get a rival either. `GroupState.head` never holds it, which keeps it from everything that shows or sends blocks.
+// Only the choice of a base and the limits of signing read `lastBlock`. Snapshots keep it apart from the head, too.
+
+/// A provisional block, and why it is one. Blocks between it and the head are provisional with it.
+struct Doubt: Hashable, Sendable {
+    enum Origin: Hashable, Sendable {
+        /// It was uncommitted when a survivor went on alone. The lost peers may have published it, or replaced it.
+        case survival
+        /// The region committed it late, and another one may have taken over without it: see LateCommits.swift. The
+        /// entries from this one on are affected.
+        case lateCommit(from: LogIndex)
+
+        /// Whether this entry, if it is accepted, says what has become of the block.
+        func isDecided(by entry: Entry) -> Bool {
+            switch self {
+            case .survival: entry.kind == .block || entry.turn?.discardsOrphans == true
+            // A block that is lost is then kept from clients and nodes like the others: see `Replica.mayHaveLost`.
+            case .lateCommit: entry.turn.map { $0.base != nil || $0.lostFrom != nil } ?? false
+            }
+        }
+    }
+
+    var block: Head
+    var origin: Origin
+}
 
 extension GroupState {
+    /// A block above the head that may or may not be part of the chain.
+    public var provisional: Head? { doubt?.block }
+
     /// The last block that the group may have published. It is no proof of a commit.
     public var lastBlock: Head? { provisional ?? head }
 
+    /// The last entry that may be shown as committed. A survivor's log does not have its provisional block.
+    public var lastShownIndex: LogIndex {
+        if case .lateCommit(let first) = doubt?.origin { first - 1 } else { index }
+    }
+
     /// The state with the provisional block as its head. Entries are applied to this form, which is also the one that
-    /// older versions have, so all versions accept the same entries.
+    /// older versions have, so all peers and versions accept the same entries.
     var settled: GroupState {
         var state = self
         state.settle()
         return state
     }
 
-    mutating func settle() { (head, provisional) = (lastBlock, nil) }
+    mutating func settle() { (head, doubt) = (lastBlock, nil) }
 
     /// Makes `proved` the head again, and the last block provisional if it is another one.
-    mutating func unsettle(to proved: Head?) {
-        if lastBlock != proved { (head, provisional) = (proved, lastBlock) }
+    mutating func unsettle(to proved: Head?, as origin: Doubt.Origin) {
+        if let last = lastBlock, last != proved { (head, doubt) = (proved, Doubt(block: last, origin: origin)) }
     }
 }
 

@@ -64,9 +64,11 @@ public struct Replica: Sendable {
     var gathered: [Entry] = []
     var gatheredBytes = 0
     /// The callers that wait for an entry. They get its term once it is applied, or nil if this peer stops leading
-    /// before, or withholds the entry's block.
+    /// before, or if the entry's block is provisional.
     var waiting: [LogIndex: [@Sendable (Term?) -> Void]] = [:]
-    var withheld = WithheldBlocks()
+    var releaseQueue: ReleaseQueue
+    /// What the store has of a provisional block, once the writes so far are done.
+    private var storedDoubt: Doubt?
     var actions: [Action] = []
     /// The entry of the last change of members that was passed to the core.
     private var membersInCore: LogIndex
@@ -85,6 +87,7 @@ public struct Replica: Sendable {
         self.state = state
         self.blocks = blocks
         self.snapshotIndex = lastSnapshot
+        (releaseQueue, storedDoubt) = (ReleaseQueue(state), state.doubt)
         membersInCore = state.membersAt
         self.options = options
         regions = RegionWatch(others: options.otherRegions, returnGate: options.returnGate)
@@ -230,6 +233,7 @@ public struct Replica: Sendable {
     ) -> [Action] {
         regions.hear(report, from: sourcePeer, at: now + (.zero - age))
         followOtherRegions(at: now)
+        keepSnapshotIfDue(at: now)
         return takeActions()
     }
 
@@ -255,12 +259,12 @@ public struct Replica: Sendable {
             case .send(let message, let peer): actions.append(.send(message, to: peer))
             case .load(let from, let through, let peer): actions.append(.load(from: from, through: through, for: peer))
             case .sendSnapshot(let term, let round, let peer):
-                let install = InstallSnapshot(term: term, round: round, snapshot: loggedState.snapshot())
+                let install = InstallSnapshot(term: term, round: round, snapshot: state.snapshot())
                 actions.append(.send(.installSnapshot(install), to: peer))
             case .commit(let entries):
                 for entry in entries { apply(entry, at: now) }
                 // A leader that has applied an entry of its own term knows everything that was committed before.
-                if raft.role == .leader, proposed == nil, state.term == raft.term { proposed = loggedState }
+                if raft.role == .leader, proposed == nil, state.term == raft.term { proposed = state.settled }
             case .restore(let snapshot): restore(snapshot)
             case .notice(let notice):
                 if case .lostLeadership = notice { stopProposing() }
@@ -283,7 +287,7 @@ public struct Replica: Sendable {
         // Blocks of earlier terms may be from before the region was away. So may those that a pre-vote shows to be
         // committed, while the term is still the old one.
         let isFromPresentLeader = entry.term == raft.term && raft.leader != nil
-        let (applied, isWithheld) = applyToState(entry, isFromPresentLeader: isFromPresentLeader, at: now)
+        let (applied, isProvisional) = applyToState(entry, isFromPresentLeader: isFromPresentLeader, at: now)
         if entry.kind == .operation || entry.kind == .members { setPriority() }
         if entry.kind == .region { flags.follow(state) }
         if entry.kind == .block, applied == .accepted, isFromPresentLeader {
@@ -292,7 +296,7 @@ public struct Replica: Sendable {
         }
         guard let callers = waiting.removeValue(forKey: entry.index) else { return }
         invariant(applied == .accepted, "entry \(entry.index) was proposed as fitting and then refused")
-        for caller in callers { actions.append(.answer { caller(isWithheld ? nil : entry.term) }) }
+        for caller in callers { actions.append(.answer { caller(isProvisional ? nil : entry.term) }) }
     }
 
     private mutating func stopProposing() {
@@ -338,7 +342,7 @@ public struct Replica: Sendable {
     private mutating func followOtherRegions(at now: Instant) {
         if now.wallAhead != 0 { regions.wallClockOffset = now.wallAhead / 1_000_000 }
         regions.updateConfirmation(state, term: raft.term, at: now)
-        releaseWithheldBlocks()
+        releaseLateBlocksOnProof(at: now)
         guard !regions.others.isEmpty, raft.role == .leader, let proposed else { return }
         let region = proposed.region
         let wall = regions.wall(at: now)
@@ -368,17 +372,19 @@ public struct Replica: Sendable {
         setPriority()
         snapshotIndex = snapshot.index
         blocks = BlockIndex()
-        withheld = WithheldBlocks()
+        (releaseQueue, storedDoubt) = (ReleaseQueue(state), state.doubt)
         actions.append(.restored)
     }
 
+    /// The log does not show that a block is provisional, so each change of that is stored at once. It also returns the
+    /// store to a form that older versions can read.
     private mutating func keepSnapshotIfDue(at now: Instant) {
-        guard state.index >= snapshotIndex + options.snapshotDistance else { return }
-        snapshotIndex = state.index
+        guard state.doubt != storedDoubt || state.index >= snapshotIndex + options.snapshotDistance else { return }
+        (snapshotIndex, storedDoubt) = (state.index, state.doubt)
         let keepFrom = state.index > options.snapshotDistance ? state.index - options.snapshotDistance : 0
         let dropThrough = min(keepFrom, raft.persistedIndex)
         let droppedTerm = raft.termOfEntry(at: dropThrough) ?? 0
-        actions.append(.write(.keep(loggedState.snapshot(), dropThrough: dropThrough, droppedTerm: droppedTerm)))
+        actions.append(.write(.keep(state.snapshot(), dropThrough: dropThrough, droppedTerm: droppedTerm)))
         if dropThrough > raft.baseIndex {
             blocks.drop(through: dropThrough)
             drive(.compacted(through: dropThrough), at: now)

@@ -6,7 +6,7 @@ import Vocabulary
 
 // The binary form of the replicated state in snapshots. Version 2 added the chain id, version 3 operators and the
 // history, version 4 other regions, version 5 the members, version 6 the region's `Authorship`, and version 7 a
-// survivor's provisional block. A state is written in the lowest version from 4 on that holds it, so that older programs
+// provisional block. A state is written in the lowest version from 4 on that holds it, so that older programs
 // can read it whenever possible.
 
 extension GroupState: BinaryCodable {
@@ -65,7 +65,7 @@ extension GroupState: BinaryCodable {
             out.flags(members != nil, region.authorship.isActiveByFiles)
             out.number(region.authorship.commandEpoch)
         }
-        if let provisional { out.value(provisional) }
+        if let doubt { out.value(doubt) }
         if let members {
             out.number(membersAt)
             out.value(members)
@@ -105,7 +105,7 @@ extension GroupState: BinaryCodable {
             let has = try input.flags(count: 2)
             hasMembers = has[0]
             region.authorship = try Authorship(isActiveByFiles: has[1], commandEpoch: input.number())
-            if version >= 7 { provisional = try input.value() as Head }
+            if version >= 7 { doubt = try input.value() as Doubt }
             try require(lowestVersion == version)
         }
         if hasMembers {
@@ -127,6 +127,20 @@ extension Head: BinaryCodable {
         term = try input.number()
         bytes = try input.bytes()
         block = try BlockRef(BlockHeader(parsingPrefixOf: bytes))
+    }
+}
+
+extension Doubt: BinaryCodable {
+    func encode(to out: inout BinaryEncoder) {
+        out.value(block)
+        out.flags(origin != .survival)
+        if case .lateCommit(let first) = origin { out.number(first) }
+    }
+
+    init(from input: inout BinaryDecoder) throws {
+        block = try input.value()
+        origin = try input.flag() ? .lateCommit(from: input.number()) : .survival
+        if case .lateCommit(let first) = origin { try require(first > 0 && first <= block.index) }
     }
 }
 

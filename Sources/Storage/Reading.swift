@@ -60,7 +60,8 @@ extension Store {
             hardState: state, base: base, terms: terms, lastIndex: lastIndex, snapshot: snapshot, flag: peer.flag)
     }
 
-    private func snapshot() throws(StoreError) -> Snapshot? {
+    /// The newest snapshot; nil if there is none.
+    public func snapshot() throws(StoreError) -> Snapshot? {
         try database.firstRow("SELECT i, term, state_sum, sum, state FROM snapshot") { (row) throws(StoreError) in
             let found = Snapshot(index: row.number(0), term: row.number(1), state: row.blob(4))
             guard row.signed(3) == row.checksum(0..<3), row.signed(2) == Checksum.of(found.state) else {

@@ -26,7 +26,7 @@ public struct Recovery: Sendable {
             if entry.index > commit {
                 tail.append(entry)
             } else if state.apply(entry) == .accepted {
-                blocks.applied(entry, leaving: state.head)
+                blocks.applied(entry, leaving: state.lastBlock)
             }
         }
         // The configured members must match the stored ones only until the log defines the members.

@@ -133,10 +133,7 @@ struct BlockAPI: APISection {
             throw Rejection.malformed("give num=, a block number")
         }
         let timeout = TimeAmount(.milliseconds(min(try request.number("timeout_ms") ?? .max, Self.longestBlockWaitMS)))
-        func isCommitted() -> Bool {
-            guard let head = group.replica.state.head?.block else { return false }
-            return head.number >= number && !group.replica.mayHaveLost(height: number)
-        }
+        func isCommitted() -> Bool { group.replica.hasCommitted(height: number) }
         func committed() -> Answer<WaitBlockDocument> {
             group.committedBlock(number).map { found in
                 guard let found else { return .error(.blockNotFound) }

@@ -19,8 +19,8 @@ struct LogAPI: APISection {
     private func log(_ request: Request) throws -> Answer<LogDocument> {
         let raft = group.replica.raft
         let limit = min(try request.number("limit") ?? Self.logPage, Self.largestLogPage)
-        // Readers continue after the commit index, so it must not pass an entry that is withheld.
-        let committed = group.replica.lastShownIndex
+        // Readers continue after the commit index, so it must not pass a provisional block.
+        let committed = group.replica.state.lastShownIndex
         let to = min(try request.number("to") ?? .max, committed)
         // Without `from`, the page has the newest entries.
         let newest = to >= limit ? to - limit + 1 : 1

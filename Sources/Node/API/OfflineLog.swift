@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import API
+import ProducerHA
 import Storage
 
 /// Reads the log of a stopped peer. It works on a copy of the data, so not even crash recovery changes the original.
@@ -22,14 +23,18 @@ public struct OfflineLog {
     }
 
     private let store: Store
+    /// The last commit index that the peer stored, or the entry before a provisional block. More entries may have been
+    /// committed.
+    public let commitIndex: UInt64
 
     /// Fails if the peer is running.
     public init(dataDirectory: String) throws(Failure) {
         do { store = try Store(copyOf: dataDirectory) } catch { throw Failure(error) }
+        // A damaged snapshot must not keep an operator from reading the entries.
+        let state = (try? store.snapshot()).flatMap { GroupState($0) }
+        let limit = state.flatMap { $0.lastShownIndex < $0.index ? $0.lastShownIndex : nil }
+        commitIndex = min(store.ownState.commit, limit ?? .max)
     }
-
-    /// The last commit index that the peer stored. More entries may have been committed.
-    public var commitIndex: UInt64 { store.ownState.commit }
 
     /// Visits the entries in order. Throws when it reaches damaged data; the entries before that are intact.
     public func entries(

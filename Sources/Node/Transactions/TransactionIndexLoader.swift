@@ -12,7 +12,7 @@ extension TransactionService {
         // The last blocks of a superseded region are not part of the chain.
         guard group.replica.state.region.superseded == nil, let head = group.replica.state.head else { return loaded() }
         applied(head.bytes)
-        load(through: group.replica.state.index, entries: 16, gaps: gapCount)
+        load(through: group.replica.state.lastShownIndex, entries: 16, gaps: gapCount)
     }
 
     private static let pageBytes = 1 << 20

@@ -66,6 +66,8 @@ extension TwoRegions {
                 at: time + 20_000_000)
         }
         if report.isCurrent, asker.patience != .max { checkers.isAnswered(asker.region, asker.host, at: time) }
+        let notice = worlds[1 - asker.region].longestElection.inNanoseconds * 2 + 500_000_000
+        leftOver[asker.region].heardOtherRegion(world, delay: notice + Self.patience)
         let known = host.replica?.regions.heard[report.name]?.report.epoch
         if known != report.epoch {
             world.trace.add(time, asker.host) {

@@ -101,8 +101,9 @@ extension World {
         guard program == nil, var head = hosts[host].replica?.state.head?.block else { return }
         for _ in 0..<count {
             slot += 1
-            let builder = BlockBuilder(
+            var builder = BlockBuilder(
                 previous: head.id, timestamp: BlockTimestamp(slot: slot), producer: head.producer)
+            builder.transactions = transactions(host, head.id)
             guard let bytes = try? builder.build(), let header = try? BlockHeader(parsingPrefixOf: bytes) else {
                 return
             }
@@ -185,6 +186,7 @@ extension World {
 
     private func commit(_ bytes: [UInt8], at host: Int) {
         guard let header = try? BlockHeader(parsingPrefixOf: bytes) else { return }
+        onSubmitted(BlockRef(header), bytes)
         tickets += 1
         trace.add(time, host) { "is handed block \(header.number) \(header.id.hex.dropFirst(8).prefix(6))" }
         let now = hosts[host].clock.reading(at: time)
@@ -199,6 +201,7 @@ extension World {
         switch answer {
         case .committed(let index, let term, let block):
             report.blocksAnswered += 1
+            onCommitted(block)
             if isCalm, calmSince > 0, report.blocksAnswered == blocksAtCalm + 1 { recovered() }
             checkers.answers(host, block, index: index, term: term, hosts: hosts)
         case .refused(let refusal):

@@ -48,6 +48,7 @@ extension World {
         hosts[host].replica = replica
         hosts[host].upSince = time
         setWallClock(host)
+        onRestored(host, true)
         program?.started(host, log: hosts[host].disk.image.entries)
         readFile(host)
         if hosts[host].file != nil {
@@ -164,11 +165,13 @@ extension World {
 
     func perform(_ actions: [Action], _ host: Int) {
         trace.mix(UInt64(actions.count))
-        for action in actions {
+        let lastWrite = actions.lastIndex { if case .write = $0 { true } else { false } }
+        for (place, action) in actions.enumerated() {
             switch action {
             case .write(let write):
                 note(write, host)
-                submit(write, host)
+                // As in `Node`, the writes of one step go into one transaction.
+                if place == lastWrite { submit(write, host) } else { hosts[host].disk.submit(write) }
             case .send(let message, let peer): send(message, from: host, to: peer.value - 1)
             case .load(let from, let through, let peer):
                 agenda.add(
@@ -199,6 +202,7 @@ extension World {
                 guard let state = hosts[host].replica?.state else { continue }
                 trace.add(time, host) { "installs a snapshot at \(state.index)" }
                 checkers.restores(host, state)
+                onRestored(host, false)
                 followMembers(host)
             case .notice(let notice): noted(notice, host)
             }

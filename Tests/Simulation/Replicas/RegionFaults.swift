@@ -1,6 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Failover
 import Raft
+import Vocabulary
 
 // Faults between the groups, and faults of whole groups.
 
@@ -10,6 +12,7 @@ extension TwoRegions {
         tries = 0
         mayGoThere = true
         trace.add(time, nil) { "bad times begin" }
+        if random.chance(1, in: 6), strandBlock() { return }
         for region in worlds.indices {
             // One of them may be well, or have no more than a quorum.
             if random.chance(1, in: 2) { enter(region).disturb() }
@@ -90,6 +93,53 @@ extension TwoRegions {
         }
         // It comes back, and hears of nobody.
         if random.chance(1, in: 2) { cut([(0, 1), (1, 0)], for: down + random.milliseconds(0...6000)) }
+    }
+
+    // MARK: - A block that is left over
+
+    /// Leaves a block uncommitted in the producing region, which then loses its power. These bad times have no other
+    /// faults, and no operator who would confirm the region.
+    private func strandBlock() -> Bool {
+        guard plan.kind != .files, let region = worlds.indices.first(where: { producer($0, at: time) != nil }),
+            let leader = producer(region, at: time)
+        else { return false }
+        let world = enter(region)
+        let answers = world.hosts.indices.filter { $0 != leader }.map { (from: $0, to: leader) }
+        world.cut(answers, "the leader gets no answers", for: 300_000_000)
+        world.proposeBlock(at: leader)
+        agenda.add(.blackOut(region: region), at: time + random.milliseconds(50...250))
+        return true
+    }
+
+    /// The region returns after the return gate, and does not hear the other one for a while. Meanwhile its peers restart
+    /// again, and lose their disks, so that they need a snapshot.
+    func blackOut(_ region: Int) {
+        let world = enter(region)
+        let down = plan.returnGate.inNanoseconds + random.milliseconds(1000...2000)
+        for host in world.hosts.indices { world.crash(host, restartsAfter: down + random.milliseconds(0...300)) }
+        let alone = down + world.longestElection.inNanoseconds + random.milliseconds(2000...5000)
+        cut([(0, 1), (1, 0)], for: alone)
+        if plan.kind != .planned, let other = facts(1 - region) {
+            let record = SwitchRecord(
+                id: "s\(started + 1)", kind: .forced, from: RegionsPlan.names[region], to: other.name,
+                fromExpects: world.checkers.region.epoch, toExpects: other.epoch)
+            start(record, .forward)
+        }
+        let end = alone + 1_500_000_000
+        for _ in 0..<4 {
+            agenda.add(.restartSome(region: region), at: time + Int64.random(in: down..<end, using: &random))
+        }
+        agenda.add(.calmDown, at: time + end)
+    }
+
+    func restartSome(_ region: Int) {
+        let world = enter(region)
+        let followers = world.hosts.indices.filter { !world.leading.contains($0) }
+        switch Int.random(in: 0..<5, using: &random) {
+        case 0: for host in world.hosts.indices { world.crash(host, restartsAfter: random.milliseconds(0...300)) }
+        case 1, 2: world.crash(random.pick(Array(world.hosts.indices)), restartsAfter: random.milliseconds(0...300))
+        default: world.loseDisk(random.pick(followers), isFast: true)
+        }
     }
 
     func crashLeader(_ region: Int) {

@@ -2,22 +2,25 @@
 
 import Antelope
 import ProducerHA
+import Transactions
 
-/// The clients and the outside node of a run with a survivor. Its checks use only what these are told or sent.
+/// The outside node of a run with a survivor. Its checks use only what it is sent, and what clients are told.
 struct SurvivorAudience {
     /// The blocks that the outside node was sent, and their parents.
     private var received: Set<BlockID> = []
     private var highest: (block: BlockRef, bytes: [UInt8])?
-    /// The heights for which clients wait at the survivor.
-    private var awaited: Set<UInt32> = []
-    /// The blocks that these clients were told are committed.
-    private(set) var confirmed: [BlockID] = []
+    /// All blocks that any nodeos has made. The outside node fetches the ancestors of those that it is sent.
+    private var made: [BlockID: CommittedBlock] = [:]
     /// What the outside node had when the survivor began: no new block may have its height or slot, or an earlier one.
     private var floor: BlockRef?
     private var rival: BlockRef?
 
     /// The outside node's head.
     var head: (block: BlockRef, bytes: [UInt8])? { highest }
+
+    mutating func noteMade(_ bytes: [UInt8]) {
+        if let block = CommittedBlock(packed: bytes) { made[block.reference.id] = block }
+    }
 
     /// A gate has let this block out.
     mutating func receive(_ bytes: [UInt8]) {
@@ -31,20 +34,26 @@ struct SurvivorAudience {
 
     func has(_ id: BlockID) -> Bool { received.contains(id) }
 
+    /// The block that contains the transaction, in the chain that ends at `end`.
+    func block(with transaction: TransactionID, upTo end: BlockID) -> BlockID? {
+        sequence(state: end) { [made] id in
+            defer { id = made[id]?.previous ?? id }
+            return made[id]
+        }
+        .first { (block: CommittedBlock) in block.receipts.contains { $0.id == transaction } }?.reference.id
+    }
+
     /// From now on, a block that competes with the outside node's chain is a fault.
     mutating func forbidRivals() { floor = highest?.block }
 
-    mutating func wait(for heights: ClosedRange<UInt32>) { awaited.formUnion(heights) }
-
-    /// The peer shows this block as its committed head.
-    mutating func show(_ head: BlockRef) {
-        if awaited.remove(head.number) != nil { confirmed.append(head.id) }
-    }
-
     /// Call this when the chain has gone on.
-    var violation: (checker: String, facts: String)? {
-        if let lost = confirmed.first(where: { !received.contains($0) }) {
-            return ("confirmed is in the chain", "a client was told of block \(lost), which no outside node has")
+    /// - Parameters:
+    ///   - confirmed: what clients were told.
+    ///   - end: the last block that the survivor has sent.
+    func violation(confirmed: [CommittedTransaction], end: BlockID) -> (checker: String, facts: String)? {
+        if let lost = confirmed.first(where: { block(with: $0.receipt.id, upTo: end) != $0.block.id }) {
+            let facts = "a client was told that \(lost.receipt.id) is in block \(lost.block.id), which the chain lacks"
+            return ("confirmed is in the chain", facts)
         }
         return rival.map { ("no rival of a published block", "block \($0.id) competes with \(floor?.id as Any)") }
     }

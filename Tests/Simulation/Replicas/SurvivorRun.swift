@@ -27,7 +27,7 @@ public struct SurvivorReport: Sendable, CustomStringConvertible {
             "terms renewed", "survivors that lagged", "returns from a freeze", "returns that heard a member",
             "returns that heard the chain", "returns that heard neither", "groups that outlived their survivor",
             "changes of members", "hand-overs during a return", "provisional blocks kept", "provisional blocks dropped",
-            "restarts before the activation",
+            "restarts before the activation", "clients that waited through a survival", "transactions confirmed",
         ].filter { counts[$0, default: 0] == 0 }
     }
 
@@ -67,6 +67,7 @@ final class SurvivorRun {
     }
 
     private static let tick: Int64 = 50_000_000
+    private static let mostClients = 4
     private static let askingInterval: Int64 = 2_000_000_000
     private static let listeningTime: Int64 = 3_000_000_000
 
@@ -85,9 +86,15 @@ final class SurvivorRun {
     private var listeningSince: [Int: TrueTime] = [:]
     private var nextTick: TrueTime = 0
     private var audience = SurvivorAudience()
+    /// They come to the peer that will survive, from the moment at which it is chosen until its chain has gone on.
+    private var clients: WaitingClients?
+    /// The last block that the survivor has sent.
+    private var lastSent: BlockID?
     /// The survivor's nodeos has the outside node's blocks. Otherwise there is no nodeos.
     private var isLinkedToChain = false
     private var holdsActivation = false
+    /// No new block is made, so the stranded leader's last one can be the last that the others publish.
+    private var holdsProduction = false
     /// The partition around a stranded leader.
     private var stranding: Int?
 
@@ -96,7 +103,14 @@ final class SurvivorRun {
         (plan.spares, plan.checksReturn) = (0, true)
         world = World(plan, isPrinted: isPrinted)
         world.onPublished = { [unowned self] host, bytes in
+            clients?.published(bytes, by: host)
             if survivor == nil || survivor == host { audience.receive(bytes) }
+            if survivor == host { lastSent = try? BlockHeader(parsingPrefixOf: bytes).id }
+        }
+        world.onRestored = { [unowned self] host, _ in clients?.restored(host) }
+        world.onSubmitted = { [unowned self] _, bytes in if clients != nil { audience.noteMade(bytes) } }
+        world.transactions = { [unowned self] host, parent in
+            clients?.takePool(of: host) { audience.block(with: $0, upTo: parent) != nil } ?? []
         }
     }
 
@@ -123,6 +137,7 @@ final class SurvivorRun {
         if world.random.chance(2, in: 3) { try changeMembers() }
         let anyPeer = world.random.pick(world.hosts.indices.filter { !world.plan.isWitness($0) })
         let survivor = try world.random.chance(1, in: 2) ? strandLeader() ?? anyPeer : anyPeer
+        clients = clients ?? WaitingClients(at: survivor, in: world)
         let lost = try loseQuorum(around: survivor)
         try survive(survivor)
         if let stranding { world.heal(stranding) }
@@ -161,8 +176,11 @@ final class SurvivorRun {
         let others = world.hosts.indices.filter { $0 != leader }
         let cutWays = world.random.chance(1, in: 2) ? ways(leader, others) : others.map { (from: $0, to: leader) }
         let length = world.random.pick([0, world.longestElection.inNanoseconds * 2, world.recoveryBound.inNanoseconds])
+        holdsProduction = world.random.chance(1, in: 2)
         stranding = world.partitions.count
         world.cut(cutWays, "the leader is stranded", for: 3600_000_000_000)
+        clients = WaitingClients(at: leader, in: world)
+        clients?.add()
         world.proposeChain(of: world.random.pick([1, 1, 1, 2]), at: leader)
         try pass(length + Self.tick)
         return leader
@@ -205,11 +223,10 @@ final class SurvivorRun {
         if before.state.head?.block != world.checkers.lastBlock { count("survivors that lagged") }
         let tail = before.raft.entriesInMemory(from: before.state.index + 1, through: before.raft.lastIndex)
         let last = tail.compactMap(\.blockID).last
-        let committed = before.state.head?.block.number ?? 0
-        audience.wait(for: committed + 1...committed + 1 + UInt32(tail.count))
-        isLinkedToChain = world.random.chance(2, in: 3)
+        if clients?.count ?? 0 > 0 { count("clients that waited through a survival") }
         // Without nodeos, nothing is promised of blocks that never reached the survivor.
         let hasChainEnd = audience.head.map { end in tail.contains { $0.blockID == end.block.id } } ?? false
+        isLinkedToChain = world.random.chance(hasChainEnd ? 1 : 2, in: 3)
         if isLinkedToChain || hasChainEnd { audience.forbidRivals() }
         closeLinks(of: host)
         let act = OperatorAct(operation: "survive", who: "simulator", from: "here", reason: "", at: world.timeOfDay)
@@ -222,11 +239,16 @@ final class SurvivorRun {
             count("restarts before the activation")
             world.crash(host, restartsAfter: world.random.milliseconds(0...500))
         }
-        holdsActivation = false
+        (holdsActivation, holdsProduction) = (false, false)
         try require("the survivor produces") { self.producer == host }
         let base = world.hosts[host].replica?.state.head?.block.number ?? 0
         try require("the chain goes on") { self.world.hosts[host].replica?.state.head?.block.number ?? 0 > base }
-        if let (checker, facts) = audience.violation { try fail(checker, facts) }
+        guard let confirmed = clients?.confirmed, let lastSent else {
+            return try fail("the simulator itself", "the survivor has no clients, or has sent no block")
+        }
+        clients = nil
+        report.counts["transactions confirmed", default: 0] += confirmed.count
+        if let (checker, facts) = audience.violation(confirmed: confirmed, end: lastSent) { try fail(checker, facts) }
         if let last { count("provisional blocks \(audience.has(last) ? "kept" : "dropped")") }
         if world.random.chance(1, in: 2) {
             world.crash(host, restartsAfter: world.random.milliseconds(0...500))
@@ -331,12 +353,11 @@ final class SurvivorRun {
             nextTick += Self.tick
             actAsDaemons()
         }
-        guard let survivor else {
+        guard survivor != nil else {
             world.check()
             if let (checker, facts) = world.checkers.broken { try fail(checker, facts) }
             return
         }
-        if let head = world.hosts[survivor].replica?.state.head { audience.show(head.block) }
         let (new, old) = (producers.filter { world.hosts[$0].replica?.state.groupID == group }, producers)
         if new.count > 1 { try fail("one producer", "peers \(new.map { $0 + 1 }) may produce") }
         if !isDeaf, let host = old.first(where: { !new.contains($0) }) {
@@ -348,6 +369,9 @@ final class SurvivorRun {
 
     private func actAsDaemons() {
         let running = world.hosts.indices.filter { world.hosts[$0].replica != nil && !world.hosts[$0].isStopped }
+        if let clients {
+            clients.count < Self.mostClients && world.random.chance(1, in: 4) ? clients.add() : clients.tick()
+        }
         for host in running { beginAttempts(of: host) }
         let ended = attempts.filter { $0.ends <= world.time }
         attempts.removeAll { $0.ends <= world.time }
@@ -365,7 +389,7 @@ final class SurvivorRun {
                 replica.state.region.activity != .active || replica.state.region.isPaused
             {
                 if !holdsActivation { activate(host, replica) }
-            } else if !hasFaults, replica.canProduce(at: now(host)), world.random.chance(1, in: 5) {
+            } else if !hasFaults, !holdsProduction, replica.canProduce(at: now(host)), world.random.chance(1, in: 5) {
                 replica.state.head == nil ? world.proposeBlock(at: host) : world.proposeChain(of: 1, at: host)
             }
         }

@@ -8,7 +8,7 @@ import Raft
 // Two groups in one simulated time, each a `World` with faults of its own; between them the beacon, above them operators
 // with the engine that `prodha failover` runs. Read in this order: TwoRegions (the plan, the loop), RegionFaults, Beacons,
 // Operators (switches), ByHand (what operators do without one), RegionRequests (what a daemon makes of a request),
-// RegionCheckers (what must hold).
+// RegionCheckers and LeftOverBlocks (what must hold).
 
 /// Everything that one run of two regions starts from.
 public struct RegionsPlan: Sendable {
@@ -85,6 +85,8 @@ public final class TwoRegions {
         case fault
         case heal(from: Int, to: Int)
         case crashLeader(region: Int)
+        case blackOut(region: Int)
+        case restartSome(region: Int)
         case calmDown
         // Operators.
         case operators
@@ -103,6 +105,7 @@ public final class TwoRegions {
     public internal(set) var report = RegionsReport()
     let worlds: [World]
     let checkers: RegionCheckers
+    var leftOver: [LeftOverBlocks]
     var agenda = Agenda<Occurrence>()
     var time: TrueTime = 0
     var random: SplitMix64
@@ -131,10 +134,24 @@ public final class TwoRegions {
         trace = Trace(isWritten: isWritten, isPrinted: isPrinted)
         worlds = plan.regions.map { World($0, isWritten: isWritten, isPrinted: isPrinted) }
         checkers = RegionCheckers(plan)
+        leftOver = RegionsPlan.names.map { LeftOverBlocks(region: $0, returnGate: plan.returnGate) }
         for (index, world) in worlds.enumerated() {
             world.trace.label = RegionsPlan.names[index] + " "
             world.onApplied = { [unowned self] entry, result in
                 checkers.applied(index, entry, result, worlds: worlds, at: worlds[index].time)
+                guard result == .accepted else { return }
+                leftOver[index].applied(entry)
+                leftOver[1 - index].otherRegionApplied(entry, in: worlds[index])
+            }
+            world.onSubmitted = { [unowned self] block, _ in leftOver[index].submitted(block) }
+            world.onCommitted = { [unowned self] block in leftOver[index].publish(block.id) }
+            world.onPublished = { [unowned self] _, bytes in
+                if let header = try? BlockHeader(parsingPrefixOf: bytes) { leftOver[index].publish(header.id) }
+            }
+            world.onRestored = { [unowned self] _, isStart in
+                if leftOver[index].isWaiting {
+                    report.count("\(isStart ? "starts" : "snapshots") with a left-over block")
+                }
             }
             world.onChanged = { [unowned self] ticket, answer in changed(index, ticket, answer) }
             world.chainHead = { [unowned self] in checkers.chainHead }
@@ -166,6 +183,7 @@ public final class TwoRegions {
                 happen(occurrence)
             }
             standAlone(at: time)
+            checkLeftOverBlocks()
         }
         report.finish(worlds, checkers, time)
         return broken.map {
@@ -213,6 +231,8 @@ public final class TwoRegions {
         case .fault: nextFault()
         case .heal(let from, let to): heal(from, to)
         case .crashLeader(let region): crashLeader(region)
+        case .blackOut(let region): blackOut(region)
+        case .restartSome(let region): restartSome(region)
         case .calmDown: calmDown()
         case .operators: nextOperator()
         case .finish: finish()
@@ -244,6 +264,12 @@ public final class TwoRegions {
     }
 
     // MARK: - Invariants at every moment
+
+    private func checkLeftOverBlocks() {
+        for region in worlds.indices where worlds[region].plan.region?.others != [] {
+            if let facts = leftOver[region].check(worlds[region]) { checkers.check(false, "left-over blocks", facts) }
+        }
+    }
 
     /// Between two events nothing changes but the time: both produce from the last event on, or from the end of a wait.
     private func checkMoments(until next: TrueTime) {
@@ -347,6 +373,7 @@ public struct RegionsReport: Sendable {
         ("done", 1), ("rolledBack", 0.3), ("refused", 0.1), ("activations", 2), ("fences", 0.1),
         ("forced activations", 0.2), ("settled", 2), ("regions killed", 0.3), ("gates passed", 3),
         ("words", 0.5), ("gates passed by a word", 0.02), ("rebases", 0.5), ("far bases", 0.1),
+        ("starts with a left-over block", 0.2), ("snapshots with a left-over block", 0.02),
     ]
 
     /// The counts that are below their minimum.

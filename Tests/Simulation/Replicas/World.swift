@@ -49,6 +49,14 @@ public final class World {
     var onChanged: (Ticket, ChangeAnswer) -> Void = { _, _ in }
     /// A peer has passed a packed block to its gate.
     var onPublished: (Int, [UInt8]) -> Void = { _, _ in }
+    /// A peer has started, or has replaced its state by a snapshot.
+    var onRestored: (_ host: Int, _ isStart: Bool) -> Void = { _, _ in }
+    /// A packed block is handed to a peer.
+    var onSubmitted: (BlockRef, [UInt8]) -> Void = { _, _ in }
+    /// A caller is told that its block is committed.
+    var onCommitted: (BlockRef) -> Void = { _ in }
+    /// The packed transactions of a peer's next block in `proposeChain`, given its parent.
+    var transactions: (Int, BlockID) -> [[UInt8]] = { _, _ in [] }
     var onLeader: (Int) -> Void = { _ in }
     /// Makes the blocks instead of `Clients`.
     weak var program: (any PeerProgram)?

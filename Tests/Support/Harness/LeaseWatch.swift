@@ -91,7 +91,7 @@ final class LeaseWatch: Sendable {
 
     /// The ways in which a lease may end.
     enum Ending {
-        /// Only expiry.
+        /// Only expiry, or a new term of the same peer: a leader that renews its term gives up its own lease early.
         case time
         /// Also a hand-over, which ends a lease before its announced expiry.
         case handOver
@@ -123,8 +123,10 @@ final class LeaseWatch: Sendable {
             if last.sent > first.received {
                 throw Violation(description: "the lease of a later term came first: \(first), then \(last)")
             }
-            if ending == .time, first.received < longest.sent + longest.remaining {
-                throw Violation(description: "two leases at once: \(longest) and \(first)")
+            // A lease's announced expiry binds every other peer, even if its holder has renewed its term since.
+            let rival = later.filter { $0.peer != longest.peer }.min { $0.received < $1.received }
+            if ending == .time, let rival, rival.received < longest.sent + longest.remaining {
+                throw Violation(description: "two leases at once: \(longest) and \(rival)")
             }
         }
     }

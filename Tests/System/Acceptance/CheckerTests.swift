@@ -34,6 +34,13 @@ extension Acceptance {
             }
         }
 
+        @Test func aLeaderMayRenewItsTermButOtherPeersStillWaitForItsEarlierLease() throws {
+            let renewal = [yes(1, term: 1, at: 0), yes(1, term: 2, at: 20, remaining: 10)]
+            try LeaseWatch.check(renewal + [yes(2, term: 3, at: 110)])
+            #expect(throws: Violation.self) { try LeaseWatch.check(renewal + [yes(2, term: 3, at: 90)]) }
+            #expect(throws: Violation.self) { try LeaseWatch.check(renewal + [yes(1, term: 1, at: 30)]) }
+        }
+
         @Test func aHeightThatIsAcknowledgedTwiceIsFound() throws {
             let ledger = Ledger()
             var chain = try Chain()

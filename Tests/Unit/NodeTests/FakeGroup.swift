@@ -8,12 +8,12 @@ import NIOCore
 import NIOEmbedded
 import ProducerHA
 import Raft
-import Storage
 import Testing
 import Transport
 import Vocabulary
 
 @testable import Node
+@testable import Storage
 
 /// A group without store, links or timer: peer 1 of three, which knows no leader. It records what is proposed to it.
 final class FakeGroup: Group {
@@ -24,6 +24,7 @@ final class FakeGroup: Group {
     let events: EventStreams
     private(set) var replicaBox: ReplicaBox
     let links: PeerLinks? = nil
+    private let log: [Entry]
 
     private(set) var proposed: [BlockID] = []
     var commitAnswer = CommitAnswer.refused(CommitBlockReason(.notLeader))
@@ -32,7 +33,15 @@ final class FakeGroup: Group {
     var eventLoop: any EventLoop { loop }
 
     /// - Parameter base: the packed block at which the region is active.
-    init(activeAt base: [UInt8]) throws {
+    convenience init(activeAt base: [UInt8]) throws {
+        var state = GroupState()
+        let activation = RegionChange(expects: 0, epoch: 1, activity: .active, isPaused: false, base: base)
+        try #require(state.apply(Entry(index: 1, term: 1, kind: .region, payload: activation.encoded())) == .accepted)
+        try self.init(state, blocks: BlockIndex(), log: [])
+    }
+
+    /// - Parameter log: the stored entries, which are of term 1 and end with the state's.
+    init(_ state: GroupState, blocks: BlockIndex, log: [Entry]) throws {
         let text = """
             {"self": 1, "leader_election_quorum_size": 2, "nodeos": {"http": "http://127.0.0.1:8888"},
              "peers": [{"id": 1, "address": "a:1"}, {"id": 2, "address": "b:1"}, {"id": 3, "address": "c:1"}]}
@@ -40,17 +49,17 @@ final class FakeGroup: Group {
         let loaded = ConfigurationLoader.load(bytes: Array(text.utf8), file: "x.json", environment: [:])
         settings = NodeSettings(try #require(loaded.configuration, "\(loaded.diagnostics)"), versions: .current)
         events = EventStreams(eventLoop: loop, region: settings.region, peer: settings.raft.id, session: 1, hook: nil)
-        var state = GroupState()
-        let activation = RegionChange(expects: 0, epoch: 1, activity: .active, isPaused: false, base: base)
-        try #require(state.apply(Entry(index: 1, term: 1, kind: .region, payload: activation.encoded())) == .accepted)
+        self.log = log
         var hardState = HardState()
-        (hardState.term, hardState.commit) = (1, 1)
-        let log = RecoveredLog(
-            hardState: hardState, baseIndex: 1, baseTerm: 1, terms: [], lastIndex: 1, applied: 1, tail: [], members: nil
-        )
-        let raft = RaftCore(settings: settings.raft, recovered: log, randomSeed: 1, at: Clock.now())
+        (hardState.term, hardState.commit) = (1, state.index)
+        let base = state.index - LogIndex(log.count)
+        let recovered = RecoveredLog(
+            hardState: hardState, baseIndex: base, baseTerm: min(base, 1),
+            terms: log.isEmpty ? [] : [TermRun(first: base + 1, term: 1)], lastIndex: state.index,
+            applied: state.index, tail: [], members: nil)
+        let raft = RaftCore(settings: settings.raft, recovered: recovered, randomSeed: 1, at: Clock.now())
         replicaBox = ReplicaBox(
-            Replica(raft: raft, state: state, blocks: BlockIndex(), lastSnapshot: 1, options: settings.replica))
+            Replica(raft: raft, state: state, blocks: blocks, lastSnapshot: state.index, options: settings.replica))
     }
 
     func perform(_ work: @escaping (inout Replica, Instant) -> [Action]) {
@@ -65,11 +74,13 @@ final class FakeGroup: Group {
     }
 
     func entries(from first: LogIndex, through last: LogIndex, bytes: Int) -> EventLoopFuture<[Entry]> {
-        loop.makeSucceededFuture([])
+        loop.makeSucceededFuture(log.filter { $0.index >= first && $0.index <= last })
     }
 
     func outlines(from first: LogIndex, through last: LogIndex, prefix: Int) -> EventLoopFuture<[EntryOutline]> {
-        loop.makeSucceededFuture([])
+        entries(from: first, through: last, bytes: .max).map { entries in
+            entries.map { EntryOutline(entry: $0, size: $0.payload.count, height: nil) }
+        }
     }
 
     /// The texts of the events so far.

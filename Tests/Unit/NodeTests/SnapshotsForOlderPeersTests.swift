@@ -36,7 +36,7 @@ func aPeerGetsASnapshotThatItCanRead(wireVersion: UInt16, snapshotVersion: UInt8
 func anOlderPeerGetsAProvisionalBlockAsItsHead(wireVersion: UInt16, snapshotVersion: UInt8) throws {
     var state = GroupState()
     try #require(state.apply(Entry(index: 1, term: 1, kind: .block, payload: try .other(100))) == .accepted)
-    state.unsettle(to: nil)
+    state.unsettle(to: nil, as: .lateCommit(from: 1))
     let round = Round(sentAt: Instant(nanoseconds: 1), grant: .seconds(1))
     let wire = WireFormat.current.convertingSnapshots
     var body = ByteBuffer()

@@ -14,8 +14,8 @@ private struct CutOffLeader {
     let last: BlockRef
     let lastBytes: [UInt8]
 
-    init(otherRegions: [String] = []) throws {
-        trio = try Trio(otherRegions: otherRegions, returnGate: .seconds(10))
+    init(otherRegions: [String] = [], snapshotDistance: UInt64? = nil) throws {
+        trio = try Trio(otherRegions: otherRegions, returnGate: .seconds(10), snapshotDistance: snapshotDistance)
         trio.elect(0)
         trio.lead(for: .milliseconds(1500))
         trio.setWallClock(toSlot: 5000)
@@ -54,11 +54,35 @@ private struct CutOffLeader {
     }
 
     /// The quorum is back, and commits `last`.
-    func regainQuorum(after time: Duration = .seconds(60)) {
+    func regainQuorum(after time: Duration = .seconds(60), without cut: Set<Int> = []) {
         pass(time)
-        trio.cut = []
+        trio.cut = cut
         trio.elect(0)
         trio.lead(for: .seconds(2))
+    }
+
+    /// Starts a peer again from its last snapshot.
+    func restart(_ id: Int, hasReturnGate: Bool = true) throws {
+        let old = trio.replicas[id]
+        let state = try #require(trio.kept[id].flatMap { GroupState($0) })
+        var hardState = old.raft.hardState
+        hardState.commit = state.index
+        let log = RecoveredLog(
+            hardState: hardState, baseIndex: state.index, baseTerm: state.term, terms: [], lastIndex: state.index,
+            applied: state.index, tail: [], members: nil)
+        var options = old.options
+        if !hasReturnGate { options.returnGate = nil }
+        trio.replicas[id] = Replica(
+            raft: RaftCore(settings: old.raft.settings, recovered: log, randomSeed: 7, at: trio.now), state: state,
+            blocks: BlockIndex(), lastSnapshot: state.index, options: options)
+        trio.step(id, .tick)
+    }
+
+    func isProvisional(at id: Int) -> Bool {
+        let (replica, state) = (trio.replicas[id], trio.replicas[id].state)
+        return state.head?.block == head && state.provisional?.block == last
+            && state.lastShownIndex + 1 == state.provisional?.index && !replica.hasCommitted(height: last.number)
+            && !trio.published[id].contains(last.id)
     }
 
     func change(_ activity: RegionActivity, base: [UInt8]? = nil) throws {
@@ -169,10 +193,7 @@ private struct CutOffLeader {
         if hearsFirst { trio.hear(group.west(from: group.head), at: 0) }
         group.regainQuorum()
         if !hearsFirst {
-            for replica in trio.replicas {
-                #expect(replica.state.head?.block == group.head && replica.state.provisional?.block == group.last)
-                #expect(replica.lastShownIndex + 1 == replica.state.provisional?.index)
-            }
+            #expect((0..<3).allSatisfy(group.isProvisional))
             #expect(try trio.answer(to: group.lastBytes, at: 0) == .refused(.init(.regionUnconfirmed)))
             trio.hear(group.west(from: group.head), at: 0)
             trio.lead(for: .milliseconds(200))
@@ -183,6 +204,55 @@ private struct CutOffLeader {
             #expect(replica.mayHaveLost(height: group.last.number) && !replica.mayHaveLost(height: group.head.number))
         }
         #expect(try trio.answer(to: group.lastBytes, at: 0) == .refused(.init(.regionStandby)))
+    }
+
+    @Test(arguments: [false, true]) func aLeftOverBlockStaysProvisionalAcrossRestarts(wasSwitched: Bool) throws {
+        let group = try CutOffLeader(otherRegions: ["west"])
+        let trio = group.trio
+        group.regainQuorum()
+        for _ in 0..<2 {
+            try group.restart(1)
+            trio.lead(for: .milliseconds(500))
+            #expect(group.isProvisional(at: 1))
+        }
+        for id in [1, 0] { trio.hear(wasSwitched ? group.west(from: group.head) : CutOffLeader.standby, at: id) }
+        trio.lead(for: .milliseconds(200))
+        // The outcome is stored, too, and in a form that older versions can read.
+        #expect(trio.kept[1]?.state.first == 4)
+        try group.restart(1)
+        #expect(trio.replicas[1].hasCommitted(height: group.last.number) == !wasSwitched)
+        #expect(trio.published[1].contains(group.last.id) == !wasSwitched)
+    }
+
+    @Test func aFollowerGetsALeftOverBlockAsProvisionalInASnapshot() throws {
+        let group = try CutOffLeader(otherRegions: ["west"], snapshotDistance: 1)
+        let trio = group.trio
+        group.regainQuorum(without: [2])
+        // The log is compacted beyond the block, and a pause decides nothing.
+        _ = trio.change(0, isPaused: true)
+        _ = trio.change(0, isPaused: false)
+        trio.cut = []
+        trio.lead(for: .seconds(5))
+        #expect(trio.restored == [2] && (0..<3).allSatisfy(group.isProvisional))
+        trio.hear(CutOffLeader.standby, at: 2)
+        #expect(trio.published[2] == [group.head.id, group.last.id])
+    }
+
+    @Test func aLeftOverBlockIsReleasedIfTheReturnGateIsTurnedOff() throws {
+        let group = try CutOffLeader(otherRegions: ["west"])
+        group.regainQuorum()
+        try group.restart(1, hasReturnGate: false)
+        #expect(group.trio.published[1] == [group.head.id, group.last.id])
+    }
+
+    @Test func anAnswerOfAnotherRegionDoesNotReleaseASurvivorsBlock() throws {
+        let group = try CutOffLeader(otherRegions: ["west"])
+        group.regainQuorum()
+        group.trio.cut = [1, 2]
+        group.pass(.seconds(60))
+        group.survive()
+        group.trio.hear(CutOffLeader.standby, at: 0)
+        #expect(group.state.head?.block == group.head && group.state.provisional?.block == group.last)
     }
 
     @Test func aCallerIsNotToldOfACommitAfterThePeerHasHeardOfTheSwitch() throws {
@@ -225,18 +295,18 @@ private struct CutOffLeader {
         #expect(group.trio.published.allSatisfy { $0 == [group.head.id, group.last.id] })
     }
 
-    @Test func withheldBlocksAreBounded() throws {
+    @Test func theBlocksThatAwaitTheirReleaseAreBounded() throws {
         var limits = Limits()
         limits.uncommittedEntries = 2
-        var withheld = WithheldBlocks()
+        var queue = ReleaseQueue()
         let bytes = try Chain.block(on: nil, slot: 1)
         var removed: [LogIndex] = []
         for index in LogIndex(1)...4 {
             let head = Head(block: try Chain.ref(bytes), bytes: bytes, index: index, term: 1)
-            withheld.append(head, at: Instant(nanoseconds: 1))
-            while let old = withheld.removeExcess(over: limits) { removed.append(old.index) }
+            queue.append(head, at: Instant(nanoseconds: 1))
+            while let old = queue.removeExcess(over: limits) { removed.append(old.index) }
         }
-        #expect(removed == [1, 2] && withheld.blocks.map(\.index) == [3, 4])
+        #expect(removed == [1, 2] && queue.blocks.map(\.index) == [3, 4])
     }
 
     @Test func theIndexFindsTheNextHeightWithoutCounting() {

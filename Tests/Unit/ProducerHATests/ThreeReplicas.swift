@@ -46,13 +46,17 @@ final class Trio {
     private(set) var messages = [0, 0, 0]
     /// The blocks that each peer has passed to its gate and its clients.
     private(set) var published: [[BlockID]] = [[], [], []]
+    /// The last snapshot that each peer has stored of its own state.
+    private(set) var kept: [Int: Snapshot] = [:]
+    /// The peers whose state was replaced.
+    private(set) var restored: Set<Int> = []
     private var mail: [(from: Int, to: Int, Message)] = []
     private var ticket: Ticket = 0
 
     init(
         startsActive: Bool = true, awaitsBootstrap: Bool = false, otherRegions: [String] = [],
         returnGate: Duration? = nil, witnesses: Set<PeerID> = [], limits: Limits = Limits(),
-        checksReturn: Bool = false, listensToChain: Bool = false
+        checksReturn: Bool = false, listensToChain: Bool = false, snapshotDistance: UInt64? = nil
     ) throws {
         for id in 0..<3 {
             var settings = Settings(
@@ -67,6 +71,7 @@ final class Trio {
             options.awaitsBootstrap = awaitsBootstrap
             options.otherRegions = otherRegions
             options.returnGate = returnGate
+            if let snapshotDistance { options.snapshotDistance = snapshotDistance }
             (options.checksReturn, options.listensToChain) = (checksReturn, listensToChain)
             replicas.append(
                 Replica(raft: raft, state: GroupState(), blocks: BlockIndex(), lastSnapshot: 0, options: options))
@@ -248,7 +253,9 @@ final class Trio {
             case .notice(.transferEnded(let peer, let outcome)): transfers.append((id, peer, outcome))
             case .applied(_, _, let block?): published[id].append(block.id)
             case .released(let head): published[id].append(head.block.id)
-            case .load, .write, .applied, .passedOver, .restored, .notice: break
+            case .write(.keep(let snapshot, _, _)): kept[id] = snapshot
+            case .restored: restored.insert(id)
+            case .load, .write, .applied, .passedOver, .notice: break
             }
         }
     }
