@@ -51,7 +51,7 @@ let layers: [Target] = [
         name: "Pacing",
         dependencies: [
             product("DequeModule", "swift-collections"), product("NIOConcurrencyHelpers", "swift-nio"),
-            product("NIOCore", "swift-nio"),
+            product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"),
         ]),
     .target(
         name: "Transport",
@@ -70,21 +70,21 @@ let layers: [Target] = [
             product("NIOHTTP1", "swift-nio"), product("NIOTLS", "swift-nio"), product("NIOSSL", "swift-nio-ssl"),
             product("NIOConcurrencyHelpers", "swift-nio"),
         ]),
-    .target(
-        name: "Gate",
-        dependencies: [
-            "API", "Antelope", "Configuration", "GateRules", "HTTP", "Keys", "Names", "ProducerHA", "Raft",
-            "Transactions", "Transport", "Vocabulary",
-            product("DequeModule", "swift-collections"),
-            product("Logging", "swift-log"), product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"),
-            product("NIOHTTP1", "swift-nio"), product("NIOConcurrencyHelpers", "swift-nio"),
-        ]),
     .systemLibrary(name: "CZlib", providers: [.apt(["zlib1g-dev"])]),
     .target(
         name: "Transactions",
         dependencies: [
             "API", "Antelope", "CZlib", "Raft", product("DequeModule", "swift-collections"),
             product("HeapModule", "swift-collections"),
+        ]),
+    .target(
+        name: "Gate",
+        dependencies: [
+            "API", "Antelope", "Configuration", "GateRules", "HTTP", "Keys", "Names", "Pacing", "ProducerHA", "Raft",
+            "Transactions", "Transport", "Vocabulary",
+            product("DequeModule", "swift-collections"),
+            product("Logging", "swift-log"), product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"),
+            product("NIOHTTP1", "swift-nio"), product("NIOConcurrencyHelpers", "swift-nio"),
         ]),
     .target(
         name: "Queue",
@@ -170,7 +170,7 @@ let tests: [Target] = [
         name: "PacingTests",
         dependencies: [
             "Pacing", product("NIOConcurrencyHelpers", "swift-nio"), product("NIOCore", "swift-nio"),
-            product("NIOEmbedded", "swift-nio"),
+            product("NIOEmbedded", "swift-nio"), product("NIOPosix", "swift-nio"),
         ]),
     .testTarget(
         name: "TransportTests",
@@ -215,7 +215,7 @@ let tests: [Target] = [
         name: "GateTests",
         dependencies: [
             "API", "Antelope", "Configuration", "Gate", "GateRules", "HTTP", "Harness", "KeyRecovery", "Keys",
-            "ProducerHA", "Raft", "Repository", "Vocabulary", product("Logging", "swift-log"),
+            "Pacing", "ProducerHA", "Raft", "Repository", "Vocabulary", product("Logging", "swift-log"),
             product("NIOConcurrencyHelpers", "swift-nio"), product("NIOCore", "swift-nio"),
             product("NIOHTTP1", "swift-nio"), product("NIOPosix", "swift-nio"),
         ]),

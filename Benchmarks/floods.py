@@ -3,8 +3,9 @@
 """Whether strangers can cost a group an election or a slot, beside a plain nodeos as the control.
 
 Starts a group of three from the files of `prodha setup`, which makes all blocks of its chain, and a plain producer of
-another chain. One thread then sends each kind of input as fast as it can: first to all three peers, then to the plain
-nodeos, if that has such a port. Meanwhile an operator with a token asks each peer for its status once a second.
+another chain. One thread then sends each kind of input as fast as it can to all three peers, and in the end all kinds at
+once. Meanwhile an operator with a token asks each peer for its status once a second. The plain nodeos then gets the same
+input on the ports that it has: all kinds at once, and each single kind that has cost the group a slot.
 
 Prints a Markdown table, and its progress on standard error. The input goes only to the programs that this one has
 started. They listen on loopback, at 127.0.0.1 and 127.0.0.11 to 127.0.0.13, and write below TMPDIR.
@@ -32,8 +33,10 @@ from public_chain.schedule import slot_at, time_in
 from public_chain.waiting import NO_ANSWER, say, until
 from public_chain.workspace import LOOPBACK, SIGNER_OFFSET, Address, Programs, Workspace, program
 
-HEADING = ('| input | sent to the group | elections | missed slots | missed by a plain nodeos | operator: unanswered, slowest | holds |\n'
-           '|---|---|---|---|---|---|---|')
+HEADING = (
+    '| input | seconds | sent to the group | elections | missed slots | missed by a plain nodeos | operator: unanswered, slowest | holds |\n'
+    '|---|---|---|---|---|---|---|---|')
+MIXED = 'all-at-once'
 # Work that was queued may still cost a slot after the input has ended.
 AFTERMATH_SECONDS = 3
 OPERATOR_SECONDS = 5
@@ -121,42 +124,47 @@ class Trial:
             return [status['raft']['term'] for status in statuses] if all('raft' in status for status in statuses) else None
         return max(until('every peer shows its status', terms))
 
-    def control(self, flood: Flood, seconds: float) -> int | None:
+    def control(self, floods: list[Flood], seconds: float) -> int | None:
         """The slots that the plain nodeos misses; None if it has no such port."""
-        if not (target := {Port.API: (LOOPBACK, self.plain.http), Port.P2P: self.plain.p2p}.get(flood.port)):
+        ports = {Port.API: (LOOPBACK, self.plain.http), Port.P2P: self.plain.p2p}
+        if not (targets := {flood: [ports[flood.port]] for flood in floods if flood.port in ports}):
             return None
-        sender = Sender(flood, self.plain.info())
-        return missed_slots(self.plain, lambda: sender.run([target], seconds))
+        sender = Sender(targets, self.plain.info())
+        return missed_slots(self.plain, lambda: sender.run(seconds))
 
-    def run(self, flood: Flood, seconds: float) -> tuple[str, bool]:
+    def run(self, name: str, floods: list[Flood], seconds: float) -> tuple[str, bool]:
         """The row of the table, and whether it holds."""
         self.group.wait_until_well()
-        sender, operator, term = Sender(flood, self.outside.info()), Operator(self.group), self.term()
+        sender = Sender({flood: self.ports_of_group(flood.port) for flood in floods}, self.outside.info())
+        operator, term = Operator(self.group), self.term()
         operator.start()
         try:
-            missed = missed_slots(self.outside, lambda: sender.run(self.ports_of_group(flood.port), seconds))
+            missed = missed_slots(self.outside, lambda: sender.run(seconds))
         finally:
             operator.done.set()
             operator.join()
         elections = self.term() - term
-        control = self.control(flood, seconds)
+        needs_control = missed > 0 or name == MIXED
+        control = self.control(floods, seconds) if needs_control else None
         holds = elections == 0 and missed <= (control or 0) and operator.unanswered == 0
         cells = [
-            f'`{flood.name}`', f'{sender.sent_bytes / 1e6:.0f} MB on {sender.connections} connections', elections, missed,
-            'no such port' if control is None else control, f'{operator.unanswered}, {1000 * operator.slowest:.0f} ms',
+            f'`{name}`', f'{seconds:g}', f'{sender.sent_bytes / 1e6:.0f} MB on {sender.connections} connections', elections, missed,
+            control if control is not None else 'no such port' if needs_control else 'not run',
+            f'{operator.unanswered}, {1000 * operator.slowest:.0f} ms',
             'yes' if holds else '**no**']
         return '| ' + ' | '.join(map(str, cells)) + ' |', holds
 
 
 def make_parser() -> argparse.ArgumentParser:
-    listing = '\n'.join(f'  {flood.name:24} {flood.port.value}' for flood in FLOODS)
+    listing = '\n'.join(f'  {flood.name:24} {flood.port.value}' for flood in FLOODS) + f'\n  {MIXED:24} all of them'
     parser = argparse.ArgumentParser(
         description=__doc__, epilog=f'kinds of input, and their ports:\n{listing}',
         formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument('names', nargs='*', metavar='NAME', help='kinds of input (default: all)')
+    parser.add_argument('names', nargs='*', metavar='NAME', help='kinds of input, in this order (default: all)')
     parser.add_argument('--prodha', type=program, required=True)
     parser.add_argument('--nodeos', type=program, required=True, help='Spring or Leap')
-    parser.add_argument('--seconds', type=float, default=60, help='of each kind, at each target (default: %(default)s)')
+    parser.add_argument('--seconds', type=float, default=15, help='of each single kind (default: %(default)s)')
+    parser.add_argument('--mixed-seconds', type=float, default=60, help=f'of {MIXED} (default: %(default)s)')
     parser.add_argument('--sole-producer', action='store_true', help='give this option to `prodha setup`')
     parser.add_argument('--keep', action='store_true', help='keep the folder with all logs')
     return parser
@@ -165,9 +173,10 @@ def make_parser() -> argparse.ArgumentParser:
 def main() -> int:
     parser = make_parser()
     options = parser.parse_args()
-    if not 0 < options.seconds < float('inf'):
-        parser.error('--seconds must be positive')
-    if unknown := set(options.names) - {flood.name for flood in FLOODS}:
+    if not all(0 < seconds < float('inf') for seconds in (options.seconds, options.mixed_seconds)):
+        parser.error('--seconds and --mixed-seconds must be positive')
+    rows = {flood.name: ([flood], options.seconds) for flood in FLOODS} | {MIXED: (FLOODS, options.mixed_seconds)}
+    if unknown := set(options.names) - set(rows):
         parser.error(f'there is no input {", ".join(sorted(unknown))}; --help lists them')
     has_savanna = b'--finalizers-dir' in subprocess.run([options.nodeos, '--help'], capture_output=True, check=False).stdout
     # These signals end the processes as Ctrl-C does.
@@ -181,12 +190,11 @@ def main() -> int:
     with new_workspace(programs, options.keep) as workspace:
         trial = Trial(workspace, options.sole_producer)
         print(HEADING, flush=True)
-        for flood in FLOODS:
-            if not options.names or flood.name in options.names:
-                say(flood.name)
-                row, holds = trial.run(flood, options.seconds)
-                print(row, flush=True)
-                all_hold &= holds
+        for name in options.names or rows:
+            say(name)
+            row, holds = trial.run(name, *rows[name])
+            print(row, flush=True)
+            all_hold &= holds
     return 0 if all_hold else 1
 
 

@@ -63,8 +63,8 @@ let package = Package(
         layer(
             "Gate",
             [
-                "API", "Antelope", "Configuration", "GateRules", "HTTP", "Keys", "Names", "ProducerHA", "Raft",
-                "Transport", "Vocabulary",
+                "API", "Antelope", "Configuration", "GateRules", "HTTP", "Keys", "Names", "Pacing", "ProducerHA",
+                "Raft", "Transactions", "Transport", "Vocabulary",
             ]),
         .systemLibrary(name: "CZlib", path: "Layers/CZlib", providers: [.apt(["zlib1g-dev"])]),
         layer("Transactions", ["API", "Antelope", "CZlib", "Raft"]),

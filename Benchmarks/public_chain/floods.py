@@ -114,47 +114,51 @@ FLOODS = [
 
 @dataclass
 class Link:
+    flood: Flood
     target: Address
     unsent: memoryview
 
 
 class Sender:
-    """Keeps the links of one flood busy, and replaces those that are closed."""
+    """Keeps the links of some floods busy, and replaces those that are closed."""
 
-    def __init__(self, flood: Flood, info: Any) -> None:
-        self.flood = flood
+    def __init__(self, targets: dict[Flood, list[Address]], info: Any) -> None:
+        self.targets = targets
         self.info = info
-        self.message = memoryview(flood.message(info))
+        self.messages = {flood.name: memoryview(flood.message(info)) for flood in targets}
         self.selector = selectors.DefaultSelector()
         # Many addresses, because nodeos and the gate limit the links from each.
         self.sources = itertools.cycle(f'127.0.1.{number}' for number in range(1, 251))
         self.sent_bytes = 0
         self.connections = 0
 
-    def run(self, targets: list[Address], seconds: float) -> None:
-        end = time.monotonic() + seconds
+    def run(self, seconds: float) -> None:
         try:
-            for target in self.flood.links * targets:
-                self.connect(target)
+            # In turns, so that each flood gets some of the places of a port.
+            for number in range(max(flood.links for flood in self.targets)):
+                for flood, targets in self.targets.items():
+                    for target in targets if number < flood.links else []:
+                        self.connect(flood, target)
+            end = time.monotonic() + seconds
             while time.monotonic() < end:
                 for key, events in self.selector.select(0.1):
                     if not self.serve(key, events):
                         self.close(key)
-                        self.connect(key.data.target)
+                        self.connect(key.data.flood, key.data.target)
         finally:
             for key in list(self.selector.get_map().values()):
                 self.close(key)
             self.selector.close()
 
-    def connect(self, target: Address) -> None:
+    def connect(self, flood: Flood, target: Address) -> None:
         link, source = socket.socket(), next(self.sources)
         link.setblocking(False)
         # A reset leaves no port waiting.
         link.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack('ii', 1, 0))
         link.bind((source, 0))
         link.connect_ex(target)
-        opening = p2p.handshake(self.info, f'{source}:9876') if self.flood.port is Port.P2P else self.message
-        self.selector.register(link, selectors.EVENT_READ | selectors.EVENT_WRITE, Link(target, memoryview(opening)))
+        opening = p2p.handshake(self.info, f'{source}:9876') if flood.port is Port.P2P else self.messages[flood.name]
+        self.selector.register(link, selectors.EVENT_READ | selectors.EVENT_WRITE, Link(flood, target, memoryview(opening)))
         self.connections += 1
 
     def close(self, key: selectors.SelectorKey) -> None:
@@ -164,7 +168,7 @@ class Sender:
 
     def serve(self, key: selectors.SelectorKey, events: int) -> bool:
         """Whether the link goes on."""
-        link, manner = key.data, self.flood.manner
+        link, manner = key.data, key.data.flood.manner
         if manner is Manner.CHURN:
             return False
         try:
@@ -179,7 +183,7 @@ class Sender:
         except OSError:
             return False
         if not link.unsent and manner is Manner.REPEAT:
-            link.unsent = self.message
+            link.unsent = self.messages[link.flood.name]
         elif not link.unsent:
             self.selector.modify(key.fileobj, selectors.EVENT_READ, link)
         return True

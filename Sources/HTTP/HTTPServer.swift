@@ -36,6 +36,9 @@ public final class HTTPServer {
     public var onAbandonedRequest: (Request) -> Void = { _ in }
     /// Whether the head of a request proves that its sender is no stranger. See `Request.isTrusted`.
     public var isTrusted: (Request) -> Bool = { _ in false }
+    /// A lane of this server's loop, in which clients' bytes are decrypted and parsed until a request is trusted. Nil
+    /// does that at once.
+    public var readingLane: Lane?
     /// Receives a complete request. If the future fails, `failureDocument` makes the response. If it never completes,
     /// the connection stays open, so a handler must limit its own waiting time.
     public typealias Handler = (Request) -> EventLoopFuture<Response>
@@ -115,6 +118,8 @@ public final class HTTPServer {
         let bound = NIOLoopBound(self, eventLoop: eventLoop)
         let bootstrap = ServerBootstrap(group: eventLoop)
             .serverChannelOption(.backlog, value: 1024)
+            // NIO's 4 would let a busy loop fall behind, and a full backlog costs a client a second.
+            .serverChannelOption(.maxMessagesPerRead, value: 32)
             // At most 64 KiB of a connection are read before other work on the loop gets its turn.
             .childChannelOption(.maxMessagesPerRead, value: 1)
             .childChannelInitializer { channel in
@@ -141,14 +146,18 @@ public final class HTTPServer {
             throw ChannelError.ioOnClosedChannel
         }
         let pipeline = channel.pipeline.syncOperations
+        served += 1
+        // A local address stands for many clients.
+        let sender = Sender(origin, connection: origin.isLocal ? served : nil)
+        let reads = readingLane.map { PacedReads($0, sender: sender) }
+        if let reads { try pipeline.addHandler(reads) }
         if usesTLS { try security?.prepare(channel) }
         let refusal = clients.refusal(of: origin, limits)
         let decoding = NIOHTTPDecoderLimitConfiguration(bytes: limits.maxHeaderBytes, fields: limits.maxHeaderFields)
         let parser = HTTPRequestDecoder(leftOverBytesStrategy: .dropBytes, limitConfiguration: decoding)
         let rejecter = RejectHandler(limits: limits)
-        served += 1
         let handler = ServerConnection(
-            server: self, number: served, origin: origin, rejecter: rejecter, unlessTrusted: refusal)
+            server: self, number: served, origin: origin, reads: reads, rejecter: rejecter, unlessTrusted: refusal)
         try pipeline.addHandler(HTTPResponseEncoder())
         try pipeline.addHandler(rejecter)
         try pipeline.addHandler(ByteToMessageHandler(parser))

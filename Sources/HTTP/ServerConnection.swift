@@ -38,6 +38,7 @@ final class ServerConnection: ChannelInboundHandler {
     private static let smallAnswerBytes = 64 << 10
 
     private let server: HTTPServer
+    private let reads: PacedReads?
     private let rejecter: RejectHandler
     private var limits: HTTPLimits { server.limits }
     private var context: ChannelHandlerContext?
@@ -69,8 +70,11 @@ final class ServerConnection: ChannelInboundHandler {
     private var clientUser: UInt32?
     private lazy var clientSubject = context.flatMap { server.security?.subjectOfClient($0.channel) }
 
-    init(server: HTTPServer, number: UInt64, origin: ClientOrigin, rejecter: RejectHandler, unlessTrusted: HTTPRefusal?)
-    {
+    init(
+        server: HTTPServer, number: UInt64, origin: ClientOrigin, reads: PacedReads?, rejecter: RejectHandler,
+        unlessTrusted: HTTPRefusal?
+    ) {
+        self.reads = reads
         self.unlessTrusted = unlessTrusted
         self.server = server
         self.number = number
@@ -211,6 +215,8 @@ final class ServerConnection: ChannelInboundHandler {
             remoteAddress: remoteAddress, origin: origin, clientSubject: clientSubject, clientUser: clientUser,
             connection: number)
         request.isTrusted = server.isTrusted(request)
+        // A proxy sends the requests of many clients over one connection.
+        reads?.isExempt = request.isTrusted
         self.request = request
         if let refusal = unlessTrusted {
             guard request.isTrusted, let context, server.reserve(context.channel) else { return reject(refusal) }

@@ -1,10 +1,17 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import DequeModule
+import NIOCore
 
-/// A bounded queue in which senders take turns. When it is full, the sender that has the most in it loses its newest
-/// element. So a sender that floods the queue neither delays nor displaces those that ask for little.
+/// A bounded queue that serves first the sender whose elements have cost least (start-time fair queueing). When it is
+/// full, the sender that has the most in it loses its newest element. So any number of senders that flood the queue
+/// neither delay nor displace one that asks for little.
 struct FairQueue<Sender: Hashable & Sendable, Element: Sendable> {
+    /// An idle sender saves up so much.
+    static var credit: TimeAmount { .milliseconds(2) }
+    /// Beyond so many senders, the costs of all are forgotten.
+    private static var maxAccounts: Int { 4096 }
+
     private struct Backlog {
         var elements: Deque<(element: Element, bytes: Int)> = []
         var bytes = 0
@@ -13,8 +20,12 @@ struct FairQueue<Sender: Hashable & Sendable, Element: Sendable> {
     private let maxCount: Int
     private let maxBytes: Int
     private var backlogs: [Sender: Backlog] = [:]
-    /// The senders that have a backlog. The first one is served next.
-    private var turns: Deque<Sender> = []
+    /// The senders that have a backlog, ordered by their accounts. The first one is served next.
+    private var turns: Deque<(sender: Sender, account: TimeAmount)> = []
+    /// What each sender has cost, counted from `progress` at its arrival.
+    private var accounts: [Sender: TimeAmount] = [:]
+    /// The account of a sender that has been waiting all the time.
+    private var progress = TimeAmount.zero
     private(set) var count = 0
     private(set) var bytes = 0
 
@@ -27,7 +38,7 @@ struct FairQueue<Sender: Hashable & Sendable, Element: Sendable> {
 
     /// Returns the elements for which there is no room, which may include the new one.
     mutating func add(_ element: Element, bytes size: Int, from sender: Sender) -> [Element] {
-        if backlogs[sender] == nil { turns.append(sender) }
+        if backlogs[sender] == nil { giveTurn(to: sender) }
         backlogs[sender, default: Backlog()].elements.append((element, size))
         backlogs[sender]?.bytes += size
         count += 1
@@ -39,10 +50,36 @@ struct FairQueue<Sender: Hashable & Sendable, Element: Sendable> {
         return dropped
     }
 
-    mutating func next() -> Element? {
-        guard let sender = turns.popFirst(), let first = backlogs[sender]?.elements.popFirst() else { return nil }
-        if subtract(first.bytes, from: sender) { turns.append(sender) }
-        return first.element
+    mutating func next() -> (element: Element, sender: Sender)? {
+        guard let (sender, account) = turns.popFirst(), let first = backlogs[sender]?.elements.popFirst() else {
+            return nil
+        }
+        progress = max(progress, account)
+        if subtract(first.bytes, from: sender) { giveTurn(to: sender) }
+        return (first.element, sender)
+    }
+
+    mutating func charge(_ cost: TimeAmount, to sender: Sender) {
+        let before = account(of: sender)
+        // Work for which nobody had to wait leaves no lasting debt.
+        if turns.isEmpty { progress = max(progress, before) }
+        // Otherwise a stream of new senders would keep the others waiting for ever.
+        if before < progress { progress += .nanoseconds(cost.nanoseconds / Int64(turns.count + 1)) }
+        if accounts.count >= Self.maxAccounts { accounts = [:] }
+        accounts[sender] = before + cost
+        guard backlogs[sender] != nil, let turn = turns.firstIndex(where: { $0.sender == sender }) else { return }
+        turns.remove(at: turn)
+        giveTurn(to: sender)
+    }
+
+    private func account(of sender: Sender) -> TimeAmount {
+        let least = progress - Self.credit
+        return max(accounts[sender] ?? least, least)
+    }
+
+    private mutating func giveTurn(to sender: Sender) {
+        let account = account(of: sender)
+        turns.insert((sender, account), at: turns.lastIndex { $0.account <= account }.map { $0 + 1 } ?? 0)
     }
 
     /// The sender that has the most of what is short.
@@ -57,7 +94,9 @@ struct FairQueue<Sender: Hashable & Sendable, Element: Sendable> {
 
     private mutating func dropNewest(of sender: Sender) -> Element? {
         guard let last = backlogs[sender]?.elements.popLast() else { return nil }
-        if !subtract(last.bytes, from: sender), let turn = turns.lastIndex(of: sender) { turns.remove(at: turn) }
+        if !subtract(last.bytes, from: sender), let turn = turns.lastIndex(where: { $0.sender == sender }) {
+            turns.remove(at: turn)
+        }
         return last.element
     }
 

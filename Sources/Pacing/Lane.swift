@@ -2,15 +2,19 @@
 
 import NIOCore
 
-/// Whose job it is. Senders take turns in a lane, and the jobs of one sender keep their order.
+/// Whose job it is. In a lane, the sender whose jobs have cost least goes first, and the jobs of one sender keep their
+/// order.
 public struct Sender: Hashable, Sendable {
     public var origin: ClientOrigin
     /// Tells apart the kinds of work from one origin, which may be a proxy with many clients.
     public var topic: String
+    /// A number, if each connection counts as a sender of its own.
+    public var connection: UInt64?
 
-    public init(_ origin: ClientOrigin = .unknown, topic: String = "") {
+    public init(_ origin: ClientOrigin = .unknown, topic: String = "", connection: UInt64? = nil) {
         self.origin = origin
         self.topic = topic
+        self.connection = connection
     }
 }
 
@@ -44,10 +48,10 @@ public struct Lane: Sendable {
     }
 
     /// Queues a job. Exactly one of the two functions is called: `run` on the queue's loop, or `refuse` within this or
-    /// a later call of `add`, on that caller's thread.
+    /// a later call of `add`, on that caller's thread. A lane that limits neither jobs nor bytes needs no `refuse`.
     public func add(
         from sender: Sender = Sender(), bytes: Int = 0, run: @escaping @Sendable () -> Void,
-        refuse: @escaping @Sendable () -> Void
+        refuse: @escaping @Sendable () -> Void = { preconditionFailure("a lane without limits refused a job") }
     ) {
         let job = WorkQueue.Job(run: run, refuse: refuse)
         let refused = queue.state.withLockedValue { $0.lanes[index].waiting.add(job, bytes: bytes, from: sender) }
@@ -55,25 +59,30 @@ public struct Lane: Sendable {
         queue.wake()
     }
 
-    /// Runs `work` at once if no job waits and the lane has time left. Returns whether it did. Call it on the loop.
-    public func runNow(_ work: () -> Void) -> Bool {
+    /// Runs `work` at once if no job waits, the lane has time left and no pause is due. Returns whether it did. Call it
+    /// on the loop.
+    func runNow(from sender: Sender, _ work: () -> Void) -> Bool {
         eventLoop.preconditionInEventLoop()
         let now = eventLoop.now
         let isFree = queue.state.withLockedValue {
             $0.lanes[index].waiting.isEmpty && $0.lanes[index].share?.readyAt ?? now <= now
+                && $0.worked < WorkQueue.slice
         }
-        if isFree { queue.run(work, for: index) }
+        if isFree { queue.run(work, of: sender, in: index) }
         return isFree
     }
 
-    /// Ends an open job.
-    /// - Parameter cost: the time that it has taken since it ran, which counts against the lane's share.
-    public func close(cost: TimeAmount) {
+    /// Counts time that a job has taken elsewhere, against its sender and the lane's share.
+    public func charge(_ cost: TimeAmount, to sender: Sender) {
         let now = eventLoop.now
-        queue.state.withLockedValue { state in
-            state.lanes[index].openings? += 1
-            state.lanes[index].share?.charge(cost, at: now)
-        }
+        queue.state.withLockedValue { $0.lanes[index].charge(cost, to: sender, at: now) }
+    }
+
+    /// Ends an open job.
+    /// - Parameter cost: the time that it has taken since it ran.
+    public func close(cost: TimeAmount, of sender: Sender) {
+        charge(cost, to: sender)
+        queue.state.withLockedValue { $0.lanes[index].openings? += 1 }
         queue.wake()
     }
 }

@@ -3,7 +3,7 @@
 // Limits the work that others can ask of an event loop: how much of it may wait, and how much of the loop's time it may
 // take. This module knows nothing of the product.
 //
-// Read in this order: FairQueue, TimeShare, WorkQueue, Lane, ClientOrigin.
+// Read in this order: FairQueue, TimeShare, PollSignal, WorkQueue, Lane, PacedReads, ClientOrigin.
 
 import Glibc
 import NIOConcurrencyHelpers
@@ -12,11 +12,14 @@ import NIOCore
 /// Runs the jobs of several lanes on one event loop, one job of each lane in turn. May be used from any thread.
 ///
 /// An event loop of NIO reads its sockets only when no task is due, so another thread that keeps it supplied with tasks
-/// would silence all of its connections. Therefore the queue pauses after each `slice` of work. A loop should have only
-/// one queue, or the pauses would not coincide.
+/// would silence all of its connections. Therefore the queue pauses after each `slice` of work, until the loop has
+/// looked at its sockets.
 public final class WorkQueue: Sendable {
     static let slice = TimeAmount.milliseconds(1)
+    /// The length of a pause without a `PollSignal`.
     static let pause = TimeAmount.microseconds(200)
+    /// A longer wait for a core is a stall of the whole process, for which no lane should have to rest.
+    static let longestWait = TimeAmount.milliseconds(50)
 
     struct Job: Sendable {
         let run: @Sendable () -> Void
@@ -31,6 +34,11 @@ public final class WorkQueue: Sendable {
 
         /// When its next job may run; nil if it has none, or must wait for an open one.
         var readyAt: NIODeadline? { waiting.isEmpty || openings == 0 ? nil : share?.readyAt ?? .distantPast }
+
+        mutating func charge(_ cost: TimeAmount, to sender: Sender, at now: NIODeadline) {
+            share?.charge(cost, at: now)
+            waiting.charge(cost, to: sender)
+        }
     }
 
     struct State {
@@ -42,6 +50,8 @@ public final class WorkQueue: Sendable {
         var isActive = false
         /// When the loop looks again for a lane that has used up its share.
         var alarm: NIODeadline?
+        /// Opened at the first pause.
+        var signal: PollSignal?
     }
 
     public let eventLoop: any EventLoop
@@ -59,6 +69,19 @@ public final class WorkQueue: Sendable {
         var time = timespec()
         clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time)
         return .seconds(Int64(time.tv_sec)) + .nanoseconds(Int64(time.tv_nsec))
+    }
+
+    /// Runs `work` and returns what it has cost, for work that a job has left to another thread.
+    public static func measure<Value>(_ work: () -> Value) -> (value: Value, cost: TimeAmount) {
+        let start = (used: threadTime(), clock: NIODeadline.now())
+        let value = work()
+        return (value, cost(used: threadTime() - start.used, elapsed: .now() - start.clock))
+    }
+
+    /// A job also keeps its loop while it waits for a core. So on a machine that is short of cores the shares shrink, and
+    /// leave the loop as much idle time as on any other.
+    static func cost(used: TimeAmount, elapsed: TimeAmount) -> TimeAmount {
+        max(used, min(elapsed, used + longestWait))
     }
 
     /// Adds a lane, which lasts as long as the queue.
@@ -84,19 +107,20 @@ public final class WorkQueue: Sendable {
         if isNeeded { eventLoop.execute { self.runJobs() } }
     }
 
-    /// Runs `work` on the loop, and counts its time against a lane.
-    func run(_ work: () -> Void, for lane: Int) {
-        let start = usedTime()
+    /// Runs `work` on the loop, and counts its time against its sender and its lane.
+    func run(_ work: () -> Void, of sender: Sender, in lane: Int) {
+        let start = (used: usedTime(), clock: eventLoop.now)
         work()
-        let (time, now) = (usedTime() - start, eventLoop.now)
+        let now = eventLoop.now
+        let time = Self.cost(used: usedTime() - start.used, elapsed: now - start.clock)
         state.withLockedValue { state in
-            state.lanes[lane].share?.charge(time, at: now)
+            state.lanes[lane].charge(time, to: sender, at: now)
             state.worked += time
         }
     }
 
     private enum Step {
-        case run(Job, lane: Int)
+        case run(Job, Sender, lane: Int)
         case pause
         case sleep(until: NIODeadline?)
     }
@@ -105,15 +129,22 @@ public final class WorkQueue: Sendable {
         while true {
             let now = eventLoop.now
             switch state.withLockedValue({ Self.nextStep(&$0, at: now) }) {
-            case .run(let job, let lane): run(job.run, for: lane)
-            case .pause:
-                // The pause begins after the tasks that the jobs have left behind.
-                return eventLoop.execute { self.eventLoop.scheduleTask(in: Self.pause) { self.runJobs() } }
+            case .run(let job, let sender, let lane): run(job.run, of: sender, in: lane)
+            case .pause: return pauseJobs()
             case .sleep(let alarm):
                 if let alarm { eventLoop.scheduleTask(deadline: alarm) { self.ring(alarm) } }
                 return
             }
         }
+    }
+
+    private func pauseJobs() {
+        var signal = state.withLockedValue { $0.signal } ?? PollSignal(on: eventLoop)
+        if signal?.afterPoll({ self.runJobs() }) != true {
+            signal = nil
+            eventLoop.scheduleTask(in: Self.pause) { self.runJobs() }
+        }
+        state.withLockedValue { $0.signal = signal }
     }
 
     private func ring(_ alarm: NIODeadline) {
@@ -128,11 +159,12 @@ public final class WorkQueue: Sendable {
         }
         for offset in state.lanes.indices {
             let lane = (state.nextLane + offset) % state.lanes.count
-            guard let readyAt = state.lanes[lane].readyAt, readyAt <= now, let job = state.lanes[lane].waiting.next()
+            guard let readyAt = state.lanes[lane].readyAt, readyAt <= now,
+                let (job, sender) = state.lanes[lane].waiting.next()
             else { continue }
             state.lanes[lane].openings? -= 1
             state.nextLane = lane + 1
-            return .run(job, lane: lane)
+            return .run(job, sender, lane: lane)
         }
         state.isActive = false
         guard let readyAt = state.lanes.compactMap(\.readyAt).min(), readyAt < state.alarm ?? .distantFuture else {

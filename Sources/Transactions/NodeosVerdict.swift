@@ -6,12 +6,19 @@ import Antelope
 /// A response of nodeos, byte for byte.
 public struct NodeosReply: Hashable, Sendable {
     /// The HTTP status.
-    public var status: Int
-    public var body: [UInt8]
+    public let status: Int
+    public fileprivate(set) var body: [UInt8]
+    fileprivate var verdict = NodeosVerdict.unclear
+    /// The member `error.code`.
+    public private(set) var errorCode: UInt64?
 
+    /// Reads the whole body, whose length a transaction's sender chooses. Nothing reads it again.
     public init(status: Int, body: [UInt8]) {
         self.status = status
         self.body = body
+        let isSuccess = (200..<300).contains(status)
+        errorCode = isSuccess ? nil : error?.code
+        verdict = isSuccess ? (try? NodeosVerdict.success(body)) ?? .unclear : NodeosVerdict.failure(self)
     }
 }
 
@@ -31,12 +38,9 @@ public enum NodeosVerdict: Hashable, Sendable {
     /// The response is not about the transaction: nodeos was busy, or something else answered. nodeos may have it.
     case unclear
 
-    public init(_ reply: NodeosReply) {
-        let isSuccess = (200..<300).contains(reply.status)
-        self = isSuccess ? (try? Self.success(reply.body)) ?? .unclear : Self.failure(reply)
-    }
+    public init(_ reply: NodeosReply) { self = reply.verdict }
 
-    private static func success(_ body: [UInt8]) throws(InvalidJSON) -> NodeosVerdict {
+    fileprivate static func success(_ body: [UInt8]) throws(InvalidJSON) -> NodeosVerdict {
         var id: TransactionID?
         var hasFailed = false
         var scanner = JSONScanner(body)
@@ -61,7 +65,7 @@ public enum NodeosVerdict: Hashable, Sendable {
     /// The statuses with which nodeos reports an exception (`http_plugin.cpp`, `handle_exception`).
     private static let exceptionStatuses = [400, 401, 409, 422, 500]
 
-    private static func failure(_ reply: NodeosReply) -> NodeosVerdict {
+    fileprivate static func failure(_ reply: NodeosReply) -> NodeosVerdict {
         guard exceptionStatuses.contains(reply.status), let (code, file) = reply.error else { return .unclear }
         if code == NodeosErrors.duplicate { return .duplicate }
         if code == NodeosErrors.expired { return .expired }
@@ -72,9 +76,6 @@ public enum NodeosVerdict: Hashable, Sendable {
 }
 
 extension NodeosReply {
-    /// The member `error.code`.
-    public var errorCode: UInt64? { error?.code }
-
     /// The error's code, and the source file of nodeos that raised it.
     fileprivate var error: (code: UInt64, file: String?)? {
         var code: UInt64?

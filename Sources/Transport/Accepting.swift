@@ -1,99 +1,126 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Glibc
+import Logging
 import NIOConcurrencyHelpers
 import NIOCore
 import NIOPosix
+import NIOSSL
 import Pacing
+import Vocabulary
 
-/// Limits what incoming connections can take from the loop of the links before they have proved to be peers.
-///
-/// The listener runs on another loop, where a connection that finds no room is closed. Everything else, from setting up
-/// the channel to each step of the TLS handshake and the greeting, is a job of a `Lane`. So a heartbeat waits for a burst
-/// at most, however many connections arrive. The handshake itself stays on the loop of the links, because a channel
-/// cannot move: a link on another loop would cost every commit two thread switches, and share that loop with strangers.
-struct Newcomers: Sendable {
-    private let ofMembers: Lane
-    private let ofOthers: Lane
-    /// The addresses of the members, and those from which they were last linked.
-    private let members = NIOLockedValueBox<Set<ClientOrigin>>([])
+/// The addresses of the members, and those from which they were last linked. May be used from any thread.
+struct MemberOrigins: Sendable {
+    private let origins = NIOLockedValueBox<Set<ClientOrigin>>([])
 
-    init(_ queue: WorkQueue, limits: LinkLimits) {
-        let limits = Lane.Limits(jobs: 2 * limits.maxStrangers, share: limits.strangersShare)
-        ofMembers = queue.lane(limits)
-        ofOthers = queue.lane(limits)
-    }
+    func set(_ new: Set<ClientOrigin>) { origins.withLockedValue { $0 = new } }
 
-    func setMembers(_ origins: Set<ClientOrigin>) { members.withLockedValue { $0 = origins } }
+    func contains(_ origin: ClientOrigin) -> Bool { origins.withLockedValue { $0.contains(origin) } }
 
-    func isMember(_ origin: ClientOrigin) -> Bool { members.withLockedValue { $0.contains(origin) } }
-
-    func lane(for origin: ClientOrigin) -> Lane { isMember(origin) ? ofMembers : ofOthers }
-
-    /// Takes the socket of a channel that the listener has accepted, and gives it a new channel on the loop of the links.
-    /// The caller closes the old one.
-    func adopt(_ accepted: any Channel, prepare: @escaping @Sendable (any Channel) throws -> Void) throws {
-        let origin = ClientOrigin(accepted.remoteAddress)
-        let copy = try accepted.pipeline.syncOperations.withUnsafeTransportIfAvailable(of: NIOBSDSocket.Handle.self) {
-            fcntl($0, F_DUPFD_CLOEXEC, 0)
-        }
-        guard let socket = copy, socket >= 0 else { return }
-        let lane = lane(for: origin)
-        let setUp: @Sendable () -> Void = {
-            // The channel owns the socket, and closes it if anything fails.
-            _ = ClientBootstrap(group: lane.eventLoop).channelOption(.tcpOption(.tcp_nodelay), value: 1)
-                .channelInitializer { channel in channel.eventLoop.makeCompletedFuture { try prepare(channel) } }
-                .withConnectedSocket(socket)
-        }
-        lane.add(from: Sender(origin, topic: "connection"), run: setUp) { close(socket) }
+    /// Which of these connections, the oldest first, is closed to make room. Those of members come last.
+    func displaced<Element>(among connections: [Element], origin: (Element) -> ClientOrigin) -> Element? {
+        let members = origins.withLockedValue { $0 }
+        let others = connections.filter { !members.contains(origin($0)) }
+        let candidates = others.isEmpty ? connections : others
+        return candidates.map(origin).indexToDisplace.map { candidates[$0] }
     }
 }
 
-/// The first handler of an incoming connection. Until the connection is a link, it passes bytes on only within a lane's
-/// share of the time, and reads no more while some wait.
-final class PacedReads: ChannelDuplexHandler {
-    typealias InboundIn = ByteBuffer
-    typealias InboundOut = ByteBuffer
-    typealias OutboundIn = ByteBuffer
+/// Takes incoming connections through their TLS handshake on a loop of its own, and then moves them to the loop of the
+/// links. That loop therefore never sees a connection without a certificate of the group's authority, and a link costs no
+/// thread switch. Used only on its own loop.
+final class Acceptor {
+    /// Adds the handlers to a connection's new channel, on the loop of the links.
+    typealias Adopt = @Sendable (any Channel, TLSSession?) throws -> Void
 
-    private let lane: Lane
-    private let sender: Sender
-    private let isLinked: () -> Bool
-    private var context: ChannelHandlerContext?
-    private var waiting: [ByteBuffer] = []
-    private var isQueued = false
+    /// Nil without TLS.
+    var context: NIOSSLContext?
+    let limits: LinkLimits
+    private let members: MemberOrigins
+    private let logger: Logger
+    private let lanes: (members: Lane, others: Lane)
+    private let arrivals: Lane
+    private let adopt: Adopt
+    /// The oldest first.
+    private var handshakes: [Handshake] = []
+    private var warnings: WarningLimiter
+    private var isStopped = false
 
-    init(_ lane: Lane, origin: ClientOrigin, isLinked: @escaping () -> Bool) {
-        self.lane = lane
-        sender = Sender(origin, topic: "bytes")
-        self.isLinked = isLinked
+    /// - Parameter arrivals: a lane on the loop of the links.
+    init(
+        on queue: WorkQueue, arrivals: Lane, context: NIOSSLContext?, members: MemberOrigins, limits: LinkLimits,
+        logger: Logger, adopt: @escaping Adopt
+    ) {
+        lanes = (queue.lane(limits.strangersLane), queue.lane(limits.strangersLane))
+        self.arrivals = arrivals
+        self.context = context
+        self.members = members
+        self.limits = limits
+        self.logger = logger
+        self.adopt = adopt
+        warnings = WarningLimiter(interval: limits.warningInterval)
     }
 
-    func handlerAdded(context: ChannelHandlerContext) { self.context = context }
-
-    func handlerRemoved(context: ChannelHandlerContext) { (self.context, waiting) = (nil, []) }
-
-    func read(context: ChannelHandlerContext) { if !isQueued { context.read() } }
-
-    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-        if waiting.isEmpty, isLinked() { context.fireChannelRead(data) } else { waiting.append(unwrapInboundIn(data)) }
-        // The end of the stream or an error may follow without `channelReadComplete`.
-        guard !waiting.isEmpty, !isQueued, !lane.runNow(passOn) else { return }
-        isQueued = true
-        let (handler, channel) = (NIOLoopBound(self, eventLoop: context.eventLoop), context.channel)
-        lane.add(from: sender, run: { handler.value.resume() }, refuse: { channel.close(promise: nil) })
+    /// Throws if this channel is to be closed.
+    func accept(_ channel: any Channel) throws {
+        guard !isStopped else { throw ChannelError.ioOnClosedChannel }
+        guard let context else {
+            move(channel, with: nil)
+            throw ChannelError.ioOnClosedChannel
+        }
+        let origin = ClientOrigin(channel.remoteAddress)
+        let reads = PacedReads(members.contains(origin) ? lanes.members : lanes.others, sender: Sender(origin))
+        let tls = MovableTLS(NIOSSLServerHandler(context: context))
+        let handshake = Handshake(from: channel.remoteAddress, reads: reads, tls: tls, acceptor: self)
+        try channel.pipeline.syncOperations.addHandlers(reads, tls, handshake)
+        handshakes.append(handshake)
+        guard handshakes.count > limits.maxStrangers else { return }
+        members.displaced(among: handshakes, origin: \.origin)?
+            .fail("more than \(limits.maxStrangers) connections wait to greet")
     }
 
-    private func passOn() {
-        let buffers = waiting
-        waiting = []
-        for buffer in buffers { context?.fireChannelRead(wrapInboundOut(buffer)) }
-        context?.fireChannelReadComplete()
+    /// Gives the channel's socket a new channel on the loop of the links. The caller closes the old one.
+    func move(_ channel: any Channel, with session: TLSSession?) {
+        let copy = try? channel.pipeline.syncOperations.withUnsafeTransportIfAvailable(of: NIOBSDSocket.Handle.self) {
+            fcntl($0, F_DUPFD_CLOEXEC, 0)
+        }
+        guard let socket = copy, socket >= 0 else { return session?.discard() ?? () }
+        let setUp: @Sendable () -> Void = { [arrivals, adopt] in
+            // The channel owns the socket, and closes it if anything fails.
+            ClientBootstrap(group: arrivals.eventLoop).channelOption(.tcpOption(.tcp_nodelay), value: 1)
+                .channelInitializer { channel in channel.eventLoop.makeCompletedFuture { try adopt(channel, session) } }
+                .withConnectedSocket(socket).whenFailure { _ in session?.discard() }
+        }
+        arrivals.add(from: Sender(ClientOrigin(channel.remoteAddress)), run: setUp) {
+            close(socket)
+            session?.discard()
+        }
     }
 
-    private func resume() {
-        isQueued = false
-        passOn()
-        context?.read()
+    func forget(_ handshake: Handshake) { handshakes.removeAll { $0 === handshake } }
+
+    /// `wasSilent`: it sent nothing, like a port check.
+    func failed(from address: String, reason: String, wasSilent: Bool) {
+        guard !isStopped else { return }
+        guard !wasSilent else { return logger.debug("a silent connection from \(address) ended: \(reason)") }
+        logger.log(.warning, kind: "stranger", "a connection from \(address) is closed: \(reason)", within: &warnings)
+    }
+
+    /// Closes the connections that have not moved.
+    func stop() -> [EventLoopFuture<Void>] {
+        isStopped = true
+        return handshakes.compactMap { handshake in
+            defer { handshake.fail("this peer stops") }
+            return handshake.closeFuture
+        }
+    }
+}
+
+extension Logger {
+    /// Logs a message, unless one of the same kind was logged recently.
+    func log(_ level: Level, kind: String, _ text: @autoclosure () -> String, within limiter: inout WarningLimiter) {
+        guard let suppressed = limiter.pass(kind, at: .now) else { return }
+        let suffix = suppressed == 0 ? "" : " (and \(suppressed) times more since this was last logged)"
+        log(level: level, "\(text())\(suffix)")
     }
 }

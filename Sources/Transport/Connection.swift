@@ -29,6 +29,7 @@ final class Connection: ChannelInboundHandler {
     /// Of an incoming connection.
     let origin: ClientOrigin
     private let links: PeerLinks
+    private let tls: NIOSSLHandler?
     private var phase = Phase.opening
     private var reader = FrameReader(maxBodyBytes: LinkLimits.maxGreetingBytes)
     private var context: ChannelHandlerContext?
@@ -37,6 +38,7 @@ final class Connection: ChannelInboundHandler {
     /// TCP is set up. From then on, this object reports the end, and not the future that connects.
     private var isConnected = false
     private var heardAnything = false
+    private var discardedBytes = 0
 
     /// The peer to which this side connected, or which the other side claims to be.
     private(set) var peer: PeerID?
@@ -56,7 +58,8 @@ final class Connection: ChannelInboundHandler {
 
     private let calls: Calls
 
-    init(role: Role, origin: ClientOrigin, links: PeerLinks) {
+    init(role: Role, origin: ClientOrigin, tls: NIOSSLHandler?, links: PeerLinks) {
+        self.tls = tls
         self.origin = origin
         self.role = role
         self.links = links
@@ -97,7 +100,7 @@ final class Connection: ChannelInboundHandler {
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-        guard isOpen else { return }
+        guard isOpen else { return discard(unwrapInboundIn(data)) }
         lastHeard = .now()
         heardAnything = true
         reader.append(unwrapInboundIn(data))
@@ -117,14 +120,14 @@ final class Connection: ChannelInboundHandler {
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
-        if failure == nil {
-            switch error {
-            case NIOSSLError.uncleanShutdown: break
-            case is NIOSSLError, is BoringSSLError: failure = printable("TLS failed: \(tlsReason(error))", limit: .max)
-            default: failure = printable("\(error)", limit: .max)
-            }
-        }
+        failure = failure ?? failureReason(error)
         context.close(promise: nil)
+    }
+
+    /// A side that has had no link has no reason to send more than its greeting.
+    private func discard(_ bytes: ByteBuffer) {
+        discardedBytes += bytes.readableBytes
+        if upSince == nil, discardedBytes > 2 * LinkLimits.maxGreetingBytes { end("it goes on sending") }
     }
 
     private var isOpen: Bool { phase != .refusing && phase != .ended }
@@ -138,8 +141,8 @@ final class Connection: ChannelInboundHandler {
 
     /// Returns whether the other side's certificate has an allowed subject, and ends the connection if not.
     private func authenticate() -> Bool {
-        guard let security = links.security, let context else { return false }
-        guard let certificate = try? context.pipeline.syncOperations.nioSSL_peerCertificate() else {
+        guard let security = links.security, context != nil else { return false }
+        guard let certificate = tls?.peerCertificate else {
             end("the other side showed no certificate")
             return false
         }
@@ -385,6 +388,15 @@ final class Connection: ChannelInboundHandler {
         guard let channel = context?.channel else { return nil }
         channel.close(mode: .all, promise: nil)
         return channel.closeFuture
+    }
+}
+
+/// What an error of a connection means; nil if the other side has merely closed it.
+func failureReason(_ error: any Error) -> String? {
+    switch error {
+    case NIOSSLError.uncleanShutdown: nil
+    case is NIOSSLError, is BoringSSLError: printable("TLS failed: \(tlsReason(error))", limit: .max)
+    default: printable("\(error)", limit: .max)
     }
 }
 

@@ -27,9 +27,7 @@ extension PeerLinks {
         guard connection.role == .accepted else { return }
         strangers.append(connection)
         guard strangers.count > settings.limits.maxStrangers else { return }
-        let others = strangers.filter { !newcomers.isMember($0.origin) }
-        let candidates = others.isEmpty ? strangers : others
-        guard let displaced = candidates.map(\.origin).indexToDisplace.map({ candidates[$0] }) else { return }
+        guard let displaced = memberOrigins.displaced(among: strangers, origin: \.origin) else { return }
         strangers.removeAll { $0 === displaced }
         displaced.end("more than \(settings.limits.maxStrangers) connections wait to greet")
     }

@@ -4,10 +4,21 @@ import NIOCore
 import NIOPosix
 import Names
 import POSIX
+import Pacing
 import Vocabulary
 
 /// Opens outgoing connections, with name look-ups and a growing pause between failed attempts.
 extension PeerLinks {
+    /// Connects to a peer, or learns from where it will connect, so that its handshake need not wait among strangers'.
+    func begin(with remote: RemotePeer) {
+        guard !remote.isDialed else { return dial(remote) }
+        guard remote.isNamed else { return }
+        NameResolver.shared.addresses(of: remote.address, on: eventLoop).assumeIsolated().whenSuccess { addresses in
+            remote.expectedFrom = addresses.map { ClientOrigin($0) }
+            self.noteMembersAddresses()
+        }
+    }
+
     func dial(_ remote: RemotePeer) {
         guard isRunning, !remote.isBusy, remotes[remote.id] === remote else { return }
         // Each attempt also looks the name up again, but uses a known address without waiting, in case the name service

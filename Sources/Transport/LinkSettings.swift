@@ -2,10 +2,10 @@
 
 // The links between the peers of one group. Each pair of peers has one TCP connection for Raft messages, status reports
 // and calls. Messages may be lost, but are never changed or reordered; Raft repeats what is missing. Everything except
-// name look-ups and the listener runs on the event loop that also owns the consensus core.
+// name look-ups and the `Acceptor` runs on the event loop that also owns the consensus core.
 //
 // Read in this order: LinkSettings, Greeting, Frame, WireFormat, CallParts, Calls, PeerLinks, Dialing, Accepting,
-// Connection, ConnectionEvents, PeerCertificate.
+// Handshake, MovableTLS, Connection, ConnectionEvents, PeerCertificate.
 import Configuration
 import NIOCore
 import Pacing
@@ -85,12 +85,14 @@ public struct LinkLimits: Sendable {
     public var maxFrameBytes = 24 << 20
     /// Bytes that wait to be sent on one link. Further messages are dropped. At least `maxFrameBytes`.
     public var maxQueuedBytes = 32 << 20
-    /// Incoming connections without a greeting. One more closes the oldest of the address that has the most, and those
-    /// from a member's address last.
+    /// Incoming connections in their TLS handshake, and as many between that and the greeting. One more closes the oldest
+    /// of the address that has the most, and those from a member's address last.
     public var maxStrangers = 64
-    /// The time of the loop for such connections: once for members' addresses, and once for all others.
+    /// The time for their handshakes: once for members' addresses, and once for all others. The loop of the links has the
+    /// same for taking them over.
     public var strangersShare = TimeShare(oneIn: 10, burst: .milliseconds(25))
-    /// For the TLS handshake and the greeting.
+    var strangersLane: Lane.Limits { Lane.Limits(jobs: 2 * maxStrangers, share: strangersShare) }
+    /// For the TLS handshake, and for the greeting.
     public var greetingTimeout: Duration = .seconds(3)
     public var connectTimeout: Duration = .seconds(1)
     public var pingInterval: Duration = .seconds(1)

@@ -46,8 +46,9 @@ extension PeerLinksOwner {
 public final class PeerLinks {
     public private(set) var settings: LinkSettings
     let eventLoop: any EventLoop
-    private let listenerLoop: any EventLoop
-    let newcomers: Newcomers
+    private let queue: WorkQueue
+    private let acceptor: NIOLoopBoundBox<Acceptor?>
+    let memberOrigins = MemberOrigins()
     /// The time of day, in milliseconds since 1970.
     let wallClock: () -> Int64
 
@@ -69,7 +70,7 @@ public final class PeerLinks {
 
     /// - Parameters:
     ///   - queue: that of `eventLoop`, if it has one already.
-    ///   - listenerLoop: accepts connections; by default `eventLoop`.
+    ///   - listenerLoop: accepts connections and makes their TLS handshakes; by default `eventLoop`.
     public init(
         eventLoop: any EventLoop, queue: WorkQueue? = nil, listenerLoop: (any EventLoop)? = nil,
         settings: LinkSettings, owner: any PeerLinksOwner, logger: Logger,
@@ -82,8 +83,8 @@ public final class PeerLinks {
         precondition(limits.pingInterval > .zero && limits.silenceTimeout > limits.pingInterval)
         precondition(limits.redialPause.lowerBound > .zero)
         self.eventLoop = eventLoop
-        self.listenerLoop = listenerLoop ?? eventLoop
-        newcomers = Newcomers(queue ?? WorkQueue(eventLoop: eventLoop), limits: limits)
+        self.queue = queue ?? WorkQueue(eventLoop: eventLoop)
+        acceptor = .makeEmptyBox(valueType: Acceptor.self, eventLoop: listenerLoop ?? eventLoop)
         self.settings = settings
         self.owner = owner
         self.logger = logger
@@ -98,8 +99,7 @@ public final class PeerLinks {
     }
 
     func noteMembersAddresses() {
-        newcomers.setMembers(
-            Set(remotes.values.flatMap { [$0.next.map { ClientOrigin($0) }, $0.linkedFrom] }.compactMap(\.self)))
+        memberOrigins.set(Set(remotes.values.flatMap(\.origins)))
     }
 
     /// Applies a change of members: connects to the new ones, and ends the links to removed ones.
@@ -123,7 +123,7 @@ public final class PeerLinks {
             let known = remotes[id]
             add(id, address)
             if let known, let remote = remotes[id] { remote.inherit(from: known) }
-            if isRunning, let remote = remotes[id], remote.isDialed { dial(remote) }
+            if isRunning, let remote = remotes[id] { begin(with: remote) }
         }
     }
 
@@ -163,15 +163,27 @@ public final class PeerLinks {
             return eventLoop.makeFailedFuture(error)
         }
         warnOfEmptyList()
+        startAcceptor()
         let started = listen().assumeIsolated().flatMap { server -> EventLoopFuture<Void> in
             guard self.stopped == nil else { return server.close(mode: .all) }
             self.server = server
             self.logger.info("listening for peers on \(server.localAddress?.hostAndPort ?? "an unknown address")")
-            for remote in self.remotes.values.sorted(by: { $0.id < $1.id }) where remote.isDialed { self.dial(remote) }
+            for remote in self.remotes.values.sorted(by: { $0.id < $1.id }) { self.begin(with: remote) }
             return self.eventLoop.makeSucceededVoidFuture()
         }.nonisolated()
         self.started = started
         return started
+    }
+
+    private func startAcceptor() {
+        let (links, limits) = (NIOLoopBound(self, eventLoop: eventLoop), settings.limits)
+        let arrivals = queue.lane(limits.strangersLane)
+        acceptor.eventLoop.execute { [acceptor, memberOrigins, logger, context = security?.context] in
+            acceptor.value = Acceptor(
+                on: WorkQueue(eventLoop: acceptor.eventLoop), arrivals: arrivals, context: context,
+                members: memberOrigins, limits: limits, logger: logger
+            ) { try links.value.prepare($0, role: .accepted, session: $1) }
+        }
     }
 
     private func warnOfEmptyList() {
@@ -185,6 +197,7 @@ public final class PeerLinks {
         eventLoop.preconditionInEventLoop()
         precondition(settings.tls != nil, "TLS cannot be switched on without a restart")
         self.security = security
+        acceptor.eventLoop.execute { [acceptor] in acceptor.value?.context = security.context }
         warnOfEmptyList()
         eventLoop.assumeIsolated().execute {
             for connection in self.connections.values { connection.authenticateAgain() }
@@ -208,6 +221,10 @@ public final class PeerLinks {
             server.close(mode: .all, promise: nil)
         }
         strangers = []
+        ends.append(
+            acceptor.eventLoop.flatSubmit { [acceptor] in
+                .andAllComplete(acceptor.value.take()?.stop() ?? [], on: acceptor.eventLoop)
+            })
         let done = EventLoopFuture.andAllComplete(ends, on: eventLoop)
         stopped = done
         return done
@@ -231,37 +248,34 @@ public final class PeerLinks {
     }
 
     private func listen(host: String, port: Int) -> EventLoopFuture<any Channel> {
-        let bound = NIOLoopBound(self, eventLoop: eventLoop)
-        return ServerBootstrap(group: listenerLoop)
+        ServerBootstrap(group: acceptor.eventLoop)
             .serverChannelOption(.backlog, value: 1024)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
-            .childChannelInitializer { [newcomers] accepted in
-                accepted.eventLoop.makeCompletedFuture {
-                    try newcomers.adopt(accepted) { try bound.value.prepare($0, role: .accepted) }
-                    throw ChannelError.ioOnClosedChannel
+            .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
+            .childChannelInitializer { [acceptor] channel in
+                channel.eventLoop.makeCompletedFuture {
+                    guard let acceptor = acceptor.value else { throw ChannelError.ioOnClosedChannel }
+                    try acceptor.accept(channel)
                 }
             }
             .bind(to: HostPort(host: host, port: port), on: eventLoop).hop(to: eventLoop)
     }
 
     /// Sets up the pipeline of a new incoming or outgoing connection.
-    func prepare(_ channel: any Channel, role: Role) throws {
+    /// - Parameter session: of an incoming connection with TLS.
+    func prepare(_ channel: any Channel, role: Role, session: TLSSession? = nil) throws {
         guard isRunning else { throw ChannelError.ioOnClosedChannel }
         let pipeline = channel.pipeline.syncOperations
+        var tls = session?.handler
+        if let session {
+            try pipeline.addHandler(MovableTLS(resuming: session))
+        } else if let security, role != .accepted {
+            let client = try NIOSSLClientHandler(context: security.context, serverHostname: nil)
+            try pipeline.addHandler(client)
+            tls = client
+        }
         let origin = ClientOrigin(channel.remoteAddress)
-        let connection = Connection(role: role, origin: origin, links: self)
-        if role == .accepted {
-            let lane = newcomers.lane(for: origin)
-            try pipeline.addHandler(PacedReads(lane, origin: origin) { connection.upSince != nil })
-        }
-        if let security {
-            switch role {
-            case .dialed:
-                try pipeline.addHandler(NIOSSLClientHandler(context: security.context, serverHostname: nil))
-            case .accepted: try pipeline.addHandler(NIOSSLServerHandler(context: security.context))
-            }
-        }
-        try pipeline.addHandler(connection)
+        try pipeline.addHandler(Connection(role: role, origin: origin, tls: tls, links: self))
     }
 
     // MARK: - Sending
@@ -334,8 +348,6 @@ public final class PeerLinks {
 
     /// Logs a message, unless one of the same kind was logged recently.
     func logThrottled(_ level: Logger.Level, kind: String, _ text: @autoclosure () -> String) {
-        guard let suppressed = warnings.pass(kind, at: .now) else { return }
-        let suffix = suppressed == 0 ? "" : " (and \(suppressed) times more since this was last logged)"
-        logger.log(level: level, "\(text())\(suffix)")
+        logger.log(level, kind: kind, text(), within: &warnings)
     }
 }

@@ -32,6 +32,8 @@ final class RemotePeer {
     var connection: Connection?
     /// Where the peer last connected from.
     var linkedFrom: ClientOrigin?
+    /// The addresses that its name had when it became known.
+    var expectedFrom: [ClientOrigin] = []
     var status = LinkStatus()
     /// When one side last refused the other because their groups differ.
     var metOtherGroupAt: NIODeadline?
@@ -50,6 +52,8 @@ final class RemotePeer {
         known.redial?.cancel()
         (connection, status, isBusy) = (known.connection, known.status, isDialed && known.connection != nil)
     }
+
+    var origins: [ClientOrigin] { addresses.map { ClientOrigin($0) } + expectedFrom + [linkedFrom].compactMap(\.self) }
 
     /// nil before the name was looked up.
     var next: SocketAddress? { addresses.isEmpty ? nil : addresses[addressIndex % addresses.count] }

@@ -167,7 +167,7 @@ struct P2PFrame: Sendable {
     }
 
     /// The id of a handshake's sender, which nodeos chooses anew at each start.
-    var nodeID: [UInt8]? { content.getBytes(at: 2 + 32, length: 32) }  // version, chain
+    var nodeID: [UInt8]? { content.getBytes(at: P2PNodeID.offset, length: 32) }
 
     /// The first of the four bytes of a go_away's `go_away_reason`.
     var goAwayReason: UInt8? { content.peekInteger() }

@@ -112,7 +112,7 @@ final class P2PGate {
         state = .starting
         self.facts = facts
         self.mayWithholdTransactions = mayWithholdTransactions
-        var listening = workload.turns.start()
+        var listening = eventLoop.makeSucceededVoidFuture()
         var entrances: [(Entrance, HostPort?)] = settings.listeners.map { (.anybody($0.traffic), $0.address) }
         entrances += [(.group, settings.groupListen), (.nodeos, settings.localListen)]
         for (entrance, address) in entrances {
@@ -241,10 +241,7 @@ final class P2PGate {
         refusals = [:]
         if wasUp {
             logger.info("p2p link \(link.number) (\(link.direction.rawValue)) to \(address) ended: \(reason)")
-            // A link that nodeos has closed may still wait for verdicts.
-            if cause == .local, !links.contains(where: { $0.isUp && $0.local?.loss == nil }) {
-                callOwner { calls, _ in calls.owner?.nodeosLeft() }
-            }
+            if cause == .local { lostNodeosOnALink() }
         } else if link.direction == .dialedIn, !isDuplicate(link) {
             turnedAway += 1
             warn(kind: "before", "p2p: no link with \(address): \(reason)")
@@ -252,8 +249,15 @@ final class P2PGate {
         peerLost(link, reason: reason)
     }
 
+    /// Tells the owner if that was the last link. One that nodeos has closed may still wait for verdicts.
+    func lostNodeosOnALink() {
+        guard !links.contains(where: { $0.isUp && $0.local?.loss == nil }) else { return }
+        callOwner { calls, _ in calls.owner?.nodeosLeft() }
+    }
+
     /// Whether the two nodes have another link, which is usual when each side lists the other. nodeos says so before it
-    /// closes this one, but that message can be lost with the connection.
+    /// closes this one, but that message can be lost with the connection. A stranger's link never has a known node's
+    /// id: see `P2PNodeID.marking`.
     func isDuplicate(_ link: P2PLink) -> Bool {
         link.isDuplicate
             || link.outsideNodeID != nil && links.contains { $0.isUp && $0.outsideNodeID == link.outsideNodeID }

@@ -2,6 +2,7 @@
 
 import Antelope
 import NIOCore
+import Pacing
 
 /// The size and time limits of the p2p gate. Only tests change them.
 public struct P2PLimits: Sendable {
@@ -29,18 +30,18 @@ public struct P2PLimits: Sendable {
     /// A link's votes and notices that wait for their block: three seconds of the votes of 21 finalizers.
     var maxMessagesAside = 128
 
-    /// A batch of questions for the owner ends when it has this `P2PQuestion.weight`.
-    var batchWeight = 64
-    /// The share of the owner's loop for the questions of all strangers. The other links together have the same again.
-    var ownerBudget = WorkBudget(onePartIn: 5, burst: .milliseconds(5))
+    /// The blocks from outside in one question for the owner.
+    var maxIncomingBlocks = 16
+    /// The questions of strangers that are with the owner at a time.
+    var maxOpenQuestions = 4
+    /// The share of the owner's loop for the questions of all strangers.
+    var ownerShare = TimeShare(oneIn: 5, burst: .milliseconds(5))
     /// The share of the gate's loop for what all strangers send.
-    var readingBudget = WorkBudget(onePartIn: 3, burst: .milliseconds(250))
-    /// A turn of strangers on the gate's loop ends with the first read after this time.
-    var turnTime = TimeAmount.microseconds(500)
-    /// A stranger's longer frame is examined on another thread, within `examinationBudget`. Its header has no limit of
+    var readingShare = TimeShare(oneIn: 3, burst: .milliseconds(250))
+    /// A stranger's longer frame is examined on another thread, within `examinationShare`. Its header has no limit of
     /// its own, because a finalizer policy may fill a frame (Spring's `config.hpp`, `max_finalizers`).
     var maxInlineFrameBytes = 128 << 10
-    var examinationBudget = WorkBudget(onePartIn: 4, burst: .milliseconds(250))
+    var examinationShare = TimeShare(oneIn: 4, burst: .milliseconds(250))
     /// The memory for the long frames of all strangers, in bytes. It is checked after each sixteenth of it is read.
     var maxStrangerFrameBytes = 128 << 20
     /// How much is still read of a stranger that has closed its connection, in bytes.

@@ -2,6 +2,7 @@
 import DequeModule
 import HTTP
 import NIOCore
+import Pacing
 import Vocabulary
 
 /// One of the two connections of a link. It reads only a little ahead of its link, and tracks the bytes that wait to
@@ -11,6 +12,7 @@ final class P2PLinkEnd: ChannelInboundHandler {
     typealias OutboundOut = ByteBuffer
 
     enum Side { case outside, local }
+    enum Work { case reading, examination, question }
 
     let side: Side
     private let limits: P2PLimits
@@ -29,9 +31,9 @@ final class P2PLinkEnd: ChannelInboundHandler {
 
     var reader: P2PFrameReader
     var backlog = P2PBacklog()
-    let readingAccount = P2PWorkQueue.Account()
-    let examinationAccount = P2PWorkQueue.Account()
-    let questionAccount = P2PWorkQueue.Account()
+    private(set) var sender = Sender()
+    /// The kinds of work for which this connection waits in a lane.
+    private var awaited: Set<Work> = []
     /// `1.2.3.4:5`, if known.
     private(set) var address = "an unknown address"
     private(set) var host = ""
@@ -98,7 +100,6 @@ final class P2PLinkEnd: ChannelInboundHandler {
         unread.append(piece)
         unreadBytes += piece.readableBytes
         lastRead = .now()
-        gate?.workload.turns.notePoll()
         link?.proceed(self)
     }
 
@@ -116,8 +117,11 @@ final class P2PLinkEnd: ChannelInboundHandler {
     }
 
     private func noteLoss() {
+        let isNews = loss == nil
         loss = loss ?? failure.map { "was lost: \($0)" } ?? "closed the link"
         link?.proceed(self)
+        // The link goes on until its verdicts have come.
+        if isNews, side == .local, link?.isUp == true { gate?.lostNodeosOnALink() }
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
@@ -129,10 +133,21 @@ final class P2PLinkEnd: ChannelInboundHandler {
 
     func begin(in link: P2PLink) {
         self.link = link
+        sender = Sender(topic: side == .outside ? "outside" : "local", connection: link.number)
         if link.isStranger { try? context?.channel.syncOptions?.setOption(.maxMessagesPerRead, value: 1) }
         isReading = !isEnding
         lastRead = .now()
         readAhead()
+    }
+
+    /// Queues a job, unless one of its kind waits already. The job gets nil if the link has ended meanwhile.
+    func wait(for work: Work, in lane: Lane, _ job: @escaping (P2PLinkEnd?) -> Void) {
+        guard awaited.insert(work).inserted else { return }
+        let run = { [weak self] in
+            self?.awaited.remove(work)
+            job(self?.link == nil ? nil : self)
+        }
+        lane.add(from: sender, run: { [run = NIOLoopBound(run, eventLoop: lane.eventLoop)] in run.value() })
     }
 
     var hasUnread: Bool { !unread.isEmpty }

@@ -101,6 +101,7 @@ extension P2PLink {
     private func judge(_ message: P2PIncomingMessage) throws(P2PLinkError) -> P2PFrameReader.Verdict {
         let frame = message.frame
         if frame.type == .handshake {
+            let frame = isStranger ? try P2PNodeID.marking(strangers: frame) : frame
             outsideNodeID = outsideNodeID ?? frame.nodeID.map(P2PNodeID.init)
             sawOutsideHandshake = true
             becomeUp()

@@ -13,15 +13,13 @@ final class P2POwnerCalls {
         var nodeosHeight: UInt32?
     }
 
-    /// Runs on the gate's loop. `cost` is the processor time of a batch; nil for an answer that follows its batch.
-    typealias Reply = @Sendable (_ answers: [P2PAnswer], _ cost: TimeAmount?) -> Void
+    /// Runs on the gate's loop.
+    typealias Reply = @Sendable (P2PAnswer) -> Void
 
     private(set) weak var owner: (any P2PGateOwner)?
     private let ownerLoop: any EventLoop
     private let gateLoop: any EventLoop
     private var heldIDs: RecentIDs<BlockID>
-    /// Collected while a batch is being answered.
-    private var batch: (answers: [P2PAnswer], held: [SignedBlockView])?
 
     var report = P2PReport()
     var latestVotes = LatestVotes()
@@ -54,32 +52,22 @@ final class P2POwnerCalls {
         }
     }
 
-    func answer(_ questions: [P2PQuestion], reply: @escaping Reply) {
+    func answer(_ question: P2PQuestion, reply: @escaping Reply) {
         guard let owner else { return }
-        let start = TimeAmount.threadTime
-        batch = ([], [])
-        for question in questions {
-            var answer = P2PAnswer(ticket: question.ticket)
-            switch question.side {
-            case .outside:
-                answer.blocks = question.blocks.map { P2PRuling(owner.incoming(block: $0)) }
-                batch?.answers.append(answer)
-            case .local:
-                answer.transactions = question.transactions.map { owner.withholds($0) ? .withhold : .pass }
-                withheldTransactions += UInt64(answer.transactions.count { $0 == .withhold })
-                let verdicts =
-                    question.blocks.isEmpty
-                    ? ownerLoop.makeSucceededFuture([]) : owner.outgoing(blocks: question.blocks)
-                verdicts.hop(to: ownerLoop).assumeIsolated().whenComplete { [answer] in
-                    self.complete(answer, $0, on: question.blocks, reply: reply)
-                }
+        var answer = P2PAnswer(ticket: question.ticket)
+        switch question.side {
+        case .outside:
+            answer.blocks = question.blocks.map { P2PRuling(owner.incoming(block: $0)) }
+            tellGate { [answer] in reply(answer) }
+        case .local:
+            answer.transactions = question.transactions.map { owner.withholds($0) ? .withhold : .pass }
+            withheldTransactions += UInt64(answer.transactions.count { $0 == .withhold })
+            let verdicts =
+                question.blocks.isEmpty ? ownerLoop.makeSucceededFuture([]) : owner.outgoing(blocks: question.blocks)
+            verdicts.hop(to: ownerLoop).assumeIsolated().whenComplete { [answer] in
+                self.complete(answer, $0, on: question.blocks, reply: reply)
             }
         }
-        let (answers, held) = batch ?? ([], [])
-        batch = nil
-        let cost = .threadTime - start
-        tellGate { reply(answers, cost) }
-        reportHeld(held)
     }
 
     private func complete(
@@ -93,12 +81,7 @@ final class P2POwnerCalls {
         case .failure(let error): answer.failure = plainReason(error)
         }
         let held = zip(blocks, answer.blocks).filter { $1 == .hold }.map(\.0)
-        guard batch == nil else {
-            batch?.answers.append(answer)
-            batch?.held += held
-            return
-        }
-        tellGate { [answer] in reply([answer], nil) }
+        tellGate { [answer] in reply(answer) }
         reportHeld(held)
     }
 

@@ -18,20 +18,6 @@ struct P2PReport: Sendable {
     var ownFinalizerKeys: [FinalizerKey] = []
 }
 
-/// The id in a node's handshakes. nodeos chooses it anew at each start.
-public struct P2PNodeID: Hashable {
-    private let bytes: [UInt8]
-    let short: String
-
-    init(_ bytes: [UInt8]) {
-        self.bytes = bytes
-        short = Self.short(Hex.encode(Array(bytes.prefix(8))))
-    }
-
-    /// The start of a node id in hex: enough to tell the nodes of a chain apart.
-    public static func short(_ hex: String) -> String { String(hex.prefix(12)) }
-}
-
 extension P2PGate {
     var report: P2PReport {
         var status = counters

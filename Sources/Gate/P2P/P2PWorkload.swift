@@ -2,54 +2,49 @@
 
 import NIOCore
 import NIOPosix
+import Pacing
 
 /// Bounds, in total, the work and the memory that links can cause. Confined to the gate's event loop.
 ///
-/// The links of the group and of `nodeos.p2p.peers` are read at once. All others are strangers: they share the turns
-/// below, between which the loop releases blocks and reads the former.
+/// The links of the group and of `nodeos.p2p.peers` are read at once. All others are strangers: their work waits in the
+/// lanes below, and between its slices the loop releases blocks and reads the former. A connection has at most one job
+/// of each kind, and is not read beyond a bound meanwhile, so a sender that exceeds a share is slowed down and loses
+/// nothing.
 final class P2PWorkload {
     /// The kernel's part of a read, which is over before anything can be measured: for the call, and for each KiB.
     private static let readCost = (call: TimeAmount.microseconds(5), kibibyte: TimeAmount.nanoseconds(250))
 
-    let turns: P2PTurns
     private let eventLoop: any EventLoop
-    private let limits: P2PLimits
     /// What strangers send, and what the local nodeos sends to them.
-    private let reading: (outside: P2PWorkQueue, local: P2PWorkQueue)
+    private let reading: (outside: Lane, local: Lane)
     /// Strangers' long frames. One can take tens of milliseconds, so they have a thread, which starts with the first.
-    private let examinations: P2PWorkQueue
+    private let examinations: Lane
     private var examiner: NIOThreadPool?
     private let questions: (known: P2PQuestions, strangers: P2PQuestions)
 
     init(eventLoop: any EventLoop, owner: NIOLoopBound<P2POwnerCalls>, limits: P2PLimits) {
         self.eventLoop = eventLoop
-        self.limits = limits
-        turns = P2PTurns(eventLoop: eventLoop)
-        // nodeos needs longer to send a message than the gate to read it, so its side needs turns but no budget.
-        let unlimited = WorkBudget(onePartIn: 1, burst: .seconds(1))
-        reading = (
-            P2PWorkQueue(eventLoop: eventLoop, budget: limits.readingBudget, turns: turns),
-            P2PWorkQueue(eventLoop: eventLoop, budget: unlimited, turns: turns)
-        )
-        examinations = P2PWorkQueue(eventLoop: eventLoop, budget: limits.examinationBudget)
+        let queue = WorkQueue(eventLoop: eventLoop)
+        // nodeos needs longer to send a message than the gate to read it, so its side needs no share.
+        reading = (queue.lane(Lane.Limits(share: limits.readingShare)), queue.lane(Lane.Limits()))
+        examinations = queue.lane(Lane.Limits(share: limits.examinationShare, openJobs: 1))
+        // The leader's new block comes this way, and must not wait for a share that a syncing peer has used.
+        let known = queue.lane(Lane.Limits(share: nil, openJobs: 1))
+        let strangers = queue.lane(Lane.Limits(share: limits.ownerShare, openJobs: limits.maxOpenQuestions))
         questions = (
-            // The leader's new block comes this way, and must not wait for a budget that a syncing peer has used.
-            P2PQuestions(eventLoop: eventLoop, owner: owner, limits: limits, budget: unlimited),
-            P2PQuestions(eventLoop: eventLoop, owner: owner, limits: limits, budget: limits.ownerBudget)
+            P2PQuestions(in: known, owner: owner, limits: limits),
+            P2PQuestions(in: strangers, owner: owner, limits: limits)
         )
-        reading.outside.work = { [unowned self] in read(reading.outside) }
-        reading.local.work = { [unowned self] in read(reading.local) }
-        examinations.work = { [unowned self] in examineNext() }
     }
 
+    /// The jobs that still wait do nothing, because their links have ended.
     func stop() -> EventLoopFuture<Void> {
-        for queue in [reading.outside, reading.local, examinations] { queue.stop() }
         questions.known.stop()
         questions.strangers.stop()
-        guard let examiner else { return turns.stop() }
+        guard let examiner else { return eventLoop.makeSucceededVoidFuture() }
         let ended = eventLoop.makePromise(of: Void.self)
         examiner.shutdownGracefully { _ in ended.succeed() }
-        return turns.stop().flatMap { ended.futureResult }
+        return ended.futureResult
     }
 
     /// Asks the owner about the backlog of `end`.
@@ -59,40 +54,33 @@ final class P2PWorkload {
 
     /// Reads the next piece of what `end` has received, when its turn comes.
     func read(_ end: P2PLinkEnd) {
-        (end.side == .outside ? reading.outside : reading.local).add(end, account: end.readingAccount)
-    }
-
-    private func read(_ queue: P2PWorkQueue) {
-        var spent = TimeAmount.zero
-        var clock = TimeAmount.threadTime
-        while spent < limits.turnTime, let end = queue.next() {
-            let bytes = end.link?.readPiece(from: end) ?? 0
-            let now = TimeAmount.threadTime
-            let cost = now - clock + Self.readCost.call + Self.readCost.kibibyte * (bytes >> 10)
-            (clock, spent) = (now, spent + cost)
-            end.readingAccount.charge(cost)
+        let lane = end.side == .outside ? reading.outside : reading.local
+        end.wait(for: .reading, in: lane) { end in
+            guard let end, let bytes = end.link?.readPiece(from: end) else { return }
+            lane.charge(Self.readCost.call + Self.readCost.kibibyte * (bytes >> 10), to: end.sender)
             end.link?.proceed(end)
         }
-        queue.finished(cost: spent)
     }
 
     /// Examines the long frame with which the backlog of `end` begins, when its turn comes.
-    func examine(_ end: P2PLinkEnd) { examinations.add(end, account: end.examinationAccount) }
-
-    private func examineNext() {
-        guard let end = examinations.next(), let frame = end.backlog.unexaminedFrame else {
-            return examinations.finished(cost: .zero)
+    func examine(_ end: P2PLinkEnd) {
+        end.wait(for: .examination, in: examinations) { [self, sender = end.sender] end in
+            guard let end, let frame = end.backlog.unexaminedFrame else {
+                return examinations.close(cost: .zero, of: sender)
+            }
+            examine(frame, of: end)
         }
+    }
+
+    private func examine(_ frame: P2PFrame, of end: P2PLinkEnd) {
         let thread = examiner ?? NIOThreadPool(numberOfThreads: 1)
         if examiner == nil { thread.start() }
         examiner = thread
         thread.runIfActive(eventLoop: eventLoop) {
-            let start = TimeAmount.threadTime
-            let result = Result { () throws(P2PLinkError) in try P2PIncomingMessage(frame) }
-            return (result, TimeAmount.threadTime - start)
+            giveUpRaisedPriority()
+            return WorkQueue.measure { Result { () throws(P2PLinkError) in try P2PIncomingMessage(frame) } }
         }.assumeIsolated().whenSuccess { result, cost in
-            end.examinationAccount.charge(cost)
-            self.examinations.finished(cost: cost)
+            self.examinations.close(cost: cost, of: end.sender)
             end.link?.take(examined: result, for: end)
         }
     }

@@ -5,6 +5,7 @@ import Glibc
 import HTTP
 import NIOCore
 import NIOHTTP1
+import Pacing
 import Storage
 import Transactions
 
@@ -26,13 +27,17 @@ struct NodeAPI {
         for endpoint in served { router.add(endpoint, behind: admission) }
         forwarding = Forwarding(
             group: group, admission: admission, router: router, attachment: attachment, beacon: beacon,
-            lanes: RequestLanes(group.workers.queue), chainClient: HTTPClient(eventLoop: group.workers.outerLoop))
+            lanes: RequestLanes(group.workers.queue, region: group.settings.region, id: group.id.value),
+            chainClient: HTTPClient(eventLoop: group.workers.outerLoop))
     }
 
     /// Limit for a packed block.
     static let maxBlockBytes = 8 << 20
     /// Each client that waits for a transaction holds a connection. 512 file descriptors are kept for other uses.
     static let maxConnections = max(64, min(4096, Int(getdtablesize()) - 512))
+    /// For decrypting and parsing what strangers send. A connection has one job at most, which may outlast it.
+    private static let readingLimits = Lane.Limits(
+        jobs: 2 * maxConnections, share: TimeShare(oneIn: 3, burst: .milliseconds(100)))
     private static let pathsOfBlocks = Set(Endpoints.all.filter(\.takesBlock).map(\.path))
 
     private static let pathsWithEffect = Set(
@@ -74,6 +79,7 @@ struct NodeAPI {
                 }
                 return response
             }
+            server.readingLane = WorkQueue(eventLoop: loop).lane(Self.readingLimits)
             server.isTrusted = { request in access.withLockedValue { $0 }.isTrusted(request) }
             return server
         }

@@ -34,13 +34,18 @@ struct RequestLanes: Sendable {
         Endpoints.regionHead.path,
     ])
 
+    private let region: String
+    private let id: Int
     private let trusted: Lane
     private let stored: Lane
     private let relayed: Lane
     private let passedOn: Lane
     private let other: Lane
 
-    init(_ queue: WorkQueue) {
+    /// `region` and `id` are this peer's.
+    init(_ queue: WorkQueue, region: String, id: Int) {
+        self.region = region
+        self.id = id
         let tenth = TimeShare(oneIn: 10, burst: Self.burst)
         trusted = queue.lane(Lane.Limits(jobs: Self.most, bytes: 2 * Self.mostBytes))
         // One at a time, and its whole duration counts.
@@ -54,23 +59,25 @@ struct RequestLanes: Sendable {
 
     /// The request's lane, and its topic in it. A flood of one route does not hold up another route of the same client,
     /// which may be a proxy.
-    static func place(of request: Request) -> (kind: Kind, topic: String) {
+    func place(of request: Request) -> (kind: Kind, topic: String) {
         let target = ForwardedPath(request.path)
         let path = target?.path ?? request.path
-        let topic = paths.contains(path) ? path : ""
+        let topic = Self.paths.contains(path) ? path : ""
         if request.isTrusted { return (.trusted, topic) }
         // Its token is wrong. The refusal is slow on purpose, and must not occupy a lane that has few places.
         if request.voucher == nil, request.headers.contains(name: "authorization"), Access.guardedPaths.contains(path) {
             return (.other, topic)
         }
         if ChainReads.isRead(path) { return (request.voucher == nil ? .relayed : .passedOn, topic) }
-        guard pathsOfStore.contains(path) else { return (.other, topic) }
-        return (target == nil ? .stored : .relayed, topic)
+        guard Self.pathsOfStore.contains(path) else { return (.other, topic) }
+        let isOwn = target.map { $0.region == region && $0.id == id } ?? true
+        return (isOwn ? .stored : .relayed, topic)
     }
 
     /// Fails with `HTTPRefusal.tooManyRequests`.
     func pass(_ request: Request, to handler: RemoteHandler, from loop: any EventLoop) -> EventLoopFuture<Response> {
-        let (kind, topic) = Self.place(of: request)
+        let (kind, topic) = place(of: request)
+        let sender = Sender(request.origin, topic: topic)
         let lane =
             switch kind {
             case .trusted: trusted
@@ -80,10 +87,10 @@ struct RequestLanes: Sendable {
             case .other: other
             }
         return handler.handle(request, through: lane, topic: topic, from: loop) { response, time in
-            if kind == .stored { lane.close(cost: time) }
+            if kind == .stored { lane.close(cost: time, of: sender) }
             guard kind == .relayed || kind == .passedOn else { return }
             let bytes = if case .bytes(let body) = response?.body { body.readableBytes } else { 0 }
-            lane.close(cost: .nanoseconds(Int64(bytes) * Self.nanosecondsPerByte))
+            lane.close(cost: .nanoseconds(Int64(bytes) * Self.nanosecondsPerByte), of: sender)
         }
     }
 }

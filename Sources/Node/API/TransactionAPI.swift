@@ -45,7 +45,11 @@ struct TransactionAPI: APISection {
         }
         return transactions.handIn(
             call, body, from: request.origin, wait: wait, timeout: .milliseconds(timeout), over: request.over
-        ).map { .other(Response($0)) }
+        ).flatMap { [loop = group.eventLoop, replyLoop = group.workers.replyLoop] answer in
+            // This response contains nodeos's refusal as a parsed document.
+            guard case .unknown = answer else { return loop.makeSucceededFuture(Response(answer)) }
+            return replyLoop.submit { Response(answer) }
+        }.map { .other($0) }
     }
 
     private func transaction(_ request: Request) throws -> Answer<TransactionDocument> {

@@ -29,6 +29,11 @@ struct Parser: Sendable {
     private static let trackingLimits = Lane.Limits(
         jobs: 4096, bytes: 64 << 20, share: TimeShare(oneIn: 3, burst: .milliseconds(10)))
 
+    /// Committed blocks that wait, in bytes: several seconds of work. Only a peer that catches up gets near it.
+    static let mostBlockBytes = 256 << 20
+    /// The memory of a job, besides its block.
+    private static let jobBytes = 1 << 10
+
     private let ordered: Lane
     private let ordinary: Lane
     private let inflating: Lane
@@ -43,17 +48,25 @@ struct Parser: Sendable {
         tracking = node.lane(Self.trackingLimits)
     }
 
-    /// For blocks, and whatever else must not be refused. Results arrive in the order of the calls, and each waits for
-    /// at most two transactions of callers.
-    func inOrder<Value: Sendable>(_ work: @escaping @Sendable () throws -> Value) -> EventLoopFuture<Value> {
+    /// For work that must not be refused, so each caller bounds how much of it waits. Results arrive in the order of the
+    /// calls, and each waits for at most two transactions of callers.
+    func inOrder<Value: Sendable>(bytes: Int = 0, _ work: @escaping @Sendable () throws -> Value) -> EventLoopFuture<
+        Value
+    > {
         let promise = orderedResults.eventLoop.makePromise(of: Value.self)
-        let never: @Sendable () -> Void = { preconditionFailure("a lane without limits refused a job") }
-        ordered.add(
-            run: {
-                let result = Result { try work() }
-                orderedResults.add(run: { promise.completeWith(result) }, refuse: never)
-            }, refuse: never)
+        let run: @Sendable () -> Void = {
+            let result = Result { try work() }
+            orderedResults.add(run: { promise.completeWith(result) })
+        }
+        ordered.add(bytes: bytes, run: run)
         return promise.futureResult
+    }
+
+    /// Reads a committed block, in order. Nil if too many wait: a commit never waits for the parser.
+    func block(_ packed: [UInt8]) -> EventLoopFuture<CommittedBlock?>? {
+        let bytes = packed.count + Self.jobBytes
+        guard ordered.waiting.bytes + bytes <= Self.mostBlockBytes else { return nil }
+        return inOrder(bytes: bytes) { CommittedBlock(packed: packed) }
     }
 
     /// Reads a caller's transaction, if there is room for it.

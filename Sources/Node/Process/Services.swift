@@ -29,7 +29,7 @@ final class Services {
         systemd = SystemdNotifier(environment: origin.environment)
         peer = try RunningPeer(node, security: security, nodeos: nodeos, origin: origin)
         links = PeerLinks(
-            eventLoop: node.eventLoop, queue: node.workers.queue, listenerLoop: node.workers.outerLoop,
+            eventLoop: node.eventLoop, queue: node.workers.queue, listenerLoop: node.workers.handshakeLoop,
             settings: node.settings.links, owner: peer, logger: node.logger,
             wallClock: Clock.unixMilliseconds)
     }

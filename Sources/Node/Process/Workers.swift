@@ -1,6 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import Glibc
 import NIOCore
 import NIOPosix
 import Pacing
@@ -10,26 +9,27 @@ import Pacing
 struct Workers {
     /// On the node's loop.
     let queue: WorkQueue
-    /// The API's sockets, TLS and HTTP, and the listener of the peers' port.
+    /// The API's sockets, TLS and HTTP.
     let outerLoop: any EventLoop
+    /// The listener of the peers' port, and the TLS handshakes of its connections.
+    let handshakeLoop: any EventLoop
+    /// Receives and reads nodeos's replies to transactions. A flood of the API does not delay them.
+    let replyLoop: any EventLoop
     let parser: Parser
 
     /// - Parameter makeLoop: others than the default are for tests.
     init(beside nodeLoop: any EventLoop, makeLoop: (_ name: String) -> any EventLoop = Workers.startLoop) {
         queue = WorkQueue(eventLoop: nodeLoop)
         outerLoop = makeLoop("api")
+        handshakeLoop = makeLoop("handshakes")
+        replyLoop = makeLoop("replies")
         parser = Parser(on: WorkQueue(eventLoop: makeLoop("parser")), answeringOn: queue)
     }
 
-    /// A thread that callers can keep busy does not share the process's raised priority, or it would take a core from
-    /// nodeos. On Linux each thread has its own value.
     private static func startLoop(named name: String) -> any EventLoop {
         let loop = MultiThreadedEventLoopGroup._makePerpetualGroup(threadNamePrefix: "\(name)-", numberOfThreads: 1)
             .next()
-        loop.execute {
-            let thread = __priority_which_t(PRIO_PROCESS.rawValue)
-            if getpriority(thread, 0) < 0 { _ = setpriority(thread, 0, 0) }
-        }
+        loop.execute { giveUpRaisedPriority() }
         return loop
     }
 }

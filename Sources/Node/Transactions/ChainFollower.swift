@@ -98,7 +98,7 @@ final class ChainFollower {
             headers: ["content-type": "application/json"],
             body: ByteBuffer(string: #"{"block_num_or_id":"\#(id.hex)"}"#),
             timeout: Self.timeout, maxAnswerBytes: SignedBlock.longestJSON, repetition: .harmless)
-        let reading = http.send(call).flatMap { [parser] answer in
+        let reading = http.send(call).hop(to: attachment.group.eventLoop).flatMap { [parser] answer in
             parser.inOrder { Self.read(answer, id) }
         }.recover { error in
             if case HTTPClientError.answerTooLarge = error { .unavailable("\(error)") } else { .later }

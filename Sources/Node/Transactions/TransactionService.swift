@@ -63,7 +63,8 @@ final class TransactionService {
     init(_ group: any Group, attachment: NodeosAttachment?, queue settings: QueueSettings?) {
         self.group = group
         self.attachment = attachment
-        http = HTTPClient(eventLoop: group.eventLoop, maxIdleConnectionsPerHost: TransactionTracker.Bounds().attempts)
+        http = HTTPClient(
+            eventLoop: group.workers.replyLoop, maxIdleConnectionsPerHost: TransactionTracker.Bounds().attempts)
         queue = settings.map { QueueService($0, transactions: self, attachment: attachment) }
     }
 
@@ -146,8 +147,12 @@ final class TransactionService {
     func applied(_ bytes: [UInt8]) {
         commitWaiters.resume(with: true)
         let (id, breaksBefore) = ((try? BlockHeader(parsingPrefixOf: bytes))?.id, breaks)
+        guard let parsed = group.workers.parser.block(bytes) else {
+            // The follower reads a missing block from nodeos.
+            if follower == nil { breakOff(.gap) }
+            return
+        }
         lastUnparsed = id
-        let parsed = group.workers.parser.inOrder { CommittedBlock(packed: bytes) }
         parsed.assumeIsolated().whenSuccess { [weak self] found in
             guard let self, follower != nil || breaks == breaksBefore else { return }
             if lastUnparsed == id { lastUnparsed = nil }
@@ -289,9 +294,11 @@ final class TransactionService {
             .POST, attachment.settings.http.appending(call.path), headers: ["content-type": "application/json"],
             body: ByteBuffer(bytes: body),
             timeout: Self.nodeosTime, maxAnswerBytes: Self.longestReply, repetition: .leftToCaller)
-        return http.send(request).assumeIsolated().always { _ in self.atNodeos -= 1 }.flatMap { [self] answer in
-            let reply = NodeosReply(status: Int(answer.status.code), body: Array(answer.body.readableBytesView))
-            return release(reply, since: term, revealsTrace: revealsTrace)
+        let reply = http.send(request).map {
+            NodeosReply(status: Int($0.status.code), body: Array($0.body.readableBytesView))
+        }
+        return reply.hop(to: group.eventLoop).assumeIsolated().always { _ in self.atNodeos -= 1 }.flatMap { [self] in
+            release($0, since: term, revealsTrace: revealsTrace)
         }.recover { error in
             switch error as? HTTPClientError {
             case .badURL(let text), .cannotConnect(let text), .notPassedOn(let text): .notTaken("nodeos: \(text)")
@@ -327,10 +334,11 @@ final class TransactionService {
         let loop = group.eventLoop
         guard let links = group.links else { return loop.makeSucceededFuture(.notTaken("this peer has no links yet")) }
         return links.call(PeerCall.transaction(call, body: body).encoded(), to: peer, timeout: Self.peerTime)
+            .hop(to: group.workers.replyLoop)
             .map { Outcome(encoded: $0) ?? .unknown("peer \(peer) gave an answer that this one cannot read") }
             .recover { error in
                 if case CallError.notDelivered = error { return .notTaken("peer \(peer): \(error)") }
                 return .unknown("peer \(peer): \(error)")
-            }
+            }.hop(to: loop)
     }
 }

@@ -24,7 +24,7 @@ import Testing
             }
             let expected = Frames.recorded + Frames.recorded + Frames.recorded
             try await outside.receives(Array(outside.bytes.prefix(start.0)) + expected)
-            try await local.receives(Array(local.bytes.prefix(start.1)) + expected)
+            try await local.receives(Array(local.bytes.prefix(start.1)) + Frames.markingStrangers(in: expected))
             let link = try #require(try await gate.status.links.first)
             #expect(link.up && link.direction == "in" && link.outside.hasPrefix("127.0.0.1:"))
             #expect(link.bytesOut == UInt64(outside.bytes.count) && link.bytesIn == UInt64(local.bytes.count))

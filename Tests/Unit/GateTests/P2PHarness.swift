@@ -54,13 +54,22 @@ enum Frames {
     }
 
     static func block(_ index: Int) -> [UInt8] { frame(7, blocks[index]) }
-    /// In nodeos's layout, without key and signature. `mark` tells one from another.
-    static func handshake(_ mark: UInt8 = 1, version: UInt16 = 1212, address: String = "") -> [UInt8] {
+    /// In nodeos's layout, without key and signature. `mark` tells one from another. By default its node id looks like a
+    /// stranger's already, so that it passes any link unchanged.
+    static func handshake(_ mark: UInt8 = 1, version: UInt16 = 1212, address: String = "", asStranger: Bool = true)
+        -> [UInt8]
+    {
         func marked(_ count: Int) -> [UInt8] { [UInt8](repeating: mark, count: count) }
         var content = [UInt8(version & 255), UInt8(version >> 8)] + marked(64)
         content += [0] + marked(33 + 8 + 32) + [0] + marked(65)
         content += .counted(address.utf8) + marked(72) + [0, 0, 1, 0]
-        return frame(0, content)
+        return asStranger ? markingStrangers(in: frame(0, content)) : frame(0, content)
+    }
+    /// What nodeos gets of these frames from a stranger.
+    static func markingStrangers(in stream: [UInt8]) -> [UInt8] {
+        let (offset, mark) = P2PNodeID.strangersMark
+        let start = 5 + P2PNodeID.offset + offset
+        return split(stream).flatMap { $0[4] == 0 ? Array($0[..<start]) + mark + $0[(start + mark.count)...] : $0 }
     }
     static func time(_ mark: UInt8) -> [UInt8] { frame(3, [UInt8](repeating: mark, count: 32)) }
     static func notice(_ mark: UInt8) -> [UInt8] { frame(4, (0..<18).map { $0 % 9 == 8 ? 0 : mark }) }
@@ -212,6 +221,7 @@ final class FakeOwner: P2PGateOwner, Sendable {
         var drop: @Sendable (SignedBlockView) -> P2PDropReason? = { _ in nil }
         var chainID: Checksum256? = .zero
         var isNodeosReady = true
+        var hasNodeosLeft = false
         var withheld: Set<TransactionID>?
         /// Blocks that may be named only when a test says so, and the open questions about them.
         var unproved: Set<BlockID> = []
@@ -266,7 +276,7 @@ final class FakeOwner: P2PGateOwner, Sendable {
     }
     var mayWithholdTransactions: Bool { state.withLockedValue { $0.withheld != nil } }
     func withholds(_ id: TransactionID) -> Bool { state.withLockedValue { $0.withheld?.contains(id) ?? false } }
-    func nodeosLeft() {}
+    func nodeosLeft() { state.withLockedValue { $0.hasNodeosLeft = true } }
     func held(block: SignedBlockView) {
         state.withLockedValue {
             $0.heldBlocks.append(block.id)

@@ -4,6 +4,7 @@ import Antelope
 import Dispatch
 import NIOConcurrencyHelpers
 import NIOCore
+import Pacing
 import Testing
 
 @testable import Gate
@@ -11,51 +12,16 @@ import Testing
 /// The work and the memory that strangers can cause are bounded in total.
 @Suite struct P2PWorkloadTests {
     /// Permits one turn, and no other while a test runs.
-    private static let oneTurn = WorkBudget(onePartIn: 1_000_000_000, burst: .zero)
+    private static let oneTurn = TimeShare(oneIn: 1_000_000_000, burst: .zero)
 
     private static func transaction(bytes: Int, mark: UInt8 = 7) -> [UInt8] {
         let length = [UInt8(bytes & 0x7f | 0x80), UInt8(bytes >> 7 & 0x7f | 0x80), UInt8(bytes >> 14)]
         return Frames.frame(8, [0, 0, 0] + length + [UInt8](repeating: mark, count: bytes))
     }
 
-    @Test func aBudgetPermitsItsBurstAndThenItsShare() {
-        var budget = WorkBudget(onePartIn: 4, burst: .milliseconds(10))
-        let start = NIODeadline.uptimeNanoseconds(1_000_000_000)
-        var (now, work) = (start, 0)
-        while now - start < .seconds(1) {
-            let pause = budget.pause(at: now)
-            if work <= 10 { #expect(pause == .zero) }
-            now = now + pause + .milliseconds(1)
-            budget.charge(.milliseconds(1), at: now)
-            work += 1
-        }
-        #expect((250...262).contains(work))
-        // A long idle time saves up no more than the burst.
-        now = now + .hours(1)
-        budget.charge(.milliseconds(11), at: now)
-        #expect(budget.pause(at: now) == .milliseconds(4))
-    }
-
-    @Test func aQuietLinkGoesAheadOfAllThatFloodButGetsNoMoreThanThey() throws {
-        var queue = FairQueue<Int>()
-        var used = [TimeAmount](repeating: .zero, count: 101)
-        func serve() -> Int? {
-            guard let link = queue.next() else { return nil }
-            used[link] += .milliseconds(1)
-            queue.insert(link, used: &used[link])
-            return link
-        }
-        for link in 0..<100 { queue.insert(link, used: &used[link]) }
-        for _ in 0..<1050 { _ = serve() }
-        queue.insert(100, used: &used[100])
-        let order = (0..<1000).map { _ in serve() }
-        #expect(order.first == 100)
-        #expect((10...13).contains(order.count { $0 == 100 }))
-    }
-
     @Test func strangersThatHaveUsedTheirBudgetDelayNeitherTheGroupNorARelease() async throws {
         let node = try await FakeNode.start()
-        let limits = quick { $0.readingBudget = Self.oneTurn }
+        let limits = quick { $0.readingShare = Self.oneTurn }
         try await TestGate.run(node: node.port, limits: limits, members: ["127.0.0.1"]) { gate in
             let member = try await gate.link(node, 10)
             _ = try await gate.link(node, 20)
@@ -76,8 +42,9 @@ import Testing
     @Test func aFloodOfBlocksCostsTheOwnerNoMoreThanItsBudgetAndDelaysNoMember() async throws {
         let node = try await FakeNode.start()
         let limits = quick {
-            $0.ownerBudget = Self.oneTurn
-            $0.batchWeight = 8
+            $0.ownerShare = Self.oneTurn
+            $0.maxIncomingBlocks = 8
+            $0.maxOpenQuestions = 1
         }
         try await TestGate.run(node: node.port, limits: limits, members: ["127.0.0.1"]) { gate in
             var links: [(outside: Wire, local: Wire)] = []
@@ -89,7 +56,7 @@ import Testing
                     return nil
                 }
             }
-            // All four strangers wait when the first batch is put together.
+            // All four strangers wait when the first question is put together.
             let flood = ByteBuffer(bytes: (0..<50).flatMap(Frames.block))
             try await gate.on { gate in
                 for case let end? in gate.links.dropFirst(2).map(\.outside) {
@@ -110,9 +77,54 @@ import Testing
         await node.stop()
     }
 
+    @Test func aSyncingMemberDoesNotDelayTheLeadersBlock() async throws {
+        let node = try await FakeNode.start()
+        let limits = quick { $0.ownerShare = Self.oneTurn }
+        try await TestGate.run(node: node.port, limits: limits, members: ["127.0.0.1"]) { gate in
+            let (syncing, other) = (try await gate.link(node, 10), try await gate.link(node, 20))
+            let old = (0..<50).flatMap(Frames.block)
+            try await syncing.local.send(old)
+            try await syncing.outside.receives(Frames.handshake(11) + old)
+            let (waiting, new) = (Frames.id(Frames.blocks[50]), Frames.id(Frames.blocks[100]))
+            gate.owner.state.withLockedValue {
+                $0.isSlow = { $0.id == waiting }
+                $0.hold = { $0.id == new }
+            }
+            try await syncing.local.send(Frames.block(50))
+            let run = try await gate.owner.slowRun(1)
+            defer { run.verdicts.succeed([.pass]) }
+            try await other.local.send(Frames.block(100))
+            try await eventually("the owner gets the new block") { gate.owner.heldBlocks == [new] }
+        }
+        await node.stop()
+    }
+
+    @Test(arguments: [1, 2]) func theEndOfNodeosIsNoticedWhileALinkWaitsForAVerdict(links count: UInt8) async throws {
+        let node = try await FakeNode.start()
+        try await TestGate.run(node: node.port) { gate in
+            var links: [(outside: Wire, local: Wire)] = []
+            for mark in 1...count { links.append(try await gate.link(node, 10 * mark)) }
+            gate.owner.state.withLockedValue { $0.isSlow = { _ in true } }
+            try await links[0].local.send(Frames.block(0))
+            let run = try await gate.owner.slowRun(1)
+            defer { run.verdicts.succeed([.pass]) }
+            for (index, link) in links.enumerated() {
+                // The gate's calls so far have reached the owner.
+                #expect(try await gate.onHandle { _ in gate.owner.state.withLockedValue(\.hasNodeosLeft) } == false)
+                await link.local.close()
+                try await eventually("the gate sees it") {
+                    try await gate.on { $0.links.count { $0.local?.loss == nil } } == links.count - index - 1
+                }
+            }
+            try await eventually("the owner is told") { gate.owner.state.withLockedValue(\.hasNodeosLeft) }
+            #expect(try await gate.status.links.count == 1)
+        }
+        await node.stop()
+    }
+
     @Test func aFloodLosesNothingAndKeepsItsOrder() async throws {
         let node = try await FakeNode.start()
-        let limits = quick { $0.readingBudget = WorkBudget(onePartIn: 2, burst: .zero) }
+        let limits = quick { $0.readingShare = TimeShare(oneIn: 2, burst: .zero) }
         try await TestGate.run(node: node.port, limits: limits) { gate in
             var links: [(outside: Wire, local: Wire)] = []
             for mark in 0..<UInt8(4) { links.append(try await gate.link(node, 10 * mark)) }
@@ -128,7 +140,7 @@ import Testing
 
     @Test func aStrangersLongFrameIsExaminedWithinABudgetAndNotPassedOnBefore() async throws {
         let node = try await FakeNode.start()
-        try await TestGate.run(node: node.port, limits: quick { $0.examinationBudget = Self.oneTurn }) { gate in
+        try await TestGate.run(node: node.port, limits: quick { $0.examinationShare = Self.oneTurn }) { gate in
             let (first, second) = (try await gate.link(node, 10), try await gate.link(node, 20))
             let long = Self.transaction(bytes: 200_000)
             try await first.outside.send(Frames.frame(8, long.dropFirst(5) + Frames.block(1)))

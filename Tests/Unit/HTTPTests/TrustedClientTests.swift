@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Logging
+import NIOConcurrencyHelpers
 import NIOCore
 import NIOEmbedded
 import Pacing
@@ -32,6 +33,18 @@ private final class Stage {
         server?.isTrusted = { $0.headers.contains(name: "token") }
     }
 
+    /// Each piece of a stranger's bytes takes a millisecond, and after the first one the lane has no time left.
+    func paceReading() {
+        let used = NIOLockedValueBox(TimeAmount.zero)
+        let queue = WorkQueue(eventLoop: serverLoop) {
+            used.withLockedValue { time in
+                time += .milliseconds(1)
+                return time
+            }
+        }
+        server?.readingLane = queue.lane(.init(share: TimeShare(oneIn: 1000, burst: .zero)))
+    }
+
     func finish() {
         for channel in channels { channel.close(promise: nil) }
         run()
@@ -43,9 +56,11 @@ private final class Stage {
         return .text(.ok, request.path.hasPrefix("/large") ? String(repeating: "x", count: 100_000) : "done")
     }
 
-    func connect(asking path: String? = nil, trusted: Bool = false) throws -> EmbeddedChannel {
+    func connect(asking path: String? = nil, trusted: Bool = false, from host: String? = nil) throws -> EmbeddedChannel
+    {
         let channel = EmbeddedChannel(loop: serverLoop)
         channels.append(channel)
+        channel.remoteAddress = try host.map { try SocketAddress(ipAddress: $0, port: 1) }
         try server?.accept(channel)
         try channel.connect(to: SocketAddress(ipAddress: "10.0.0.1", port: 1)).wait()
         if let path {
@@ -137,5 +152,22 @@ private final class Stage {
         channel.close(promise: nil)
         stage.run()
         #expect(!writer.send("too late"))
+    }
+
+    @Test func pipelinedRequestsAreParsedOnlyAsTheyAreAnsweredAndDelayNoOtherClient() throws {
+        let stage = Stage()
+        defer { stage.finish() }
+        stage.paceReading()
+        let flood = try stage.connect()
+        let requests = String(repeating: "GET /flood HTTP/1.1\r\n\r\n", count: 2000)
+        flood.pipeline.fireChannelRead(ByteBuffer(string: requests))
+        for _ in 0..<100 { stage.run() }
+        // Those in the first piece.
+        #expect(stage.handled.count == 1024 / 23)
+        _ = try stage.connect(asking: "/operator", trusted: true, from: "10.0.0.2")
+        // The time for two pieces, of the flood's 45.
+        for _ in 0..<2 { stage.serverLoop.advanceTime(by: .seconds(1)) }
+        stage.run()
+        #expect(stage.handled.contains("/operator"))
     }
 }

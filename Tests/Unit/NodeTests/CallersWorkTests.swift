@@ -19,6 +19,8 @@ import Transactions
     private static let inflating = body(
         "zlib", "78daedc1010d000000c2a0f74f6d0e37a" + String(repeating: "00", count: 96) + "080170386bf0001")
 
+    private let lanes = RequestLanes(WorkQueue(eventLoop: EmbeddedEventLoop()), region: "east", id: 1)
+
     private static func body(_ compression: String, _ hex: String) -> [UInt8] {
         Array(#"{"compression":"\#(compression)","packed_trx":"\#(hex)"}"#.utf8)
     }
@@ -56,6 +58,18 @@ import Transactions
         #expect(accepted.contains("ordinary") && accepted.last == "inflating")
     }
 
+    @Test func blocksThatWaitForTheParserAreBounded() {
+        let (thread, node) = (EmbeddedEventLoop(), EmbeddedEventLoop())
+        let parser = Parser(
+            on: WorkQueue(eventLoop: thread) { .zero }, answeringOn: WorkQueue(eventLoop: node) { .zero })
+        let block = [UInt8](repeating: 0xff, count: Parser.mostBlockBytes / 64)
+        for _ in 0..<2 {
+            #expect((0..<100).count { _ in parser.block(block) != nil } == 63)
+            thread.run()
+            node.run()
+        }
+    }
+
     @Test func aTransactionWithoutRoomIsRefusedAtOnce() {
         let (thread, node) = (EmbeddedEventLoop(), EmbeddedEventLoop())
         let parser = Parser(
@@ -75,31 +89,33 @@ import Transactions
     @Test(arguments: [
         ("/v1/prodha/region/head", RequestLanes.Kind.stored), ("/v1/prodha/log", .stored),
         ("/v1/chain/get_block", .relayed), ("/v1/prodha/peer/east/2/v1/prodha/block", .relayed),
+        ("/v1/prodha/peer/east/1/v1/prodha/block", .stored), ("/v1/prodha/peer/east/+01/v1/prodha/log", .stored),
+        ("/v1/prodha/peer/west/1/v1/prodha/block", .relayed),
         ("/v1/chain/send_transaction", .other), ("/v1/prodha/events", .other), ("/unknown", .other),
     ])
     func aStrangersRequestWaitsInTheLaneOfItsCost(path: String, kind: RequestLanes.Kind) {
         var request = Request(method: .GET, path: path)
-        #expect(RequestLanes.place(of: request).kind == kind)
+        #expect(lanes.place(of: request).kind == kind)
         request.isTrusted = true
-        #expect(RequestLanes.place(of: request).kind == .trusted)
+        #expect(lanes.place(of: request).kind == .trusted)
     }
 
     @Test(arguments: [("/v1/prodha/log", RequestLanes.Kind.other), ("/v1/prodha/region/head", .stored)])
     func aWrongTokenNeitherOccupiesTheStoresLaneNorAvoidsIt(path: String, kind: RequestLanes.Kind) {
         var request = Request(method: .GET, path: path)
         request.headers.add(name: "Authorization", value: "Bearer wrong")
-        #expect(RequestLanes.place(of: request).kind == kind)
+        #expect(lanes.place(of: request).kind == kind)
     }
 
     @Test func aReadFromAnotherPeerDoesNotWaitBehindThoseThatWaitForIt() {
         var request = Request(method: .GET, path: "/v1/chain/get_block")
         request.voucher = Access.Voucher(permission: .reading, from: "peer 2", isAnonymous: true)
-        #expect(RequestLanes.place(of: request).kind == .passedOn)
+        #expect(lanes.place(of: request).kind == .passedOn)
     }
 
     @Test func aCallerCannotInventTopicsToGetMoreTurns() {
         let paths = ["/a", "/b", "/v1/chain/get_a", "/v1/chain/get_b", "/v1/prodha/peer/x/1/c"]
-        #expect(Set(paths.map { RequestLanes.place(of: Request(method: .GET, path: $0)).topic }) == [""])
+        #expect(Set(paths.map { lanes.place(of: Request(method: .GET, path: $0)).topic }) == [""])
     }
 
     @Test(arguments: [SlotLedger.Duty.all, .turns([false, true, false, true, false]), .unknown])

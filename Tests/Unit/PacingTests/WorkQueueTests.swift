@@ -3,6 +3,7 @@
 import NIOConcurrencyHelpers
 import NIOCore
 import NIOEmbedded
+import NIOPosix
 import Testing
 
 @testable import Pacing
@@ -69,6 +70,45 @@ private final class Stage {
         #expect(stage.ran == ["a1", "b1", "a2", "b2"])
     }
 
+    /// Each job leaves a task behind that outlasts `WorkQueue.pause`, so only a pause that waits for the sockets helps.
+    @Test func aLoopWithJobsWithoutEndStillReadsItsSockets() async throws {
+        let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+        let loop = group.next()
+        let lane = WorkQueue(eventLoop: loop).lane(.init())
+        let signal = try #require(try await loop.submit { PollSignal(on: loop) }.get())
+        let (jobs, mostJobs) = (NIOLockedValueBox(0), 100)
+        let jobsAtPoll = loop.makePromise(of: Int.self)
+        @Sendable func spin(_ time: TimeAmount) {
+            let end = NIODeadline.now() + time
+            while NIODeadline.now() < end {}
+        }
+        @Sendable func job() {
+            spin(WorkQueue.slice)
+            jobs.withLockedValue { $0 += 1 }
+            guard jobs.withLockedValue({ $0 }) < mostJobs else { return }
+            lane.add(run: job)
+            loop.execute { loop.execute { spin(WorkQueue.pause * 2) } }
+        }
+        loop.execute {
+            lane.add(run: job)
+            #expect(signal.afterPoll { jobsAtPoll.succeed(jobs.withLockedValue { $0 }) })
+        }
+        #expect(try await jobsAtPoll.futureResult.get() <= 2)
+        jobs.withLockedValue { $0 = mostJobs }
+        try await group.shutdownGracefully()
+    }
+
+    @Test func workForWhichNobodyWaitedLeavesNoLastingDebt() {
+        var queue = FairQueue<Int, Int>(maxCount: .max, maxBytes: .max)
+        _ = queue.add(0, bytes: 0, from: 0)
+        queue.charge(.milliseconds(10), to: 0)
+        _ = queue.next()
+        for _ in 0..<1000 { queue.charge(.milliseconds(1), to: 0) }
+        for sender in [0, 1] { _ = queue.add(0, bytes: 0, from: sender) }
+        queue.charge(.milliseconds(10), to: 1)
+        #expect(queue.next()?.sender == 0)
+    }
+
     @Test func aLaneTakesOnlyItsShareAndHoldsUpNoOtherLane() {
         let stage = Stage()
         let limited = stage.queue.lane(.init(share: TimeShare(oneIn: 4, burst: .milliseconds(10))))
@@ -77,7 +117,7 @@ private final class Stage {
         for _ in 0..<1000 { stage.loop.advanceTime(by: .milliseconds(1)) }
         // A quarter of the second, the burst and one job.
         #expect((250...261).contains(stage.ran.count))
-        #expect(!limited.runNow {})
+        #expect(!limited.runNow(from: Sender()) {})
         stage.add("free", to: free)
         stage.loop.advanceTime(by: WorkQueue.pause)
         #expect(stage.ran.contains("free"))
@@ -88,11 +128,53 @@ private final class Stage {
         let lane = stage.queue.lane(.init(share: TimeShare(oneIn: 2, burst: .zero), openJobs: 1))
         for name in ["a", "b"] { stage.add(name, to: lane) }
         stage.loop.advanceTime(by: .seconds(1))
-        lane.close(cost: .milliseconds(100))
+        lane.close(cost: .milliseconds(100), of: Sender())
         stage.loop.advanceTime(by: .milliseconds(99))
         #expect(stage.ran == ["a"])
         stage.loop.advanceTime(by: .milliseconds(1))
         #expect(stage.ran == ["a", "b"])
+    }
+
+    @Test(arguments: [(0, 2), (10, 10), (3000, 52)] as [(Int64, Int64)])
+    func aJobPaysForItsWaitForACoreButNotForAStall(elapsed: Int64, cost: Int64) {
+        #expect(WorkQueue.cost(used: .milliseconds(2), elapsed: .milliseconds(elapsed)) == .milliseconds(cost))
+    }
+
+    @Test func aLongIdleTimeSavesUpNoMoreThanTheBurst() {
+        var share = TimeShare(oneIn: 4, burst: .milliseconds(10))
+        let now = NIODeadline.uptimeNanoseconds(0) + .hours(1)
+        share.charge(.milliseconds(11), at: now)
+        // The job began 11 ms ago, and 1 ms of it exceeded the burst.
+        #expect(share.readyAt == now - .milliseconds(11) + .milliseconds(4))
+    }
+
+    @Test func aQuietSenderGoesAheadOfAllThatFloodButGetsNoMoreThanThey() {
+        var queue = FairQueue<Int, Int>(maxCount: .max, maxBytes: .max)
+        func serve() -> Int? {
+            guard let sender = queue.next()?.sender else { return nil }
+            _ = queue.add(0, bytes: 0, from: sender)
+            queue.charge(.milliseconds(1), to: sender)
+            return sender
+        }
+        for sender in 0..<100 { _ = queue.add(0, bytes: 0, from: sender) }
+        for _ in 0..<1050 { _ = serve() }
+        _ = queue.add(0, bytes: 0, from: 100)
+        let order = (0..<1000).map { _ in serve() }
+        #expect(order.first == 100)
+        #expect((10...13).contains(order.count { $0 == 100 }))
+    }
+
+    @Test func aStreamOfNewSendersDoesNotKeepAnOldOneWaitingForEver() {
+        var queue = FairQueue<Int, Int>(maxCount: .max, maxBytes: .max)
+        _ = queue.add(0, bytes: 0, from: 0)
+        queue.charge(.milliseconds(10), to: 0)
+        let order = (1...100).map { newcomer in
+            _ = queue.add(0, bytes: 0, from: newcomer)
+            let sender = queue.next()?.sender ?? -1
+            queue.charge(.milliseconds(1), to: sender)
+            return sender
+        }
+        #expect(order.first == 1 && order.contains(0))
     }
 
     @Test func theOriginWithTheMostConnectionsLosesItsOldest() {

@@ -67,11 +67,14 @@ final class TestPeer: PeerLinksOwner {
     var isCalling = false
     private(set) var links: PeerLinks?
 
+    /// None of the loops that the peers use.
+    private static let listenerLoop = MultiThreadedEventLoopGroup(numberOfThreads: 1).next()
+
     fileprivate init() {}
 
     fileprivate func make(eventLoop: any EventLoop, settings: LinkSettings, lines: LogLines, wallClockAhead: Int64) {
         links = PeerLinks(
-            eventLoop: eventLoop, settings: settings, owner: self,
+            eventLoop: eventLoop, listenerLoop: Self.listenerLoop, settings: settings, owner: self,
             logger: Logger(label: "peer \(settings.id)") { _ in LogRecorder(lines: lines) },
             wallClock: { Int64(Date().timeIntervalSince1970 * 1000) + wallClockAhead })
     }
@@ -128,9 +131,10 @@ struct PeerHandle: Sendable {
     }
 
     static func make(
-        _ settings: LinkSettings, wallClockAhead: Int64 = 0, greets: @escaping @Sendable (Greeting) -> Greeting = { $0 }
+        _ settings: LinkSettings, on eventLoop: (any EventLoop)? = nil, wallClockAhead: Int64 = 0,
+        greets: @escaping @Sendable (Greeting) -> Greeting = { $0 }
     ) async throws -> PeerHandle {
-        let eventLoop = MultiThreadedEventLoopGroup.singleton.next()
+        let eventLoop = eventLoop ?? MultiThreadedEventLoopGroup.singleton.next()
         let peer = try await eventLoop.submit { NIOLoopBound(TestPeer(), eventLoop: eventLoop) }.get()
         let handle = PeerHandle(eventLoop: eventLoop, id: settings.id, peer: peer)
         try await handle.on {

@@ -1,0 +1,36 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import NIOCore
+import Vocabulary
+
+/// The id in a node's handshakes. nodeos chooses it at random at each start. Nothing proves it.
+public struct P2PNodeID: Hashable {
+    /// Where a handshake has the id: after the version and the chain.
+    static let offset = 2 + 32
+    static let strangersMark = (offset: 4, bytes: Array("prodha:stranger!".utf8))
+
+    private let bytes: [UInt8]
+    let short: String
+
+    init(_ bytes: [UInt8]) {
+        self.bytes = bytes
+        short = Self.short(Hex.encode(Array(bytes.prefix(8))))
+    }
+
+    /// The start of a node id in hex: enough to tell the nodes of a chain apart.
+    public static func short(_ hex: String) -> String { String(hex.prefix(12)) }
+
+    /// A stranger's handshake with a mark in its id, so that it cannot be the id of any other node.
+    ///
+    /// nodeos refuses a new link if the last handshake on another one had the same id (`net_plugin.cpp`, "checking for
+    /// duplicate"). A stranger that claimed a peer's id would therefore keep that peer out for as long as it liked. The
+    /// handshake's signature does not cover the id. The first bytes stay, because nodeos logs them, and orders two nodes
+    /// by them to decide which one closes a duplicate.
+    static func marking(strangers handshake: P2PFrame) throws(P2PLinkError) -> P2PFrame {
+        guard handshake.nodeID != nil else { return handshake }
+        var content = handshake.content
+        content.setBytes(strangersMark.bytes, at: content.readerIndex + offset + strangersMark.offset)
+        return try P2PFrame(P2PSessionOpening.frame(.handshake, content))
+    }
+}
