@@ -103,6 +103,7 @@ FLOODS = [
     Flood('peers-handshakes', Port.PEERS, Manner.ONCE, 100, client_hello),
     Flood('peers-connections', Port.PEERS, Manner.CHURN, 30, nothing),
     Flood('signing-requests', Port.SIGNER, Manner.ONCE, 100, lambda _: request('/v1/wallet/sign_digest/wrong', [])),
+    Flood('signing-pipelines', Port.SIGNER, Manner.ONCE, 100, lambda _: BATCH * request('/')),
     Flood('signing-connections', Port.SIGNER, Manner.CHURN, 30, nothing),
     Flood('large-headers', Port.P2P, Manner.REPEAT, 25,
           lambda info: forged_block(info, counted(1_000_000, bytes(2) + sized(bytes(5))))),

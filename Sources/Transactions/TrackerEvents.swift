@@ -148,6 +148,9 @@ extension TransactionTracker {
         public var waiting = 10_000
         /// All their bodies together, in bytes.
         public var bytes = 64 << 20
+        /// Bodies of one transaction, and clients of one body. Work on an entry visits its twins, and each client gets a
+        /// copy of nodeos's response.
+        public var twins = 16
         /// Stored responses of nodeos, in bytes. One that does not fit is not stored.
         public var replyBytes = 128 << 20
         /// Attempts in progress.

@@ -153,13 +153,13 @@ public struct TransactionTracker: Sendable {
             if let place = index[id] { return answer(handIn.ticket, .committed(place, reply: nil)) }
             if let end = expired[id] { return answer(handIn.ticket, .expired(end)) }
         }
-        let key = handIn.transaction.flatMap { transaction in
-            // Another body may have other signatures, and so another response.
-            keys[transaction.id]?.first { entries[$0]?.body == handIn.body && entries[$0]?.call == handIn.call }
-        }
+        let twins = handIn.transaction.flatMap { keys[$0.id] } ?? []
+        // Another body may have other signatures, and so another response.
+        let key = twins.first { entries[$0]?.body == handIn.body && entries[$0]?.call == handIn.call }
         // A client that joins a waiting transaction needs no room for its body.
         let bodyFits = key != nil || entries.count < bounds.waiting && waitingBytes + handIn.body.count <= bounds.bytes
-        guard !isShutDown, tickets.count < bounds.waiting, bodyFits else {
+        let twinFits = key.flatMap { entries[$0]?.clients.count } ?? twins.count < bounds.twins
+        guard !isShutDown, tickets.count < bounds.waiting, bodyFits, twinFits else {
             counters.overloaded += 1
             return answer(handIn.ticket, .overloaded(waiting: entries.count, bytes: waitingBytes))
         }

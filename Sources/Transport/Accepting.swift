@@ -33,6 +33,9 @@ final class Acceptor {
     /// Adds the handlers to a connection's new channel, on the loop of the links.
     typealias Adopt = @Sendable (any Channel, TLSSession?) throws -> Void
 
+    /// What a connection takes from the loop of the links to become active and to be closed.
+    private static let costOutsideJobs = TimeAmount.microseconds(300)
+
     /// Nil without TLS.
     var context: NIOSSLContext?
     let limits: LinkLimits
@@ -85,13 +88,15 @@ final class Acceptor {
             fcntl($0, F_DUPFD_CLOEXEC, 0)
         }
         guard let socket = copy, socket >= 0 else { return session?.discard() ?? () }
+        let sender = Sender(ClientOrigin(channel.remoteAddress))
         let setUp: @Sendable () -> Void = { [arrivals, adopt] in
+            arrivals.charge(Self.costOutsideJobs, to: sender)
             // The channel owns the socket, and closes it if anything fails.
             ClientBootstrap(group: arrivals.eventLoop).channelOption(.tcpOption(.tcp_nodelay), value: 1)
                 .channelInitializer { channel in channel.eventLoop.makeCompletedFuture { try adopt(channel, session) } }
                 .withConnectedSocket(socket).whenFailure { _ in session?.discard() }
         }
-        arrivals.add(from: Sender(ClientOrigin(channel.remoteAddress)), run: setUp) {
+        arrivals.add(from: sender, run: setUp) {
             close(socket)
             session?.discard()
         }

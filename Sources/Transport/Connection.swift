@@ -30,6 +30,8 @@ final class Connection: ChannelInboundHandler {
     let origin: ClientOrigin
     private let links: PeerLinks
     private let tls: NIOSSLHandler?
+    /// Of an incoming connection without TLS.
+    private let reads: PacedReads?
     private var phase = Phase.opening
     private var reader = FrameReader(maxBodyBytes: LinkLimits.maxGreetingBytes)
     private var context: ChannelHandlerContext?
@@ -58,8 +60,9 @@ final class Connection: ChannelInboundHandler {
 
     private let calls: Calls
 
-    init(role: Role, origin: ClientOrigin, tls: NIOSSLHandler?, links: PeerLinks) {
+    init(role: Role, origin: ClientOrigin, tls: NIOSSLHandler?, reads: PacedReads?, links: PeerLinks) {
         self.tls = tls
+        self.reads = reads
         self.origin = origin
         self.role = role
         self.links = links
@@ -195,6 +198,7 @@ final class Connection: ChannelInboundHandler {
         self.reader.maxBodyBytes = limits.maxFrameBytes
         phase = .up(theirs.sender)
         upSince = .now()
+        reads?.isExempt = true
         timer?.cancel()
         keepAlive()
         links.linked(self, to: theirs.sender, greeting: theirs)

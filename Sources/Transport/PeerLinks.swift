@@ -46,7 +46,8 @@ extension PeerLinksOwner {
 public final class PeerLinks {
     public private(set) var settings: LinkSettings
     let eventLoop: any EventLoop
-    private let queue: WorkQueue
+    /// For incoming connections until they are links.
+    private let arrivals: Lane
     private let acceptor: NIOLoopBoundBox<Acceptor?>
     let memberOrigins = MemberOrigins()
     /// The time of day, in milliseconds since 1970.
@@ -83,7 +84,7 @@ public final class PeerLinks {
         precondition(limits.pingInterval > .zero && limits.silenceTimeout > limits.pingInterval)
         precondition(limits.redialPause.lowerBound > .zero)
         self.eventLoop = eventLoop
-        self.queue = queue ?? WorkQueue(eventLoop: eventLoop)
+        arrivals = (queue ?? WorkQueue(eventLoop: eventLoop)).lane(limits.strangersLane)
         acceptor = .makeEmptyBox(valueType: Acceptor.self, eventLoop: listenerLoop ?? eventLoop)
         self.settings = settings
         self.owner = owner
@@ -177,8 +178,7 @@ public final class PeerLinks {
 
     private func startAcceptor() {
         let (links, limits) = (NIOLoopBound(self, eventLoop: eventLoop), settings.limits)
-        let arrivals = queue.lane(limits.strangersLane)
-        acceptor.eventLoop.execute { [acceptor, memberOrigins, logger, context = security?.context] in
+        acceptor.eventLoop.execute { [acceptor, arrivals, memberOrigins, logger, context = security?.context] in
             acceptor.value = Acceptor(
                 on: WorkQueue(eventLoop: acceptor.eventLoop), arrivals: arrivals, context: context,
                 members: memberOrigins, limits: limits, logger: logger
@@ -266,16 +266,21 @@ public final class PeerLinks {
     func prepare(_ channel: any Channel, role: Role, session: TLSSession? = nil) throws {
         guard isRunning else { throw ChannelError.ioOnClosedChannel }
         let pipeline = channel.pipeline.syncOperations
+        let origin = ClientOrigin(channel.remoteAddress)
         var tls = session?.handler
+        var reads: PacedReads?
         if let session {
             try pipeline.addHandler(MovableTLS(resuming: session))
-        } else if let security, role != .accepted {
+        } else if role == .accepted {
+            let paced = PacedReads(arrivals, sender: Sender(origin, topic: "greeting"))
+            try pipeline.addHandler(paced)
+            reads = paced
+        } else if let security {
             let client = try NIOSSLClientHandler(context: security.context, serverHostname: nil)
             try pipeline.addHandler(client)
             tls = client
         }
-        let origin = ClientOrigin(channel.remoteAddress)
-        try pipeline.addHandler(Connection(role: role, origin: origin, tls: tls, links: self))
+        try pipeline.addHandler(Connection(role: role, origin: origin, tls: tls, reads: reads, links: self))
     }
 
     // MARK: - Sending

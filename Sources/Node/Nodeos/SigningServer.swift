@@ -68,6 +68,8 @@ extension NodeosAttachment {
                     ? ofNodeos.handle(request, through: nil, from: loop)
                     : ofStrangers.handle(request, through: lane, from: loop)
             }
+            server.readingLane = WorkQueue(eventLoop: loop).lane(
+                Lane.Limits(jobs: 1024, share: TimeShare(oneIn: 5, burst: .milliseconds(50))))
             server.isTrusted = { access.refusal(of: $0) == nil }
             server.onAbandonedRequest = { if $0.isTrusted { ofNodeos.reportAbandonedRequest() } }
             return server

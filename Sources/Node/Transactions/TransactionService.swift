@@ -34,7 +34,9 @@ final class TransactionService {
     /// From the client's request to the commit.
     private(set) var commitTime = Histogram.ofTransactions
     private let http: HTTPClient
-    private var promises: [TransactionTracker.Ticket: EventLoopPromise<Answer>] = [:]
+    private var clients: [TransactionTracker.Ticket: (promise: EventLoopPromise<Answer>, origin: ClientOrigin)] = [:]
+    /// One block can finish thousands of transactions, and each response copies a trace.
+    private let answers: Lane
     private var nextTicket: TransactionTracker.Ticket = 1
     private var atNodeos = 0
     private var leader: TransactionTracker.Leader?
@@ -63,6 +65,8 @@ final class TransactionService {
     init(_ group: any Group, attachment: NodeosAttachment?, queue settings: QueueSettings?) {
         self.group = group
         self.attachment = attachment
+        answers = group.workers.queue.lane(
+            Lane.Limits(share: TimeShare(oneIn: 3, burst: .milliseconds(100))))
         http = HTTPClient(
             eventLoop: group.workers.replyLoop, maxIdleConnectionsPerHost: TransactionTracker.Bounds().attempts)
         queue = settings.map { QueueService($0, transactions: self, attachment: attachment) }
@@ -107,7 +111,7 @@ final class TransactionService {
             case .success(let transaction):
                 let handIn = TransactionTracker.HandIn(
                     ticket: ticket, call: call, body: body, transaction: transaction, wait: wait, deadline: deadline)
-                return track(handIn, over: over)
+                return track(handIn, from: origin, over: over)
             case .failure(let full):
                 unparsedCount += 1
                 return group.eventLoop.makeSucceededFuture(.overloaded(waiting: full.jobs, bytes: full.bytes))
@@ -115,16 +119,18 @@ final class TransactionService {
         }.nonisolated()
     }
 
-    private func track(_ handIn: TransactionTracker.HandIn, over: EventLoopFuture<Void>?) -> EventLoopFuture<Answer> {
+    private func track(
+        _ handIn: TransactionTracker.HandIn, from origin: ClientOrigin, over: EventLoopFuture<Void>?
+    ) -> EventLoopFuture<Answer> {
         let ticket = handIn.ticket
         let promise = group.eventLoop.makePromise(of: Answer.self)
-        promises[ticket] = promise
+        clients[ticket] = (promise, origin)
         handle(.handedIn(handIn))
         over?.assumeIsolated().whenComplete { [weak self] _ in
-            guard let self, promises[ticket] != nil else { return }
+            guard let self, clients[ticket] != nil else { return }
             handle(.gone(ticket))
             // Nobody reads this, but a promise must be completed.
-            promises.removeValue(forKey: ticket)?.succeed(.overloaded(waiting: 0, bytes: 0))
+            clients.removeValue(forKey: ticket)?.promise.succeed(.overloaded(waiting: 0, bytes: 0))
         }
         return promise.futureResult
     }
@@ -229,7 +235,7 @@ final class TransactionService {
         group.eventLoop.preconditionInEventLoop()
         guard !isStopped else {
             if case .handedIn(let handIn) = event {
-                promises.removeValue(forKey: handIn.ticket)?.succeed(.overloaded(waiting: 0, bytes: 0))
+                clients.removeValue(forKey: handIn.ticket)?.promise.succeed(.overloaded(waiting: 0, bytes: 0))
             }
             return
         }
@@ -246,7 +252,12 @@ final class TransactionService {
             outcome.assumeIsolated().whenSuccess { [weak self] outcome in self?.handle(.outcome(attempt, outcome)) }
         case .answer(let ticket, let answer):
             if case .overloaded(let waiting, let bytes) = answer { warnOfOverload(waiting, bytes) }
-            promises.removeValue(forKey: ticket)?.succeed(answer)
+            guard let origin = clients[ticket]?.origin else { return }
+            // A client that has gone meanwhile costs nothing, so the connections bound this lane's work.
+            let service = NIOLoopBound(self, eventLoop: group.eventLoop)
+            answers.add(
+                from: Sender(origin),
+                run: { service.value.clients.removeValue(forKey: ticket)?.promise.succeed(answer) })
         case .ended(let id, let ending, let time):
             if ending == .committed { commitTime.note(time.inSeconds) }
             group.logger.debug(

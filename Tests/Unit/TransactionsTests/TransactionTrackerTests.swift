@@ -421,6 +421,17 @@ import Testing
         #expect(stage.tracker.waiting == 0)
     }
 
+    @Test(arguments: [false, true]) func oneTransactionHasFewBodiesAndClients(hasOneBody: Bool) {
+        let stage = Stage(leader: 2)
+        let refused = (1...UInt8(20)).filter { number in
+            let ticket = UInt64(number)
+            return stage.answers(stage.handIn(ticket, trx(1), body: [hasOneBody ? 0 : number]))[ticket] != nil
+        }
+        #expect(refused == [17, 18, 19, 20] && stage.tracker.status.overloaded == 4)
+        #expect(stage.answers(stage.handIn(21, trx(2))).isEmpty)
+        #expect(stage.answers(stage.commit(10, [1])).count == 16)
+    }
+
     @Test func aTransactionBeyondTheBoundsIsRefusedWithoutEffect() {
         var bounds = TransactionTracker.Bounds()
         (bounds.waiting, bounds.bytes) = (2, 10)
