@@ -70,9 +70,12 @@ extension RegionSwitch {
             return deactivate(from, to: .standby, step: .stop)
         case .stopped:
             guard isOpen(from) else { return overtaken() }
-            guard silence[.to] == nil, from.head.map(to.chain.holds) ?? true else { return .wait(.hold) }
+            guard silence[.to] == nil, from.isHeadFinal, from.head.map(to.chain.holds) ?? true else {
+                return .wait(.hold)
+            }
             return deactivate(from, to: .activating, step: .handOver)
         case .handedOver:
+            guard from.isHeadFinal else { return .wait(.hold) }
             return send(
                 .activate, .to,
                 .activate(

@@ -48,6 +48,8 @@ public struct RegionFacts: Hashable, Sendable {
     /// The epoch of the last activation, or 0 if there was none.
     public var activatedEpoch: UInt64
     public var head: BlockReference?
+    /// False if a stopped region may have a provisional block above `head`, which it may even have shown before.
+    public var isHeadFinal = true
     /// The block from which the last activation continued, if known.
     public var base: BlockReference?
     public var openSwitch: OpenSwitch?

@@ -26,8 +26,9 @@ public struct Branch: Sendable {
         guard let base = turn.base, let block = try? BlockHeader(parsingPrefixOf: base) else { return lost }
         let below = block.previous.blockNumber
         defer { head = block.number }
-        // The blocks between the head and the new base are unknown.
-        guard let head, below <= head else { return lost }
+        guard let head else { return lost }
+        // The blocks between the head and the new base are unknown. Only the other regions can say where they begin.
+        guard below <= head else { return lost ?? (turn.isBlind ? 0 : nil) }
         let (own, parent) = (try id(block.number), try id(below))
         if own == block.id || parent == block.previous { return min(lost ?? .max, block.number) }
         if let lost, lost <= block.number { return lost }

@@ -129,7 +129,9 @@ public struct RegionChange: BinaryCodable, Hashable, Sendable {
     public var discardsOrphans: Bool { superseder == nil && (activity == .active || base != nil) }
 
     public var turn: ChainTurn {
-        ChainTurn(lostFrom: superseder == nil ? nil : lostFrom, discardsOrphans: discardsOrphans, base: base)
+        ChainTurn(
+            lostFrom: superseder == nil ? nil : lostFrom, discardsOrphans: discardsOrphans, base: base,
+            isBlind: isForced || activity != .active)
     }
 
     /// The oldest format that can hold this change. Version 2 added the operator, and version 3 other regions.
@@ -185,6 +187,8 @@ public struct ChainTurn: Hashable, Sendable {
     public var discardsOrphans: Bool
     /// A packed signed_block from which the log continues. It need not follow the head.
     public var base: [UInt8]?
+    /// The base was set without an answer of the other regions, so one of them may have left earlier blocks behind.
+    public var isBlind = false
 }
 
 extension Entry {

@@ -7,8 +7,8 @@ import Raft
 //
 // A region that regains its quorum commits the entries that were left in its log, before it has asked anybody. After a
 // forced switch, such a block is a rival of the new region's first one. So a block is provisional if a region that was
-// activated later lacks it, or if it is from an earlier term and older than the return gate. It is released on the
-// same evidence that lets a leader produce.
+// activated later lacks it, or if it is older than the return gate and may be from before the region was away. It is
+// released on the same evidence that lets a leader produce.
 //
 // Each peer decides this by itself, and keeps the result in its `GroupState`. The snapshot of that state is stored in
 // the same transaction as the commit index (`Replica.keepSnapshotIfDue`), so no restart replays the block as committed.
@@ -82,7 +82,8 @@ extension Replica {
     private func isLate(_ new: Head, isFromPresentLeader: Bool, at now: Instant) -> Bool {
         guard !regions.others.isEmpty else { return false }
         if let successor = regions.activated(after: state.region) { return !successor.includes(new.block) }
-        guard let returnGate = regions.returnGate, !isFromPresentLeader else { return false }
+        let isNew = isFromPresentLeader && !regions.mayPredateAbsence(state.region, raft.term, at: now)
+        guard let returnGate = regions.returnGate, !isNew else { return false }
         return !regions.isFresh(new, returnGate, at: now)
     }
 
@@ -110,6 +111,13 @@ extension Replica {
         if isVouchedFor || isAnswered || regions.isConfirmed(region, raft.term) { release() }
     }
 
+    /// A later region that does not name this leader's late block, while no entry says that the block may be lost. Its
+    /// fork point can lie above the block, if it is the second to take over.
+    var successorWithoutLateBlock: RegionReport? {
+        guard let last = releaseQueue.blocks.last, let proposed, proposed.head == last else { return nil }
+        return proposed.region.superseded == nil ? regions.activated(after: proposed.region) : nil
+    }
+
     private mutating func release() {
         state.settle()
         emptyReleaseQueue(as: Action.released)
@@ -123,8 +131,6 @@ extension Replica {
 }
 
 extension RegionReport {
-    /// Whether the region, which was activated later than the block's, continued from that block or from above it.
-    fileprivate func includes(_ block: BlockRef) -> Bool {
-        head == block.id || inherited == block.id || inherited?.blockNumber ?? 0 > block.number
-    }
+    /// Whether the region, which was activated later than the block's, names it. A higher block of it proves nothing.
+    func includes(_ block: BlockRef) -> Bool { head == block.id || inherited == block.id }
 }

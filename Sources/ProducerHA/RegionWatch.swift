@@ -29,6 +29,8 @@ public struct RegionWatch: Sendable {
     private var activation: (epoch: UInt64, term: Term, since: Instant)?
     /// The last term and activation in which this leader made sure that no other region had taken over.
     private var confirmed: (term: Term, epoch: UInt64)?
+    /// When this peer last found that it had known nothing of its group for longer than the return gate.
+    private var absentAt: Instant?
 
     public init(others: [String] = [], returnGate: Duration? = nil) {
         self.others = others
@@ -162,6 +164,25 @@ public struct RegionWatch: Sendable {
 
     mutating func beginLeading(_ term: Term, at now: Instant) { leads = (term, now) }
 
+    /// A frozen process keeps its term, and wakes up with old messages waiting. So it must notice its absence before it
+    /// handles one, and a leader must then ask the other regions again.
+    /// - Parameters:
+    ///   - currentAt: when the peer last had current knowledge of its group.
+    ///   - shortest: a time that can pass between two such moments of a peer that is well.
+    mutating func noticeAbsence(since currentAt: Instant, shortest: Duration, at now: Instant) {
+        guard let returnGate, now.passed(since: currentAt) > max(returnGate, shortest) else { return }
+        if absentAt.map({ $0 <= currentAt }) ?? true {
+            confirmed = nil
+            activation?.since = now
+        }
+        absentAt = now
+    }
+
+    /// Whether a block of the present term can be from before an absence of this peer.
+    func mayPredateAbsence(_ region: RegionState, _ term: Term, at now: Instant) -> Bool {
+        !isConfirmed(region, term) && absentAt.map { now - $0 < ReturnCheck.staleLinkTime } ?? false
+    }
+
     /// Why the other regions keep this active region's leader from producing.
     func obstacle(_ region: RegionState, term: Term) -> CanProduceReason? {
         guard !others.isEmpty else { return nil }
@@ -170,7 +191,7 @@ public struct RegionWatch: Sendable {
     }
 
     /// Checks whether the leader can be sure that no other region took over while this one was silent. The result holds
-    /// for the rest of the term: from then on the regions hear each other, or an operator forces the switch.
+    /// for the term, or until an absence: from then on the regions hear each other, or an operator forces the switch.
     mutating func updateConfirmation(_ state: GroupState, term: Term, at now: Instant) {
         let region = state.region
         guard !others.isEmpty, let returnGate, let leads else { return }

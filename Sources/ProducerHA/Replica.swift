@@ -253,6 +253,9 @@ public struct Replica: Sendable {
     // MARK: - Driving the core
 
     mutating func drive(_ event: Event, at now: Instant) {
+        if let currentAt {
+            regions.noticeAbsence(since: currentAt, shortest: raft.settings.electionTimeout.upperBound, at: now)
+        }
         for effect in raft.step(event, at: now) {
             switch effect {
             case .persist(let persist): actions.append(.write(.persist(persist)))
@@ -350,14 +353,14 @@ public struct Replica: Sendable {
             let record = Record.leftBehind(by: successor, lostFrom: region.lostFrom(after: successor), at: wall)
             propose(Proposal(kind: .operation, payload: record.encoded()), at: now)
         }
-        guard let superseder = regions.superseder(of: region) else { return }
+        guard let superseder = regions.superseder(of: region) ?? successorWithoutLateBlock else { return }
         let change = RegionChange(
             expects: region.epoch, epoch: region.epoch + 1, activity: .standby, isPaused: region.isPaused,
             act: OperatorAct(
                 operation: "fence-\(superseder.name)-\(superseder.activatedEpoch)", who: OperatorAct.prodha,
                 from: "region \(superseder.name)",
                 reason: "\(superseder.name) became active with epoch \(superseder.activatedEpoch)", at: wall),
-            superseder: superseder, lostFrom: region.lostFrom(after: superseder))
+            renews: region.activity == .standby, superseder: superseder, lostFrom: region.lostFrom(after: superseder))
         propose(Proposal(kind: .region, payload: change.encoded()), at: now)
     }
 

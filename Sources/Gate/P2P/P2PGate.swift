@@ -59,7 +59,7 @@ final class P2PGate {
     private var lastNumber: UInt64 = 0
     var namedBlocks: P2PNamedBlocks
     var transactionIDs = P2PTransactionIDs()
-    var votes = P2PVotes()
+    var votes: P2PVotes
     private var reportedVotes = LatestVotes()
     /// Separate, so that the outside cannot displace what nodeos sends over all links.
     let longFrames = (outside: P2PLongFrames(), local: P2PLongFrames())
@@ -95,6 +95,7 @@ final class P2PGate {
         self.logger = logger
         self.wallClock = wallClock
         self.now = now
+        votes = P2PVotes(start: now())
         workload = P2PWorkload(eventLoop: eventLoop, owner: owner, limits: limits)
         namedBlocks = P2PNamedBlocks(limit: limits.maxRememberedBlocks)
         peers = settings.peers.map { P2PGatePeer($0, pause: limits.redialPause.lowerBound) }

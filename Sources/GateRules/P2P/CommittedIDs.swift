@@ -59,7 +59,10 @@ package struct CommittedIDs {
             return own == id ? .orphaned : .belowTheLog
         }
         if number == head.number { return .committed(head.id) }
-        return self[number].map { .committed($0) } ?? .belowTheLog
+        guard let own = self[number] else { return .belowTheLog }
+        // Another region may have replaced a block below the base, so that one must not bar its rival.
+        let isBelowBase = number < state.region.base?.blockNumber ?? 0 && state.region.activatedEpoch > 1
+        return own != id && isBelowBase ? .belowTheLog : .committed(own)
     }
 
     /// If this region has the block from which the other region continued, that block and all below it belong to the

@@ -70,7 +70,7 @@ public enum P2PGateRule {
     ///   - isAmongOthers: the chain decides which blocks count, so a public block may leave even if the group committed
     ///     another at its height.
     ///   - isLogComplete: the group is active and makes all blocks, so the chain has none above its head.
-    ///   - isNodeosInDoubt: it is on another branch than the group, or no signature gate keeps it from making one.
+    ///   - isNodeosInDoubt: it may be on another branch than the group, or no signature gate keeps it from making one.
     ///   - isPublic: see `PublicBlockSearch.proves`.
     package static func standing(
         _ id: BlockID, height: P2PHeight, isAmongOthers: Bool, isLogComplete: Bool, isNodeosInDoubt: Bool,

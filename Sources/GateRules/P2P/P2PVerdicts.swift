@@ -50,7 +50,14 @@ extension NodeosGuard {
         if isJustSigned, height != .committed(id) { return .barred }
         return P2PGateRule.standing(
             id, height: height, isAmongOthers: isAmongOthers, isLogComplete: producers == .all && isActive,
-            isNodeosInDoubt: nodeosStatus.isDiverged || !hasSignatureGate, isPublic: isPublic)
+            isNodeosInDoubt: isNodeosInDoubt, isPublic: isPublic)
+    }
+
+    /// nodeos may have made blocks irreversible that the chain lacks. After a change of the region, the log may lack the
+    /// heights at which that would show, and nodeos would only seem to be behind.
+    private var isNodeosInDoubt: Bool {
+        let mayHaveLostBlocks = producers == .all && isActive && groupState.region.activatedEpoch > 1
+        return nodeosStatus.isDiverged || !hasSignatureGate || mayHaveLostBlocks && nodeosStatus.condition != .well
     }
 
     var irreversibleChain: OutgoingRun.Irreversible {

@@ -24,12 +24,18 @@ struct SwitchReader {
         let waitForNew = groups[.to]?.startLook(untilHeld: engine.step == .hold ? engine.lastBlock : nil)
         looks[.from] = waitForOld?()
         looks[.to] = waitForNew?()
-        let from = reading(.from)
+        var from = reading(.from)
         var oldHead: BlockReference?
-        if case .facts(let facts) = from, let head = facts.head {
+        if case .facts(var facts) = from, let head = facts.head {
             oldHead = head
-            // The activation must carry the bytes of the old region's last block.
-            if facts.activity != .active { fetch(head, from: [.from]) }
+            if facts.activity != .active {
+                // The activation must carry the bytes of the old region's last block.
+                fetch(head, from: [.from])
+                // A stopped region's report is not current while its last block is provisional.
+                let report = looks[.from]?.leader.flatMap { try? inspector.document(Endpoints.region, of: $0.target) }
+                facts.isHeadFinal = report?.current == true && report?.head == head
+                from = .facts(facts)
+            }
         }
         let to = reading(.to)
         guard case .facts(var facts) = to, let look = looks[.to], let leader = look.leader else { return (from, to) }

@@ -142,6 +142,8 @@ extension TwoRegions {
             isPaused: state.region.isPaused, activatedEpoch: state.region.activatedEpoch,
             head: state.head.map { BlockReference($0.block.id) }, openSwitch: state.region.openSwitch)
         facts.base = base
+        let now = world.hosts[leader].clock.reading(at: time)
+        facts.isHeadFinal = world.hosts[leader].replica?.regionReport(named: facts.name, at: now)?.isCurrent == true
         facts.chain = chain(region)
         let seen = world.hosts.indices.filter { $0 != leader }
             .compactMap { world.hosts[$0].replica?.state.head?.block.number }.max()

@@ -23,6 +23,14 @@ import Testing
         #expect(votes.latest.ofOthers != nil && votes.latest.ofGroup == nil)
     }
 
+    @Test func aVoteFromBeforeTheGatesStartDoesNotMakeAKeyLookLikeOurs() throws {
+        var votes = P2PVotes(start: now)
+        _ = votes.sent(try vote(key: 2), signatureEnd: 1, link: 1, at: now + .seconds(5))
+        #expect(votes.own.isEmpty)
+        _ = votes.sent(try vote(key: 1), signatureEnd: 2, link: 1, at: now + .seconds(7))
+        #expect(try votes.own.map(\.key) == [FinalizerKey(bytes: vote(key: 1).key)])
+    }
+
     @Test func theGroupsOwnVotesDoNotCountAsVotesOfOthers() throws {
         var votes = P2PVotes()
         votes.peerKeys = [try #require(FinalizerKey(bytes: try vote(key: 2).key)).fingerprint]

@@ -199,7 +199,7 @@ import Vocabulary
         #expect(log.height(try log.own(100)) == .committed(try log.own(100)))
     }
 
-    /// If the new base is at most one above the head, the fork point is unknown unless the base's parent is in the log.
+    /// After a rebase, the fork point is unknown unless the base's parent is in the log.
     @Test func blocksThatMayNotBeAncestorsOfANewBaseAreForgotten() throws {
         func keptHeights(giving base: (Log) throws -> [UInt8]) throws -> [UInt32] {
             let log = try Log(from: 100, making: 10)
@@ -210,7 +210,7 @@ import Vocabulary
             let below = UInt32(100)..<min(111, given.blockNumber)
             return try below.filter { log.height(try log.own($0)) != .belowTheLog }
         }
-        #expect(try keptHeights { _ in try .other(112) } == Array(100...110))
+        #expect(try keptHeights { _ in try .other(112) } == [])
         #expect(try keptHeights { _ in try .other(111) } == [])
         #expect(try keptHeights { _ in try .other(110) } == [])
         #expect(try keptHeights { _ in try .other(105) } == [])

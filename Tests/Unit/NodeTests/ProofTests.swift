@@ -1,12 +1,12 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
-import ProducerHA
 import Raft
 import Testing
 
 @testable import GateRules
 @testable import Node
+@testable import ProducerHA
 
 /// What leaves the p2p gate, and on which proof. The group's head is block 100, and nodeos's block 99 is irreversible.
 @Suite struct ProofTests {
@@ -127,6 +127,26 @@ import Testing
 
     private func leftBranch(_ height: UInt32) -> String {
         "the local nodeos may have its block \(height) from a branch that the group has left"
+    }
+
+    @Test func afterASwitchANodeosThatSeemsBehindCannotProveItsOwnBlocks() throws {
+        let blocks = try chain(10...12)
+        peer.groupState.region.activatedEpoch = 7
+        peer.nodeosStatus.condition = .behind(by: 80)
+        let ticket = peer.submit(outgoing: blocks)
+        #expect(peer.advanceProofs() == [.failed(ticket, reason: leftBranch(12))])
+    }
+
+    @Test func aLoggedBlockBelowTheBaseDoesNotBarTheChainsBlock() throws {
+        let block = signed(try header(on: BlockID(number: 49, digest: .zero)))
+        peer.committedIDs.insert(BlockID(number: 50, digest: .zero))
+        let before = peer.submit(outgoing: [block])
+        #expect(peer.advanceProofs() == [.judged(before, [.hold])])
+        (peer.groupState.region.activatedEpoch, peer.groupState.region.base) = (7, head)
+        peer.nodeosStatus.condition = .well
+        let ticket = peer.submit(outgoing: [block])
+        #expect(peer.advanceProofs() == [.ask(.headerAt(50))])
+        #expect(answer(block) == [.judged(ticket, [.pass])])
     }
 
     @Test func aNodeosWithAnUncommittedHeadStillServesOldBlocks() throws {

@@ -132,10 +132,9 @@ import Vocabulary
             #expect(try isKept(base, lostFrom: numbers[2]) == numbers.dropLast(4))
         }
         #expect(try isKept(block(on: fourth, 93), lostFrom: numbers[5]) == [])
-        // With a base further up, the blocks in between are unknown, and the region's own are assumed to be on the
-        // chain.
+        // With a base further up, the blocks in between are unknown.
         let seventh = try Chain.ref(block(on: sixth, 95))
-        #expect(try isKept(block(on: seventh, 96)) == numbers)
+        #expect(try isKept(block(on: seventh, 96)) == [])
         #expect(try isKept(block(on: seventh, 96), lostFrom: numbers[2]) == numbers.dropLast(4))
     }
 

@@ -14,7 +14,8 @@ private struct CutOffLeader {
     let last: BlockRef
     let lastBytes: [UInt8]
 
-    init(otherRegions: [String] = [], snapshotDistance: UInt64? = nil) throws {
+    /// - Parameter isFrozen: it is not cut off, but nothing has been delivered since it appended `last`.
+    init(otherRegions: [String] = [], snapshotDistance: UInt64? = nil, isFrozen: Bool = false) throws {
         trio = try Trio(otherRegions: otherRegions, returnGate: .seconds(10), snapshotDistance: snapshotDistance)
         trio.elect(0)
         trio.lead(for: .milliseconds(1500))
@@ -24,10 +25,11 @@ private struct CutOffLeader {
         head = try Chain.ref(first)
         _ = try trio.answer(to: first, at: 0)
         trio.lead(for: .milliseconds(200))
-        trio.cut = [1, 2]
+        if !isFrozen { trio.cut = [1, 2] }
         lastBytes = try Chain.block(on: head, slot: 5001)
         last = try Chain.ref(lastBytes)
-        _ = try trio.answer(to: lastBytes, at: 0)
+        _ = try trio.commit(lastBytes, at: 0)
+        if !isFrozen { trio.deliver() }
     }
 
     static let standby = RegionReport(name: "west", epoch: 1, activity: .standby, activatedEpoch: 0, isCurrent: true)
@@ -85,9 +87,10 @@ private struct CutOffLeader {
             && !trio.published[id].contains(last.id)
     }
 
-    func change(_ activity: RegionActivity, base: [UInt8]? = nil) throws {
+    func change(_ activity: RegionActivity, base: [UInt8]? = nil, isForced: Bool = false) throws {
         let epoch = state.region.epoch
-        let change = RegionChange(expects: epoch, epoch: epoch + 1, activity: activity, isPaused: false, base: base)
+        let change = RegionChange(
+            expects: epoch, epoch: epoch + 1, activity: activity, isPaused: false, base: base, isForced: isForced)
         guard case .applied? = trio.answer(to: .region(change), at: 0) else { throw Trio.NotCommitted() }
     }
 }
@@ -204,6 +207,49 @@ private struct CutOffLeader {
             #expect(replica.mayHaveLost(height: group.last.number) && !replica.mayHaveLost(height: group.head.number))
         }
         #expect(try trio.answer(to: group.lastBytes, at: 0) == .refused(.init(.regionStandby)))
+    }
+
+    @Test func aFrozenRegionDoesNotShowTheBlockWhoseAnswersWaitedForIt() throws {
+        let group = try CutOffLeader(otherRegions: ["west"], isFrozen: true)
+        let trio = group.trio
+        let ticket = try trio.commit(group.lastBytes, at: 0)
+        trio.now = trio.now + .seconds(60)
+        trio.deliver()
+        #expect(trio.replicas[0].raft.role == .leader && (0..<3).allSatisfy(group.isProvisional))
+        #expect(trio.answers[ticket] == .refused(.leadershipLost))
+    }
+
+    @Test(arguments: [false, true]) func aSecondTakeOverFromAHigherBlockProvesNothing(hasStopped: Bool) throws {
+        let group = try CutOffLeader(otherRegions: ["west"])
+        let trio = group.trio
+        group.regainQuorum()
+        if hasStopped { try group.change(.standby) }
+        let rival = try Chain.ref(Chain.block(on: group.head, slot: 5004))
+        let above = try Chain.ref(Chain.block(on: rival, slot: 5005))
+        for id in [2, 1, 0] { trio.hear(group.west(from: above), at: id) }
+        trio.lead(for: .milliseconds(200))
+        #expect(trio.published.allSatisfy { $0 == [group.head.id] })
+        #expect(trio.replicas.allSatisfy { $0.mayHaveLost(height: group.last.number) })
+    }
+
+    @Test func aForcedActivationFarAboveALeftOverBlockDoesNotCommitIt() throws {
+        let group = try CutOffLeader(otherRegions: ["west"])
+        group.regainQuorum()
+        try group.change(.standby)
+        let rival = try Chain.ref(Chain.block(on: group.head, slot: 5004))
+        let above = try Chain.ref(Chain.block(on: rival, slot: 5005))
+        try group.change(.active, base: Chain.block(on: above, slot: 5006), isForced: true)
+        #expect(group.trio.replicas.allSatisfy { $0.blocks.index(ofHeight: group.last.number) == nil })
+        #expect(!group.trio.published.joined().contains(group.last.id))
+    }
+
+    @Test func anActivationAfterAnswersKeepsTheEarlierBlocks() throws {
+        let group = try CutOffLeader(otherRegions: ["west"])
+        group.regainQuorum(after: .seconds(5))
+        try group.change(.standby)
+        let above = try Chain.ref(Chain.block(on: group.last, slot: 5005))
+        try group.change(.active, base: Chain.block(on: above, slot: 5006))
+        #expect(group.trio.replicas.allSatisfy { $0.blocks.index(ofHeight: group.last.number) != nil })
     }
 
     @Test(arguments: [false, true]) func aLeftOverBlockStaysProvisionalAcrossRestarts(wasSwitched: Bool) throws {
