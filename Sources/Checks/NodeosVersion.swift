@@ -8,18 +8,25 @@ public struct NodeosVersion: Hashable, Comparable, Sendable {
         case leap, spring
     }
 
+    /// A version such as `v2.0.0-dev1` precedes `v2.0.0` and its release candidates.
+    enum Stage: Comparable, Sendable {
+        case development, release
+    }
+
     /// The newest version that prodha was run with. The table in Documentation/nodeos.md lists them all.
-    public static let newestTried = NodeosVersion(family: .spring, major: 1, minor: 2, patch: 2)
+    public static let newestTried = NodeosVersion(family: .spring, major: 2, minor: 0, patch: 0, stage: .development)
 
     public let family: Family
     public let major: Int
     public let minor: Int
     let patch: Int
+    let stage: Stage
 
     public var name: String { "\(family == .spring ? "Spring" : "Leap") \(major).\(minor)" }
+    var fullName: String { "\(name).\(patch)\(stage == .development ? "-dev" : "")" }
 
     public static func < (a: Self, b: Self) -> Bool {
-        (a.family, a.major, a.minor, a.patch) < (b.family, b.major, b.minor, b.patch)
+        (a.family, a.major, a.minor, a.patch, a.stage) < (b.family, b.major, b.minor, b.patch, b.stage)
     }
 }
 
@@ -36,6 +43,7 @@ extension NodeosVersion {
         case 4, 5: family = .leap
         default: return nil
         }
-        self.init(family: family, major: number(0), minor: number(1), patch: number(2))
+        let stage: Stage = text.drop { $0 != "-" }.hasPrefix("-dev") ? .development : .release
+        self.init(family: family, major: number(0), minor: number(1), patch: number(2), stage: stage)
     }
 }

@@ -137,8 +137,7 @@ extension Check {
                 guard let text = chain.version else { return .skipped("not known yet") }
                 let newest = NodeosVersion.newestTried
                 if let version = NodeosVersion(text), version <= newest { return .passed }
-                return .failed(
-                    "its nodeos is \(text), and prodha was tried only up to \(newest.name).\(newest.patch)")
+                return .failed("its nodeos is \(text), and prodha was tried only up to \(newest.fullName)")
             }
         },
         Check(

@@ -149,7 +149,7 @@ package final class Nodeos: Sendable {
     package static func path() async throws -> String { try await program.value }
 
     /// Spring can have finalizers, Leap cannot.
-    package static func isSpring() async throws -> Bool { try await version.value.hasPrefix("v1.") }
+    package static func isSpring() async throws -> Bool { ["v1.", "v2."].contains(try await version.value.prefix(3)) }
 
     private static func run(_ command: [String], within bound: Duration) async throws -> Finished {
         try await Finished.running(

@@ -57,7 +57,7 @@ import Testing
             "nodeos_branch", "branch",
             Group { ($0.peers[0].nodeos!.condition, $0.peers[0].evidence!.chain!.steady) = (.diverged, false) }
         ),
-        ("nodeos_tried", "v1.3.0wax01", Group { $0.chain.version = "v1.3.0wax01" }),
+        ("nodeos_tried", "v2.1.0", Group { $0.chain.version = "v2.1.0" }),
         ("nodeos_head", "5 blocks behind", Group { $0.chain.lagBlocks = 5 }),
         (
             "nodeos_head", "7 blocks behind",
@@ -136,13 +136,13 @@ import Testing
     }
 
     @Test(arguments: [
-        ("v4.1.0-dev", false), ("v5.0.3wax02", false), ("v1.0.5", false), ("v1.2.2", false), ("v1.2.3", true),
-        ("v1.3.0wax01", true), ("v1.4.1", true), ("v1.10.0", true), ("v2.0.0-dev1", true), ("v6.0.0", true),
-        ("unknown", true), ("", true),
+        ("v4.1.0-dev", false), ("v5.0.3wax02", false), ("v1.0.5", false), ("v1.2.2", false), ("v1.3.0wax01", false),
+        ("v1.10.0", false), ("v2.0.0-dev1", false), ("v2.0.0-rc1", true), ("v2.0.0", true), ("v2.0.1-dev", true),
+        ("v2.1.0", true), ("v6.0.0", true), ("unknown", true), ("", true),
     ])
     func onlyDoctorNotesANodeosThatIsNewerThanAnyTried(_ version: String, _ isNoted: Bool) {
         let group = Group { $0.everywhere { $0.evidence?.chain?.version = version } }
-        #expect(group.doctor(width: 1000).contains("tried only up to Spring 1.2.2") == isNoted)
+        #expect(group.doctor(width: 1000).contains("tried only up to Spring 2.0.0-dev") == isNoted)
         #expect(!group.status.contains("tried") && group.view.exitCode == 0, "\(group.status)")
     }
 
