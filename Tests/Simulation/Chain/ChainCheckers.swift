@@ -20,6 +20,7 @@ final class ChainCheckers {
     private var answers: [(transaction: Transaction, isCommitted: Bool)] = []
     private var elections: [Time] = []
     private var renewingHost: Int?
+    private var lastElected: Int?
     private var operatorActs: [Time] = []
 
     init(_ plan: ChainPlan, on timeline: Timeline) {
@@ -105,8 +106,9 @@ final class ChainCheckers {
 
     /// A leader that renews its term stays the leader, and must lose no block.
     func noteElection(of host: Int) {
-        defer { renewingHost = nil }
-        guard renewingHost != host else { return count("renewed terms") }
+        defer { (renewingHost, lastElected) = (nil, host) }
+        // A deposed leader may try to renew, too. If it is elected later, the leader has changed.
+        guard renewingHost != host || lastElected != host else { return count("renewed terms") }
         count("elections")
         elections.append(timeline.time)
     }
