@@ -13,8 +13,17 @@ public struct NodeosVersion: Hashable, Comparable, Sendable {
         case development, release
     }
 
-    /// The newest version that prodha was run with. The table in Documentation/nodeos.md lists them all.
-    public static let newestTried = NodeosVersion(family: .spring, major: 2, minor: 0, patch: 0, stage: .development)
+    /// The newest version of each major number that prodha was run with, as in the table of Documentation/nodeos.md.
+    /// Forks continue an old number, so a later major version says nothing about them.
+    private static let tried = [
+        NodeosVersion(family: .leap, major: 4, minor: 1, patch: 0, stage: .release),
+        NodeosVersion(family: .leap, major: 5, minor: 0, patch: 3, stage: .release),
+        NodeosVersion(family: .spring, major: 1, minor: 2, patch: 2, stage: .release),
+        NodeosVersion(family: .spring, major: 2, minor: 0, patch: 0, stage: .development),
+    ]
+
+    /// The newest tried version with this one's major number.
+    var newestTried: NodeosVersion? { Self.tried.last { $0.major == major } }
 
     public let family: Family
     public let major: Int

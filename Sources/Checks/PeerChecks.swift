@@ -135,8 +135,10 @@ extension Check {
         ) { facts in
             facts.withChain { _, chain in
                 guard let text = chain.version else { return .skipped("not known yet") }
-                let newest = NodeosVersion.newestTried
-                if let version = NodeosVersion(text), version <= newest { return .passed }
+                guard let version = NodeosVersion(text), let newest = version.newestTried else {
+                    return .failed("its nodeos is \(text), and prodha was tried with no such version")
+                }
+                if version <= newest { return .passed }
                 return .failed("its nodeos is \(text), and prodha was tried only up to \(newest.fullName)")
             }
         },

@@ -136,13 +136,16 @@ import Testing
     }
 
     @Test(arguments: [
-        ("v4.1.0-dev", false), ("v5.0.3wax02", false), ("v1.0.5", false), ("v1.2.2", false), ("v1.3.0wax01", false),
-        ("v1.10.0", false), ("v2.0.0-dev1", false), ("v2.0.0-rc1", true), ("v2.0.0", true), ("v2.0.1-dev", true),
-        ("v2.1.0", true), ("v6.0.0", true), ("unknown", true), ("", true),
+        ("v4.1.0-dev", nil), ("v5.0.3wax02", nil), ("v1.0.5", nil), ("v1.2.2", nil), ("v2.0.0-dev1", nil),
+        ("v5.1.0", "only up to Leap 5.0.3"), ("v1.2.3", "only up to Spring 1.2.2"),
+        ("v1.3.0wax01", "only up to Spring 1.2.2"), ("v1.4.1", "only up to Spring 1.2.2"),
+        ("v1.10.0", "only up to Spring 1.2.2"), ("v2.0.0-rc1", "only up to Spring 2.0.0-dev"),
+        ("v2.0.1-dev", "only up to Spring 2.0.0-dev"), ("v6.0.0", "with no such version"),
+        ("unknown", "with no such version"), ("", "with no such version"),
     ])
-    func onlyDoctorNotesANodeosThatIsNewerThanAnyTried(_ version: String, _ isNoted: Bool) {
+    func onlyDoctorNotesANodeosThatIsNewerThanAnyTried(_ version: String, _ note: String?) {
         let group = Group { $0.everywhere { $0.evidence?.chain?.version = version } }
-        #expect(group.doctor(width: 1000).contains("tried only up to Spring 2.0.0-dev") == isNoted)
+        #expect(group.doctor(width: 1000).contains("and prodha was tried \(note ?? "")") == (note != nil))
         #expect(!group.status.contains("tried") && group.view.exitCode == 0, "\(group.status)")
     }
 
