@@ -24,6 +24,8 @@ public struct RegionReportDocument: Document {
     /// The last block that came from another region, if known. This region produced all later ones.
     @Nullable public var inherited: BlockReference?
     @Nullable public var `switch`: OpenSwitch?
+    /// Only present, and true, at an active region's leader that has not made sure that no other region took over.
+    public var unconfirmed: Bool?
 
     public init(
         region: String, peer: Int, epoch: UInt64, state: RegionActivity, paused: Bool, activatedEpoch: UInt64,

@@ -64,6 +64,11 @@ extension RegionSwitch {
             if from.epoch != record.fromExpects {
                 return .turnBack("\(from.sentence), not \(record.fromExpects): somebody else changed it")
             }
+            // The switch and its rollback each confirm the region that they activate.
+            if from.isUnconfirmed, !isBegun {
+                return .turnBack(
+                    "\(from.name) has not heard all other regions since its return; reach them, or see prodha confirm")
+            }
             if !isOpen(from) { return send(.begin, .from, .begin(record)) }
             if !isOpen(to) { return send(.begin, .to, .begin(record)) }
             guard silence[.to] == nil, to.chain.isNear else { return .wait(.catchUp) }

@@ -50,6 +50,8 @@ public struct RegionFacts: Hashable, Sendable {
     public var head: BlockReference?
     /// False if a stopped region may have a provisional block above `head`, which it may even have shown before.
     public var isHeadFinal = true
+    /// It is active, but another region may have taken over while it was away.
+    public var isUnconfirmed = false
     /// The block from which the last activation continued, if known.
     public var base: BlockReference?
     public var openSwitch: OpenSwitch?

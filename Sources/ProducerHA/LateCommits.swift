@@ -70,6 +70,8 @@ extension Replica {
             release()
         } else if state.doubt == nil {
             emptyReleaseQueue { .passedOver($0.block.id) }
+        } else if applied == .accepted, !releaseQueue.blocks.isEmpty, entry.isHandOver {
+            release()
         }
         actions.append(.applied(entry, applied, isProvisional ? nil : new?.block))
         // An activation without a base has continued from the survivor's block.
@@ -111,11 +113,13 @@ extension Replica {
         if isVouchedFor || isAnswered || regions.isConfirmed(region, raft.term) { release() }
     }
 
-    /// A later region that does not name this leader's late block, while no entry says that the block may be lost. Its
-    /// fork point can lie above the block, if it is the second to take over.
-    var successorWithoutLateBlock: RegionReport? {
-        guard let last = releaseQueue.blocks.last, let proposed, proposed.head == last else { return nil }
-        return proposed.region.superseded == nil ? regions.activated(after: proposed.region) : nil
+    /// A later region that does not name this leader's late blocks, while no entry says that they may be lost. Its fork
+    /// point can lie above them, if it is the second to take over.
+    var successorWithoutLateBlocks: (report: RegionReport, lostFrom: UInt32)? {
+        guard let first = releaseQueue.blocks.first, let proposed, proposed.head == state.provisional,
+            proposed.region.superseded == nil
+        else { return nil }
+        return regions.activated(after: proposed.region).map { ($0, first.block.number) }
     }
 
     private mutating func release() {
@@ -130,7 +134,15 @@ extension Replica {
     }
 }
 
+extension Entry {
+    /// A planned switch hands over only once the leader's head is final, and the new region's nodeos have it.
+    fileprivate var isHandOver: Bool {
+        guard kind == .region, let change = RegionChange(encoded: payload) else { return false }
+        return change.activity == .activating && change.switchID != nil
+    }
+}
+
 extension RegionReport {
     /// Whether the region, which was activated later than the block's, names it. A higher block of it proves nothing.
-    func includes(_ block: BlockRef) -> Bool { head == block.id || inherited == block.id }
+    fileprivate func includes(_ block: BlockRef) -> Bool { head == block.id || inherited == block.id }
 }

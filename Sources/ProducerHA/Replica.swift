@@ -151,6 +151,12 @@ public struct Replica: Sendable {
     /// This peer has no nodeos.
     public var isWitness: Bool { groupMembers.isWitness(raft.id) }
 
+    /// This peer leads an active region, and does not know yet whether another one has taken over.
+    public var isRegionUnconfirmed: Bool {
+        raft.role == .leader && state.region.activity == .active
+            && regions.obstacle(state.region, term: raft.term) == .regionUnconfirmed
+    }
+
     /// What this peer reports of its region to those of others; nil before its group has begun.
     public func regionReport(named name: String, at now: Instant) -> RegionReport? {
         let region = state.region
@@ -353,14 +359,15 @@ public struct Replica: Sendable {
             let record = Record.leftBehind(by: successor, lostFrom: region.lostFrom(after: successor), at: wall)
             propose(Proposal(kind: .operation, payload: record.encoded()), at: now)
         }
-        guard let superseder = regions.superseder(of: region) ?? successorWithoutLateBlock else { return }
+        let successor = regions.superseder(of: region).map { ($0, region.lostFrom(after: $0)) }
+        guard let (superseder, lostFrom) = successor ?? successorWithoutLateBlocks else { return }
         let change = RegionChange(
             expects: region.epoch, epoch: region.epoch + 1, activity: .standby, isPaused: region.isPaused,
             act: OperatorAct(
                 operation: "fence-\(superseder.name)-\(superseder.activatedEpoch)", who: OperatorAct.prodha,
                 from: "region \(superseder.name)",
                 reason: "\(superseder.name) became active with epoch \(superseder.activatedEpoch)", at: wall),
-            renews: region.activity == .standby, superseder: superseder, lostFrom: region.lostFrom(after: superseder))
+            renews: region.activity == .standby, superseder: superseder, lostFrom: lostFrom)
         propose(Proposal(kind: .region, payload: change.encoded()), at: now)
     }
 

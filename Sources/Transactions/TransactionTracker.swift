@@ -158,7 +158,9 @@ public struct TransactionTracker: Sendable {
         let key = twins.first { entries[$0]?.body == handIn.body && entries[$0]?.call == handIn.call }
         // A client that joins a waiting transaction needs no room for its body.
         let bodyFits = key != nil || entries.count < bounds.waiting && waitingBytes + handIn.body.count <= bounds.bytes
-        let twinFits = key.flatMap { entries[$0]?.clients.count } ?? twins.count < bounds.twins
+        let twinFits =
+            key.map { entries[$0]?.clients.count ?? 0 < bounds.twins }
+            ?? (twins.count < bounds.twins || bodyFits && giveUpOne(of: twins))
         guard !isShutDown, tickets.count < bounds.waiting, bodyFits, twinFits else {
             counters.overloaded += 1
             return answer(handIn.ticket, .overloaded(waiting: entries.count, bytes: waitingBytes))
@@ -166,6 +168,19 @@ public struct TransactionTracker: Sendable {
         guard let key else { return add(handIn, now) }
         if handIn.wait == .executed, let reply = entries[key]?.reply { return answer(handIn.ticket, .nodeos(reply)) }
         attach(handIn, to: key)
+    }
+
+    /// Whoever knows a transaction can send it with wrong signatures, and must not keep the right ones out.
+    private mutating func giveUpOne(of twins: [Key]) -> Bool {
+        let useless = twins.first { key in
+            guard let entry = entries[key], !entry.wasAccepted else { return false }
+            return entry.clients.isEmpty || entry.refusal != nil || entry.wasInconclusive
+        }
+        guard let useless, let entry = entries[useless] else { return false }
+        entries[useless]?.mayBeHandedIn = entry.mayBeAtNodeos
+        for ticket in entry.clients.keys.sorted() { timeOut(ticket) }
+        remove(useless)
+        return true
     }
 
     private mutating func add(_ handIn: HandIn, _ now: Instant) {

@@ -56,7 +56,10 @@ package struct CommittedIDs {
                 return .belowTheLog
             }
             guard let own = self[number] else { return .maybeOrphaned }
-            return own == id ? .orphaned : .belowTheLog
+            guard own == id else { return .belowTheLog }
+            // A region that continued from above this one's blocks may have all of them.
+            let isForkAbove = superseded.by.inherited?.blockNumber ?? 0 > head.number
+            return isForkAbove ? .maybeOrphaned : .orphaned
         }
         if number == head.number { return .committed(head.id) }
         guard let own = self[number] else { return .belowTheLog }

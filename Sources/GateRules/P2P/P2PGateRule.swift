@@ -47,7 +47,7 @@ public enum P2PHeight: Hashable, Sendable {
     case aboveTheHead
     /// The log has this block, but another region continued without it, so it is not part of the chain.
     case orphaned
-    /// Another region continued from a lower block. The log had a block of this height, but no longer has it.
+    /// Another region may have continued without the log's block of this height, or the log no longer has that.
     case maybeOrphaned
 }
 

@@ -56,7 +56,7 @@ extension NodeosGuard {
     /// nodeos may have made blocks irreversible that the chain lacks. After a change of the region, the log may lack the
     /// heights at which that would show, and nodeos would only seem to be behind.
     private var isNodeosInDoubt: Bool {
-        let mayHaveLostBlocks = producers == .all && isActive && groupState.region.activatedEpoch > 1
+        let mayHaveLostBlocks = producers == .all && groupState.region.activatedEpoch > 1
         return nodeosStatus.isDiverged || !hasSignatureGate || mayHaveLostBlocks && nodeosStatus.condition != .well
     }
 

@@ -42,6 +42,7 @@ struct RegionAPI: APISection {
         report.leaderID = Int(group.replica.leaderID)
         report.term = group.replica.raft.term
         report.switch = region.openSwitch
+        report.unconfirmed = group.replica.isRegionUnconfirmed ? true : nil
         // This route needs no token, so it must not reveal who began the switch, or why.
         report.switch?.act.who = ""
         report.switch?.act.from = ""

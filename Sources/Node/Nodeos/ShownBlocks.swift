@@ -28,9 +28,9 @@ extension NodeosAttachment {
     func mayShow(_ id: BlockID, madeBy producer: Name?, at slot: BlockTimestamp?) -> Bool {
         let state = group.replica.state
         let isSole = settings.producers == .all
-        let isOrphaned = committedIDs.height(of: id, in: state, ofAllProducers: isSole) == .orphaned
+        let height = committedIDs.height(of: id, in: state, ofAllProducers: isSole)
         return ShownBlock(
-            isCommitted: committedIDs[id.blockNumber] == id && !isOrphaned,
+            isCommitted: committedIDs[id.blockNumber] == id && ![.orphaned, .maybeOrphaned].contains(height),
             // The first block of a chain has no producer.
             isPublic: id.blockNumber == 1 || producer.map { !settings.producers.contains($0) } == true
                 || publicBlocks.isInChain(id),

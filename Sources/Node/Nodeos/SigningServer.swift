@@ -68,8 +68,8 @@ extension NodeosAttachment {
                     ? ofNodeos.handle(request, through: nil, from: loop)
                     : ofStrangers.handle(request, through: lane, from: loop)
             }
-            server.readingLane = WorkQueue(eventLoop: loop).lane(
-                Lane.Limits(jobs: 1024, share: TimeShare(oneIn: 5, burst: .milliseconds(50))))
+            // Without a share, because nodeos is a stranger on each new connection until its secret has been read.
+            server.readingLane = WorkQueue(eventLoop: loop).lane(Lane.Limits(jobs: 1024))
             server.isTrusted = { access.refusal(of: $0) == nil }
             server.onAbandonedRequest = { if $0.isTrusted { ofNodeos.reportAbandonedRequest() } }
             return server

@@ -26,7 +26,7 @@ final class RegionBeacon {
     /// Where a nodeos is attached, it has the last blocks of the other regions.
     private let fetchesHeads: Bool
     /// Called for each answer, with the peer that gave it.
-    var onReport: (RegionReport, PeerID) -> Void = { _, _ in }
+    var onReport: (RegionReport, PeerID, _ age: Duration) -> Void = { _, _, _ in }
     let regions: [Region]
     private var client: HTTPClient
     private var isStopped = false
@@ -90,11 +90,14 @@ final class RegionBeacon {
             for peer in region.peers {
                 let member = Member(region: region.name, id: peer.id)
                 guard pending.insert(member).inserted else { continue }
+                let askedAt = Clock.now()
                 client.send(call(peer.api, Endpoints.region.path, maxBytes: Self.maxReportBytes))
                     .assumeIsolated().whenComplete { [weak self] result in
                         guard let self else { return }
                         pending.remove(member)
-                        do { try receive(result.get(), from: member, at: peer.api) } catch { note("\(error)", member) }
+                        do { try receive(result.get(), from: member, at: peer.api, askedAt: askedAt) } catch {
+                            note("\(error)", member)
+                        }
                     }
             }
         }
@@ -108,7 +111,8 @@ final class RegionBeacon {
             headers: ["accept": accept], timeout: Self.timeout, maxAnswerBytes: maxBytes)
     }
 
-    private func receive(_ answer: HTTPAnswer, from member: Member, at api: ServiceURL) throws {
+    /// A report is as old as its question: it may have waited in a socket while this process was frozen.
+    private func receive(_ answer: HTTPAnswer, from member: Member, at api: ServiceURL, askedAt: Instant) throws {
         let body = answer.body.readableBytesView
         guard answer.status == .ok else {
             throw PlainError((try? ErrorDocument(json: body))?.error.name ?? "HTTP \(answer.status.code)")
@@ -123,8 +127,8 @@ final class RegionBeacon {
         }
         note(nil, member)
         contacts[member] = Clock.now()
-        watch.hear(report, from: PeerID(member.id), at: Clock.now())
-        onReport(report, PeerID(member.id))
+        watch.hear(report, from: PeerID(member.id), at: askedAt)
+        onReport(report, PeerID(member.id), Clock.now() - askedAt)
         fetchHead(of: report, at: api)
     }
 

@@ -21,7 +21,7 @@ final class RegionService {
         self.attachment = attachment
         self.transfers = transfers
         self.beacon = beacon
-        beacon?.onReport = { [weak self] report, peer in self?.hear(report, from: peer) }
+        beacon?.onReport = { [weak self] report, peer, age in self?.hear(report, from: peer, age: age) }
     }
 
     // MARK: - This region
@@ -59,7 +59,7 @@ final class RegionService {
     // MARK: - The other regions
 
     /// A peer of another region reported that region's state, `age` ago.
-    func hear(_ report: RegionReport, from sourcePeer: PeerID, age: Duration = .zero) {
+    func hear(_ report: RegionReport, from sourcePeer: PeerID, age: Duration) {
         let before = group.replica.regions.heard[report.name]?.report
         group.perform { $0.hear(report, from: sourcePeer, age: age, at: $1) }
         announceConflict()

@@ -26,16 +26,12 @@ struct SwitchReader {
         looks[.to] = waitForNew?()
         var from = reading(.from)
         var oldHead: BlockReference?
-        if case .facts(var facts) = from, let head = facts.head {
-            oldHead = head
-            if facts.activity != .active {
-                // The activation must carry the bytes of the old region's last block.
-                fetch(head, from: [.from])
-                // A stopped region's report is not current while its last block is provisional.
-                let report = looks[.from]?.leader.flatMap { try? inspector.document(Endpoints.region, of: $0.target) }
-                facts.isHeadFinal = report?.current == true && report?.head == head
-                from = .facts(facts)
-            }
+        if case .facts(let facts) = from {
+            oldHead = facts.head
+            // The activation must carry the bytes of the old region's last block.
+            if let head = facts.head, facts.activity != .active { fetch(head, from: [.from]) }
+            let report = looks[.from]?.leader.flatMap { try? inspector.document(Endpoints.region, of: $0.target) }
+            from = report.map { .facts(facts.adding($0)) } ?? .silent("its leader gives no report of the region")
         }
         let to = reading(.to)
         guard case .facts(var facts) = to, let look = looks[.to], let leader = look.leader else { return (from, to) }
@@ -129,5 +125,16 @@ extension Chain {
             heads.count { $0.blockNum > last.blockNum || $0 == last }
         }
         self = .nodeos(behind: behind, holders: holders ?? 0, of: last, needed: needed)
+    }
+}
+
+extension RegionFacts {
+    /// Adds what the status lacks, from the report of the same leader.
+    func adding(_ report: RegionReportDocument) -> RegionFacts {
+        var facts = self
+        // A stopped region's report is not current while its last block is provisional.
+        facts.isHeadFinal = report.current && report.head == head
+        facts.isUnconfirmed = report.unconfirmed == true
+        return facts
     }
 }

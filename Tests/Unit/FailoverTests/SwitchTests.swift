@@ -197,6 +197,20 @@ struct SwitchTests {
         return (stage, request)
     }
 
+    @Test(arguments: [false, true]) func aSwitchNeedsAConfirmedRegionAndAFinalHead(isUnconfirmed: Bool) {
+        var stage = Stage()
+        stage.from = {
+            var facts = $0
+            (facts.isUnconfirmed, facts.isHeadFinal) = (isUnconfirmed, isUnconfirmed)
+            return .facts(facts)
+        }
+        switch stage.run() {
+        case .refused(let why)?: #expect(isUnconfirmed && why.contains("prodha confirm") && stage.sent == nil)
+        case .rolledBack?: #expect(!isUnconfirmed && stage.steps.contains(.hold) && !stage.steps.contains(.handOver))
+        case let ending: fail("\(String(describing: ending))")
+        }
+    }
+
     @Test func aRefusedRequestRollsBackAtOnce() throws {
         let (begun, request) = try activating()
         var stage = begun

@@ -110,7 +110,9 @@ import Vocabulary
         try log.supersede(fork: id)
         for number in UInt32(100)...110 {
             let own = try log.own(number)
-            #expect(log.height(own) == (number < first ? .belowTheLog : .orphaned), "height \(number)")
+            // A fork point above the head does not show that any block is lost.
+            let lost: P2PHeight = base == 195 ? .maybeOrphaned : .orphaned
+            #expect(log.height(own) == (number < first ? .belowTheLog : lost), "height \(number)")
             // Other blocks at the same heights are not orphaned.
             if number > 100 { #expect(log.height(try other(number)) == .belowTheLog) }
             // With several producers, the chain may have adopted this region's blocks.
@@ -131,7 +133,8 @@ import Vocabulary
         try log.supersede(fork: isForkKnown ? try log.own(100) : try other(300))
         for number in UInt32(90)...120 {
             let isLost = number > (isForkKnown ? 100 : 90)
-            #expect(log.height(try log.own(number)) == (isLost ? .orphaned : .belowTheLog), "height \(number)")
+            let lost: P2PHeight = isForkKnown ? .orphaned : .maybeOrphaned
+            #expect(log.height(try log.own(number)) == (isLost ? lost : .belowTheLog), "height \(number)")
         }
         try log.change(.active, base: .other(310))
         for number in [101, 120] as [UInt32] { #expect(log.height(try log.own(number)) == .belowTheLog) }

@@ -129,12 +129,30 @@ import Testing
         "the local nodeos may have its block \(height) from a branch that the group has left"
     }
 
-    @Test func afterASwitchANodeosThatSeemsBehindCannotProveItsOwnBlocks() throws {
+    @Test(arguments: [false, true]) func afterASwitchANodeosThatSeemsBehindCannotProveItsOwnBlocks(isActive: Bool)
+        throws
+    {
         let blocks = try chain(10...12)
         peer.groupState.region.activatedEpoch = 7
+        peer.groupState.region.activity = isActive ? .active : .standby
         peer.nodeosStatus.condition = .behind(by: 80)
         let ticket = peer.submit(outgoing: blocks)
         #expect(peer.advanceProofs() == [.failed(ticket, reason: leftBranch(12))])
+    }
+
+    @Test func aTakeOverFromAboveTheHeadBarsNoBlockThatTheChainMayHave() throws {
+        let block = try header(on: BlockID(number: 49, digest: .zero))
+        peer.committedIDs.insert(block.id)
+        peer.groupState.region.activity = .standby
+        func verdict(afterForkAt height: UInt32) -> P2PIncomingVerdict {
+            let north = RegionReport(
+                name: "north", epoch: 9, activity: .active, activatedEpoch: 9, isCurrent: true,
+                inherited: BlockID(number: height, digest: .zero))
+            peer.groupState.region.superseded = .init(by: north, lostFrom: 1, head: head, at: 0)
+            return peer.judgeIncoming(block, signature: signature, isFromStranger: false)
+        }
+        #expect(verdict(afterForkAt: 40) == .drop(.orphaned))
+        #expect(verdict(afterForkAt: 140) == .pass)
     }
 
     @Test func aLoggedBlockBelowTheBaseDoesNotBarTheChainsBlock() throws {

@@ -2,6 +2,7 @@
 
 import API
 import Configuration
+import Failover
 import Testing
 import Vocabulary
 
@@ -48,6 +49,17 @@ struct TwoRegions {
     }
 
     var view: ClusterView { ClusterView(Inspection(reports: reports)) }
+}
+
+@Test func aSwitchReadsFromTheReportWhatTheStatusLacks() {
+    var document = report("east", epoch: 3)
+    let facts = RegionFacts(
+        name: "east", epoch: 3, activity: .standby, isPaused: false, activatedEpoch: 1, head: document.head,
+        openSwitch: nil)
+    #expect(facts.adding(document).isHeadFinal && !facts.adding(document).isUnconfirmed)
+    #expect(!facts.adding(report("east", epoch: 3, head: 1035)).isHeadFinal)
+    (document.current, document.unconfirmed) = (false, true)
+    #expect(!facts.adding(document).isHeadFinal && facts.adding(document).isUnconfirmed)
 }
 
 func report(_ region: String, epoch: UInt64, activated: UInt64? = nil, head: UInt32 = 1034) -> RegionReportDocument {

@@ -217,6 +217,27 @@ private struct CutOffLeader {
         trio.deliver()
         #expect(trio.replicas[0].raft.role == .leader && (0..<3).allSatisfy(group.isProvisional))
         #expect(trio.answers[ticket] == .refused(.leadershipLost))
+        trio.hear(CutOffLeader.standby, at: 0, age: .seconds(60))
+        #expect(group.isProvisional(at: 0) && trio.replicas[0].isRegionUnconfirmed)
+        trio.hear(CutOffLeader.standby, at: 0)
+        #expect(trio.published[0].last == group.last.id && !trio.replicas[0].isRegionUnconfirmed)
+    }
+
+    @Test func aFollowerReleasesTheBlocksBeforeAPlannedHandOver() throws {
+        let group = try CutOffLeader(otherRegions: ["west"])
+        let trio = group.trio
+        group.regainQuorum()
+        trio.hear(CutOffLeader.standby, at: 0)
+        let record = SwitchRecord(id: "s", kind: .planned, from: "east", to: "west", fromExpects: 1, toExpects: 1)
+        _ = trio.answer(to: .record(.switchBegins(OpenSwitch(record, act: CutOffLeader.act))), at: 0)
+        for (epoch, activity) in [(UInt64(1), RegionActivity.standby), (2, .activating)] {
+            #expect(group.isProvisional(at: 1))
+            let change = RegionChange(
+                expects: epoch, epoch: epoch + 1, activity: activity, isPaused: false, switchID: record.id)
+            _ = trio.answer(to: .region(change), at: 0)
+            trio.lead(for: .milliseconds(200))
+        }
+        #expect(trio.published[1] == [group.head.id, group.last.id])
     }
 
     @Test(arguments: [false, true]) func aSecondTakeOverFromAHigherBlockProvesNothing(hasStopped: Bool) throws {

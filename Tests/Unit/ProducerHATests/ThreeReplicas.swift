@@ -227,8 +227,8 @@ final class Trio {
 
     func shutDown(_ id: Int) { perform(replicas[id].shutDown(at: now), id) }
 
-    func hear(_ report: RegionReport, at id: Int) {
-        perform(replicas[id].hear(report, from: PeerID(4), at: now), id)
+    func hear(_ report: RegionReport, at id: Int, age: Duration = .zero) {
+        perform(replicas[id].hear(report, from: PeerID(4), age: age, at: now), id)
         deliver()
     }
 

@@ -432,6 +432,15 @@ import Testing
         #expect(stage.answers(stage.commit(10, [1])).count == 16)
     }
 
+    @Test func bodiesThatNobodyWaitsForKeepNoOtherOut() {
+        let stage = Stage(leader: 2)
+        for number in 1...UInt8(40) {
+            #expect(stage.answers(stage.handIn(UInt64(number), trx(1), body: [number])).isEmpty)
+            stage.step(.gone(UInt64(number)))
+        }
+        #expect(stage.tracker.waiting == 16 && stage.tracker.lookUp(id(1)).handedIn == true)
+    }
+
     @Test func aTransactionBeyondTheBoundsIsRefusedWithoutEffect() {
         var bounds = TransactionTracker.Bounds()
         (bounds.waiting, bounds.bytes) = (2, 10)
