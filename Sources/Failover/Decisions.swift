@@ -43,6 +43,11 @@ extension RegionSwitch {
         if fromIsLost { return decideForced() }
         if let to, to.activatedEpoch > record.toExpects { return overtaken() }
         guard let from else { return .wait(.look) }
+        // A third region has stopped it, not this switch. All that is left is to close the switch.
+        if from.isSuperseded {
+            reason = "another region has taken over from \(from.name)"
+            return finishRollback(from)
+        }
         if progress(of: from) == .running, hasOtherSwitch(from) {
             return .end(.refused(why: "another switch runs in \(from.name): \(from.openSwitch?.id ?? "")"))
         }
@@ -110,7 +115,8 @@ extension RegionSwitch {
         }
     }
 
-    /// Finishes a rollback. The old region has been reactivated, so it refuses all remaining forward requests.
+    /// Finishes a rollback. The old region has been reactivated or superseded, so it refuses all remaining forward
+    /// requests.
     private mutating func finishRollback(_ from: RegionFacts) -> Move {
         goal = .back
         guard let to else { return .wait(.closeBack) }
@@ -118,6 +124,7 @@ extension RegionSwitch {
         if isBegun, to.epoch == record.toExpects, to.activity != .active, !hasOtherSwitch(to) { return seal(to) }
         let why = reason ?? "it was rolled back from elsewhere"
         for (side, region) in [(Side.from, from), (.to, to)] where isOpen(region) { return end(.closeBack, side, why) }
+        if from.isSuperseded { return overtaken() }
         return .end(isBegun ? .rolledBack(why: why) : .refused(why: "\(from.sentence), and was activated since"))
     }
 

@@ -21,7 +21,7 @@ public struct RegionSwitch: Sendable {
     public private(set) var step: Step?
     private var since: Int64 = 0
     /// Why the switch is being rolled back.
-    public private(set) var reason: String?
+    public internal(set) var reason: String?
     /// The most recent state of each region.
     public private(set) var from: RegionFacts?
     public private(set) var to: RegionFacts?

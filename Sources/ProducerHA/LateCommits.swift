@@ -113,13 +113,11 @@ extension Replica {
         if isVouchedFor || isAnswered || regions.isConfirmed(region, raft.term) { release() }
     }
 
-    /// A later region that does not name this leader's late blocks, while no entry says that they may be lost. Its fork
-    /// point can lie above them, if it is the second to take over.
-    var successorWithoutLateBlocks: (report: RegionReport, lostFrom: UInt32)? {
-        guard let first = releaseQueue.blocks.first, let proposed, proposed.head == state.provisional,
-            proposed.region.superseded == nil
-        else { return nil }
-        return regions.activated(after: proposed.region).map { ($0, first.block.number) }
+    /// A later region that does not name this leader's late block, while no entry says that the block may be lost. Its
+    /// fork point can lie above the block, if it is the second to take over.
+    var successorWithoutLateBlock: RegionReport? {
+        guard let last = releaseQueue.blocks.last, let proposed, proposed.head == last else { return nil }
+        return proposed.region.superseded == nil ? regions.activated(after: proposed.region) : nil
     }
 
     private mutating func release() {

@@ -31,6 +31,8 @@ public struct RegionWatch: Sendable {
     private var confirmed: (term: Term, epoch: UInt64)?
     /// When this peer last found that it had known nothing of its group for longer than the return gate.
     private var absentAt: Instant?
+    /// When it first found that. Answers to earlier questions no longer count.
+    private var answersCountFrom: Instant?
 
     public init(others: [String] = [], returnGate: Duration? = nil) {
         self.others = others
@@ -167,14 +169,11 @@ public struct RegionWatch: Sendable {
     /// A frozen process keeps its term, and wakes up with old messages waiting. So it must notice its absence before it
     /// handles one, and a leader must then ask the other regions again.
     /// - Parameters:
-    ///   - currentAt: when the peer last had current knowledge of its group.
+    ///   - presentAt: when the peer was last known to be present.
     ///   - shortest: a time that can pass between two such moments of a peer that is well.
-    mutating func noticeAbsence(since currentAt: Instant, shortest: Duration, at now: Instant) {
-        guard let returnGate, now.passed(since: currentAt) > max(returnGate, shortest) else { return }
-        if absentAt.map({ $0 <= currentAt }) ?? true {
-            confirmed = nil
-            activation?.since = now
-        }
+    mutating func noticeAbsence(since presentAt: Instant, shortest: Duration, at now: Instant) {
+        guard let returnGate, now.passed(since: presentAt) > max(returnGate, shortest) else { return }
+        if absentAt.map({ $0 <= presentAt }) ?? true { (confirmed, answersCountFrom) = (nil, now) }
         absentAt = now
     }
 
@@ -217,7 +216,8 @@ public struct RegionWatch: Sendable {
     }
 
     func haveAllAnswered(since: Instant) -> Bool {
-        others.allSatisfy { heard[$0]?.currentAt.map { $0 >= since } ?? false }
+        let since = max(since, answersCountFrom ?? since)
+        return others.allSatisfy { heard[$0]?.currentAt.map { $0 >= since } ?? false }
     }
 
     func isConfirmed(_ region: RegionState, _ term: Term) -> Bool {

@@ -69,6 +69,7 @@ public struct Replica: Sendable {
     var releaseQueue: ReleaseQueue
     /// What the store has of a provisional block, once the writes so far are done.
     private var storedDoubt: Doubt?
+    private var steppedAt: Instant?
     var actions: [Action] = []
     /// The entry of the last change of members that was passed to the core.
     private var membersInCore: LogIndex
@@ -157,6 +158,9 @@ public struct Replica: Sendable {
             && regions.obstacle(state.region, term: raft.term) == .regionUnconfirmed
     }
 
+    /// The region that is known to have taken over from this one.
+    public var successorName: String? { (state.region.superseded?.by ?? regions.activated(after: state.region))?.name }
+
     /// What this peer reports of its region to those of others; nil before its group has begun.
     public func regionReport(named name: String, at now: Instant) -> RegionReport? {
         let region = state.region
@@ -237,6 +241,7 @@ public struct Replica: Sendable {
     public mutating func hear(
         _ report: RegionReport, from sourcePeer: PeerID, age: Duration = .zero, at now: Instant
     ) -> [Action] {
+        noticeAbsence(at: now)
         regions.hear(report, from: sourcePeer, at: now + (.zero - age))
         followOtherRegions(at: now)
         keepSnapshotIfDue(at: now)
@@ -259,9 +264,7 @@ public struct Replica: Sendable {
     // MARK: - Driving the core
 
     mutating func drive(_ event: Event, at now: Instant) {
-        if let currentAt {
-            regions.noticeAbsence(since: currentAt, shortest: raft.settings.electionTimeout.upperBound, at: now)
-        }
+        noticeAbsence(at: now)
         for effect in raft.step(event, at: now) {
             switch effect {
             case .persist(let persist): actions.append(.write(.persist(persist)))
@@ -290,6 +293,15 @@ public struct Replica: Sendable {
         followOtherRegions(at: now)
         if raft.newcomerAwaitsEntry { propose(Proposal(kind: .noop), at: now) }
         keepSnapshotIfDue(at: now)
+    }
+
+    /// A peer was away if it has not known its group's state, or has not run at all.
+    private mutating func noticeAbsence(at now: Instant) {
+        // The later moment comes first, so that a freeze within a longer absence counts as a new one.
+        for case let since? in [steppedAt, currentAt] {
+            regions.noticeAbsence(since: since, shortest: raft.settings.electionTimeout.upperBound * 2, at: now)
+        }
+        steppedAt = now
     }
 
     private mutating func apply(_ entry: Entry, at now: Instant) {
@@ -359,15 +371,14 @@ public struct Replica: Sendable {
             let record = Record.leftBehind(by: successor, lostFrom: region.lostFrom(after: successor), at: wall)
             propose(Proposal(kind: .operation, payload: record.encoded()), at: now)
         }
-        let successor = regions.superseder(of: region).map { ($0, region.lostFrom(after: $0)) }
-        guard let (superseder, lostFrom) = successor ?? successorWithoutLateBlocks else { return }
+        guard let superseder = regions.superseder(of: region) ?? successorWithoutLateBlock else { return }
         let change = RegionChange(
             expects: region.epoch, epoch: region.epoch + 1, activity: .standby, isPaused: region.isPaused,
             act: OperatorAct(
                 operation: "fence-\(superseder.name)-\(superseder.activatedEpoch)", who: OperatorAct.prodha,
                 from: "region \(superseder.name)",
                 reason: "\(superseder.name) became active with epoch \(superseder.activatedEpoch)", at: wall),
-            renews: region.activity == .standby, superseder: superseder, lostFrom: lostFrom)
+            renews: region.activity == .standby, superseder: superseder, lostFrom: region.lostFrom(after: superseder))
         propose(Proposal(kind: .region, payload: change.encoded()), at: now)
     }
 

@@ -54,10 +54,12 @@ extension NodeosGuard {
     }
 
     /// nodeos may have made blocks irreversible that the chain lacks. After a change of the region, the log may lack the
-    /// heights at which that would show, and nodeos would only seem to be behind.
+    /// heights at which that would show, and nodeos would only seem to be behind. A superseded region compares nothing.
     private var isNodeosInDoubt: Bool {
-        let mayHaveLostBlocks = producers == .all && groupState.region.activatedEpoch > 1
-        return nodeosStatus.isDiverged || !hasSignatureGate || mayHaveLostBlocks && nodeosStatus.condition != .well
+        let region = groupState.region
+        let mayHaveLostBlocks = producers == .all && region.activatedEpoch > 1
+        let isCompared = nodeosStatus.condition == .well && region.superseded == nil
+        return nodeosStatus.isDiverged || !hasSignatureGate || mayHaveLostBlocks && !isCompared
     }
 
     var irreversibleChain: OutgoingRun.Irreversible {

@@ -79,6 +79,10 @@ struct RegionAPI: APISection {
         guard [.standby, .activating].contains(change.activity) else {
             throw Rejection.malformed("state is standby or activating")
         }
+        // The hand-over releases provisional blocks at every peer.
+        if change.activity == .activating, body.switch != nil, group.replica.state.provisional != nil {
+            throw rejection(.busy, "this region's last block is provisional until it has heard the others")
+        }
         return answer(to: act, regions.change(change))
     }
 
@@ -92,6 +96,10 @@ struct RegionAPI: APISection {
         // A switch skips this check: it has stopped the other region, whose last report may be a second old.
         if body.switch == nil, !isForced, let refusal = group.replica.objectionToActivation(at: Clock.now()) {
             throw rejection(refusal.kind, refusal.why)
+        }
+        if body.switch != nil, body.base == nil, !isForced, let successor = group.replica.successorName {
+            throw rejection(
+                .baseRefused, "region \(successor) has taken over, so this one cannot go on from its own head")
         }
         if let hex = body.base {
             let (bytes, header) = try parseBase(hex)
@@ -141,6 +149,9 @@ struct RegionAPI: APISection {
         // A switch that has ended does not begin again.
         if let item = earlier(act) { return answer(regionResponse(changedAt: item.index)) }
         try requireEpoch(group.settings.region == body.from ? body.fromExpects : body.toExpects)
+        if group.settings.region == body.from, group.replica.isRegionUnconfirmed {
+            throw rejection(.busy, "this region has not heard all others since its return; see prodha confirm")
+        }
         return answer(to: act, group.change(.record(.switchBegins(OpenSwitch(body, act: act)))))
     }
 

@@ -269,7 +269,9 @@ final class TransactionService {
     }
 
     private func warnOfOverload(_ waiting: Int, _ bytes: Int) {
-        guard overloads.isDue(Clock.now()) else { return }
+        // The limit for one transaction's bodies and clients says nothing about the commits.
+        let isCrowded = clients.count > tracker.bounds.waiting / 2 || waiting > tracker.bounds.waiting / 2
+        guard isCrowded || bytes > tracker.bounds.bytes / 2, overloads.isDue(Clock.now()) else { return }
         group.logger.warning(
             "refused transactions: \(waiting) with \(bytes) bytes are waiting already; check that blocks are committed")
     }

@@ -55,11 +55,12 @@ struct SwitchReader {
         guard let activity = production.state, RegionActivity.known.contains(activity) else {
             return .silent("it says that it is \(printable(production.state?.rawValue ?? "", limit: 20))")
         }
-        return .facts(
-            RegionFacts(
-                name: status.peer.region, epoch: production.epoch, activity: activity, isPaused: production.paused,
-                activatedEpoch: production.activatedEpoch ?? 0, head: production.head?.reference,
-                openSwitch: production.switch))
+        var facts = RegionFacts(
+            name: status.peer.region, epoch: production.epoch, activity: activity, isPaused: production.paused,
+            activatedEpoch: production.activatedEpoch ?? 0, head: production.head?.reference,
+            openSwitch: production.switch)
+        facts.isSuperseded = production.superseded != nil
+        return .facts(facts)
     }
 
     private mutating func fetch(_ block: BlockReference, from sides: [Side]) {

@@ -145,6 +145,7 @@ extension TwoRegions {
         let now = world.hosts[leader].clock.reading(at: time)
         facts.isHeadFinal = world.hosts[leader].replica?.regionReport(named: facts.name, at: now)?.isCurrent == true
         facts.isUnconfirmed = world.hosts[leader].replica?.isRegionUnconfirmed == true
+        facts.isSuperseded = state.region.superseded != nil
         facts.chain = chain(region)
         let seen = world.hosts.indices.filter { $0 != leader }
             .compactMap { world.hosts[$0].replica?.state.head?.block.number }.max()

@@ -211,6 +211,26 @@ struct SwitchTests {
         }
     }
 
+    @Test func aSwitchWhoseOldRegionWasSupersededIsOnlyClosed() {
+        var stage = Stage()
+        #expect(stage.run { $0.steps.contains(.stop) } == nil)
+        stage.from = {
+            var facts = $0
+            facts.isSuperseded = true
+            return .facts(facts)
+        }
+        var changes: [Step] = []
+        for _ in 0..<10 {
+            let (from, to) = (stage.from(stage.world.facts("east")), stage.world.facts("west"))
+            guard case .send(let request) = stage.engine.next(from: from, to: .facts(to), at: stage.world.now) else {
+                break
+            }
+            changes.append(request.step)
+            _ = stage.world.deliver(request, by: "engine")
+        }
+        #expect(changes == [.seal, .closeBack, .closeBack])
+    }
+
     @Test func aRefusedRequestRollsBackAtOnce() throws {
         let (begun, request) = try activating()
         var stage = begun

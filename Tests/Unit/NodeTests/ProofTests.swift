@@ -140,6 +140,15 @@ import Testing
         #expect(peer.advanceProofs() == [.failed(ticket, reason: leftBranch(12))])
     }
 
+    @Test func aSupersededRegionsNodeosCannotProveTheBlocksOfAnEarlierLoss() throws {
+        let west = RegionReport(name: "west", epoch: 9, activity: .active, activatedEpoch: 9, isCurrent: true)
+        (peer.groupState.region.activatedEpoch, peer.groupState.region.activity) = (7, .standby)
+        peer.groupState.region.superseded = .init(by: west, lostFrom: 100, head: head, at: 0)
+        peer.nodeosStatus.condition = .well
+        let ticket = peer.submit(outgoing: try chain(10...12))
+        #expect(peer.advanceProofs() == [.failed(ticket, reason: leftBranch(12))])
+    }
+
     @Test func aTakeOverFromAboveTheHeadBarsNoBlockThatTheChainMayHave() throws {
         let block = try header(on: BlockID(number: 49, digest: .zero))
         peer.committedIDs.insert(block.id)

@@ -223,6 +223,21 @@ private struct CutOffLeader {
         #expect(trio.published[0].last == group.last.id && !trio.replicas[0].isRegionUnconfirmed)
     }
 
+    @Test func aLeaderThatFreezesBeforeItsFirstCommitAsksAgain() throws {
+        let group = try CutOffLeader(otherRegions: ["west"])
+        let trio = group.trio
+        group.pass(.seconds(60))
+        trio.cut = []
+        while trio.replicas[0].raft.role != .leader {
+            group.pass(.milliseconds(500))
+            trio.deliver { trio.replicas[0].raft.role == .leader }
+        }
+        trio.perform(trio.replicas[0].hear(CutOffLeader.standby, from: PeerID(4), at: trio.now), 0)
+        trio.now = trio.now + .seconds(60)
+        trio.deliver()
+        #expect(group.isProvisional(at: 0) && trio.replicas[0].isRegionUnconfirmed)
+    }
+
     @Test func aFollowerReleasesTheBlocksBeforeAPlannedHandOver() throws {
         let group = try CutOffLeader(otherRegions: ["west"])
         let trio = group.trio
@@ -250,7 +265,7 @@ private struct CutOffLeader {
         for id in [2, 1, 0] { trio.hear(group.west(from: above), at: id) }
         trio.lead(for: .milliseconds(200))
         #expect(trio.published.allSatisfy { $0 == [group.head.id] })
-        #expect(trio.replicas.allSatisfy { $0.mayHaveLost(height: group.last.number) })
+        #expect(trio.replicas.allSatisfy { $0.mayHaveLost(height: group.head.number) && $0.successorName == "west" })
     }
 
     @Test func aForcedActivationFarAboveALeftOverBlockDoesNotCommitIt() throws {
