@@ -95,7 +95,12 @@ final class Promises: Sendable {
             guard response.reason == "transaction_unknown",
                 response.json?["error.details.transaction_id"]?.string == id
             else { return violate("\(response)") }
-            if took < .milliseconds(timeout) - .milliseconds(5) { violate("408 after \(took), not \(timeout) ms") }
+            // Only a general error that has come twice ends the wait early, and the response then has it.
+            let error = response.json?["error.details.refusal"]
+            let hasGeneralError = error?["code"]?.int == 500 && error?["error.name"]?.string != "tx_duplicate"
+            if took < .milliseconds(timeout) - .milliseconds(5), !hasGeneralError {
+                violate("408 after \(took), not \(timeout) ms")
+            }
             _ = state.withLock { $0.open.insert(id) }
         // A number in `error.code` would make it a refusal.
         case 503 where response.json?["error.code"]?.int == nil: _ = state.withLock { $0.open.insert(id) }
