@@ -122,9 +122,14 @@ extension RegionSwitch {
         guard let to else { return .wait(.closeBack) }
         // Make the new region refuse delayed requests, too.
         if isBegun, to.epoch == record.toExpects, to.activity != .active, !hasOtherSwitch(to) { return seal(to) }
+        if from.activity == .activating, isOpen(from) { return deactivate(from, to: .standby, step: .standDown) }
         let why = reason ?? "it was rolled back from elsewhere"
         for (side, region) in [(Side.from, from), (.to, to)] where isOpen(region) { return end(.closeBack, side, why) }
-        if from.isSuperseded { return overtaken() }
+        if from.isSuperseded {
+            return .end(
+                .overtaken(
+                    states: "\(states); \(why)", remedy: "nothing is left open; prodha status shows the active region"))
+        }
         return .end(isBegun ? .rolledBack(why: why) : .refused(why: "\(from.sentence), and was activated since"))
     }
 

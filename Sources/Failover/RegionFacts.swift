@@ -52,7 +52,7 @@ public struct RegionFacts: Hashable, Sendable {
     public var isHeadFinal = true
     /// It is active, but another region may have taken over while it was away.
     public var isUnconfirmed = false
-    /// Its log records that another region has gone on without it.
+    /// Its log records that another region has gone on without it, or it has heard that a third one has taken over.
     public var isSuperseded = false
     /// The block from which the last activation continued, if known.
     public var base: BlockReference?

@@ -158,8 +158,11 @@ public struct Replica: Sendable {
             && regions.obstacle(state.region, term: raft.term) == .regionUnconfirmed
     }
 
-    /// The region that is known to have taken over from this one.
-    public var successorName: String? { (state.region.superseded?.by ?? regions.activated(after: state.region))?.name }
+    /// A region that is known to have taken over from the old region of this switch since it began.
+    public func region(thatOvertook record: SwitchRecord) -> String? {
+        let known = regions.heard.values.map(\.report) + [state.region.superseded?.by].compactMap(\.self)
+        return known.filter { $0.name != record.from && $0.activatedEpoch > record.fromExpects }.map(\.name).min()
+    }
 
     /// What this peer reports of its region to those of others; nil before its group has begun.
     public func regionReport(named name: String, at now: Instant) -> RegionReport? {
@@ -299,7 +302,7 @@ public struct Replica: Sendable {
     private mutating func noticeAbsence(at now: Instant) {
         // The later moment comes first, so that a freeze within a longer absence counts as a new one.
         for case let since? in [steppedAt, currentAt] {
-            regions.noticeAbsence(since: since, shortest: raft.settings.electionTimeout.upperBound * 2, at: now)
+            regions.noticeAbsence(since: since, shortest: raft.settings.heartbeatInterval * 2, at: now)
         }
         steppedAt = now
     }

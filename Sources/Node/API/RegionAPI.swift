@@ -97,9 +97,10 @@ struct RegionAPI: APISection {
         if body.switch == nil, !isForced, let refusal = group.replica.objectionToActivation(at: Clock.now()) {
             throw rejection(refusal.kind, refusal.why)
         }
-        if body.switch != nil, body.base == nil, !isForced, let successor = group.replica.successorName {
-            throw rejection(
-                .baseRefused, "region \(successor) has taken over, so this one cannot go on from its own head")
+        if body.switch != nil, !isForced, let record = region.openSwitch?.record,
+            let other = group.replica.region(thatOvertook: record)
+        {
+            throw rejection(.baseRefused, "region \(other) has taken over since this switch began")
         }
         if let hex = body.base {
             let (bytes, header) = try parseBase(hex)

@@ -207,7 +207,7 @@ final class SwitchRun {
         case .overtaken(let states, let remedy):
             return FailoverOutcome(
                 .failed, reason: "overtaken",
-                "somebody else changed the regions, and this switch is left as it is: \(states); \(remedy)")
+                "somebody else changed the regions, so this switch cannot go on: \(states); \(remedy)")
         }
     }
 

@@ -213,11 +213,11 @@ private struct CutOffLeader {
         let group = try CutOffLeader(otherRegions: ["west"], isFrozen: true)
         let trio = group.trio
         let ticket = try trio.commit(group.lastBytes, at: 0)
-        trio.now = trio.now + .seconds(60)
+        trio.now = trio.now + .seconds(11)
         trio.deliver()
         #expect(trio.replicas[0].raft.role == .leader && (0..<3).allSatisfy(group.isProvisional))
         #expect(trio.answers[ticket] == .refused(.leadershipLost))
-        trio.hear(CutOffLeader.standby, at: 0, age: .seconds(60))
+        trio.hear(CutOffLeader.standby, at: 0, age: .seconds(11))
         #expect(group.isProvisional(at: 0) && trio.replicas[0].isRegionUnconfirmed)
         trio.hear(CutOffLeader.standby, at: 0)
         #expect(trio.published[0].last == group.last.id && !trio.replicas[0].isRegionUnconfirmed)
@@ -265,7 +265,14 @@ private struct CutOffLeader {
         for id in [2, 1, 0] { trio.hear(group.west(from: above), at: id) }
         trio.lead(for: .milliseconds(200))
         #expect(trio.published.allSatisfy { $0 == [group.head.id] })
-        #expect(trio.replicas.allSatisfy { $0.mayHaveLost(height: group.head.number) && $0.successorName == "west" })
+        #expect(trio.replicas.allSatisfy { $0.mayHaveLost(height: group.head.number) })
+        func overtaker(from: String, at epoch: UInt64) -> String? {
+            trio.replicas[0].region(
+                thatOvertook: SwitchRecord(
+                    id: "s", kind: .planned, from: from, to: "x", fromExpects: epoch, toExpects: 1))
+        }
+        #expect(overtaker(from: "east", at: 1) == "west")
+        #expect(overtaker(from: "west", at: 1) == nil && overtaker(from: "east", at: 1_000_000) == nil)
     }
 
     @Test func aForcedActivationFarAboveALeftOverBlockDoesNotCommitIt() throws {
