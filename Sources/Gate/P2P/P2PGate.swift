@@ -95,7 +95,7 @@ final class P2PGate {
         self.logger = logger
         self.wallClock = wallClock
         self.now = now
-        votes = P2PVotes(start: now())
+        votes = P2PVotes(learnsFrom: now() + limits.earlierVotesTime)
         workload = P2PWorkload(eventLoop: eventLoop, owner: owner, limits: limits)
         namedBlocks = P2PNamedBlocks(limit: limits.maxRememberedBlocks)
         peers = settings.peers.map { P2PGatePeer($0, pause: limits.redialPause.lowerBound) }

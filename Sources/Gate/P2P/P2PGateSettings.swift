@@ -32,6 +32,8 @@ public struct P2PLimits: Sendable {
 
     /// The blocks from outside in one question for the owner.
     var maxIncomingBlocks = 16
+    /// For so long, nodeos can pass on a vote that came before the gate's start. It keeps one for 5 s.
+    var earlierVotesTime = Duration.seconds(6)
     /// The questions of strangers that are with the owner at a time.
     var maxOpenQuestions = 4
     /// The share of the owner's loop for the questions of all strangers.

@@ -16,8 +16,6 @@ package struct P2PVotes {
     /// that nodeos has reached within `longestStall`. With the 5 s for which nodeos keeps it, that fits into `longestRelay`.
     static let recentBlocks: UInt32 = 20
     static let longestStall = Duration.seconds(5)
-    /// For so long, nodeos can pass on a vote that came before the gate's start.
-    static let earlierVotesTime = Duration.seconds(6)
     package static let maxKeys = 16
     /// How long a key counts as shared after another node voted with it.
     static let sharedTime = Duration.seconds(60)
@@ -43,7 +41,7 @@ package struct P2PVotes {
     private var arrivals: [Vote: (links: Set<UInt64>, at: Instant)] = [:]
     private var order: Deque<Vote> = []
     private var hasForgotten = false
-    private let start: Instant?
+    private let learnsFrom: Instant?
     private var head: (number: UInt32, since: Instant)?
     /// When a flood of votes last pushed one out of `arrivals` that nodeos might still pass on.
     private var overflowedAt: Instant?
@@ -52,8 +50,8 @@ package struct P2PVotes {
     package var peerKeys: Set<FinalizerKey.Fingerprint> = []
     package private(set) var latest = LatestVotes()
 
-    /// - Parameter start: when the gate began, if nodeos may have got votes through an earlier one.
-    package init(start: Instant? = nil) { self.start = start }
+    /// - Parameter learnsFrom: until then, nodeos may pass on votes that it got through an earlier gate.
+    package init(learnsFrom: Instant? = nil) { self.learnsFrom = learnsFrom }
 
     package mutating func nodeosReported(head number: UInt32, at now: Instant) {
         if number != head?.number { head = (number, now) }
@@ -87,7 +85,7 @@ package struct P2PVotes {
         // like its own.
         let isRecent = !isOld && head.map { now - $0.since <= Self.longestStall } ?? false
         let isFlooded = overflowedAt.map { now - $0 <= Self.longestRelay } ?? false
-        let isNew = start.map { now - $0 <= Self.earlierVotesTime } ?? false
+        let isNew = learnsFrom.map { now < $0 } ?? false
         let knowsAllArrivals = !isNew && (!hasForgotten || isRecent && !isFlooded)
         guard let links = arrivals[id]?.links else {
             remember(id, [], at: now)

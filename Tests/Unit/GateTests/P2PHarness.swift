@@ -382,6 +382,7 @@ func quick(_ change: (inout P2PLimits) -> Void = { _ in }) -> P2PLimits {
     limits.redialPause = .milliseconds(10)...(.milliseconds(100))
     limits.probePause = .milliseconds(5)...(.milliseconds(50))
     limits.sweepInterval = .milliseconds(20)
+    limits.earlierVotesTime = .zero
     change(&limits)
     return limits
 }

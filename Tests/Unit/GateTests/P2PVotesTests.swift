@@ -24,7 +24,7 @@ import Testing
     }
 
     @Test func aVoteFromBeforeTheGatesStartDoesNotMakeAKeyLookLikeOurs() throws {
-        var votes = P2PVotes(start: now)
+        var votes = P2PVotes(learnsFrom: now + .seconds(6))
         _ = votes.sent(try vote(key: 2), signatureEnd: 1, link: 1, at: now + .seconds(5))
         #expect(votes.own.isEmpty)
         _ = votes.sent(try vote(key: 1), signatureEnd: 2, link: 1, at: now + .seconds(7))

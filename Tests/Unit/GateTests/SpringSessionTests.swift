@@ -98,7 +98,7 @@ import Testing
 
     @Test func votesShowWhetherAFinalizerKeyIsOwnOrShared() async throws {
         let node = try await FakeNode.start()
-        try await TestGate.run(node: node.port) { gate in
+        try await TestGate.run(node: node.port, limits: quick()) { gate in
             let one = try await gate.link(node, 10)
             let two = try await gate.link(node, 20)
             let three = try await gate.link(node, 30)
