@@ -374,14 +374,15 @@ public struct Replica: Sendable {
             let record = Record.leftBehind(by: successor, lostFrom: region.lostFrom(after: successor), at: wall)
             propose(Proposal(kind: .operation, payload: record.encoded()), at: now)
         }
-        guard let superseder = regions.superseder(of: region) ?? successorWithoutLateBlock else { return }
+        let fencing = regions.superseder(of: region)
+        guard let superseder = fencing ?? successorWithoutLateBlock else { return }
         let change = RegionChange(
             expects: region.epoch, epoch: region.epoch + 1, activity: .standby, isPaused: region.isPaused,
             act: OperatorAct(
                 operation: "fence-\(superseder.name)-\(superseder.activatedEpoch)", who: OperatorAct.prodha,
                 from: "region \(superseder.name)",
                 reason: "\(superseder.name) became active with epoch \(superseder.activatedEpoch)", at: wall),
-            renews: region.activity == .standby, superseder: superseder, lostFrom: region.lostFrom(after: superseder))
+            renews: fencing == nil, superseder: superseder, lostFrom: region.lostFrom(after: superseder))
         propose(Proposal(kind: .region, payload: change.encoded()), at: now)
     }
 
