@@ -156,6 +156,8 @@ class Sender:
         link.setblocking(False)
         # A reset leaves no port waiting.
         link.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack('ii', 1, 0))
+        # What waits to be sent would be on another machine. Here it would use up the kernel's memory for all sockets.
+        link.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, BATCH_BYTES // 2)
         link.bind((source, 0))
         link.connect_ex(target)
         opening = p2p.handshake(self.info, f'{source}:9876') if flood.port is Port.P2P else self.messages[flood.name]
