@@ -33,7 +33,7 @@ let layers: [Target] = [
     .target(name: "ProducerHA", dependencies: ["Antelope", "Raft", "Vocabulary"]),
     .target(name: "Leadership", dependencies: ["ProducerHA", "Raft", "Vocabulary"]),
     .target(
-        name: "GateRules",
+        name: "Guard",
         dependencies: [
             "Antelope", "Keys", "ProducerHA", "Raft", "Vocabulary", product("DequeModule", "swift-collections"),
         ]),
@@ -80,7 +80,7 @@ let layers: [Target] = [
     .target(
         name: "Gate",
         dependencies: [
-            "API", "Antelope", "Configuration", "GateRules", "HTTP", "Keys", "Names", "Pacing", "ProducerHA", "Raft",
+            "API", "Antelope", "Configuration", "Guard", "HTTP", "Keys", "Names", "Pacing", "ProducerHA", "Raft",
             "Transactions", "Transport", "Vocabulary",
             product("DequeModule", "swift-collections"),
             product("Logging", "swift-log"), product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"),
@@ -195,7 +195,7 @@ let tests: [Target] = [
     .target(
         name: "ChainSimulation",
         dependencies: [
-            "Antelope", "GateRules", "Keys", "Leadership", "NodeosFaults", "ProducerHA", "Raft", "Simulation",
+            "Antelope", "Guard", "Keys", "Leadership", "NodeosFaults", "ProducerHA", "Raft", "Simulation",
             "Transactions", "Vocabulary",
         ], path: "Tests/Simulation/Chain"),
     .testTarget(
@@ -214,7 +214,7 @@ let tests: [Target] = [
     .testTarget(
         name: "GateTests",
         dependencies: [
-            "API", "Antelope", "Configuration", "Gate", "GateRules", "HTTP", "Harness", "KeyRecovery", "Keys",
+            "API", "Antelope", "Configuration", "Gate", "Guard", "HTTP", "Harness", "KeyRecovery", "Keys",
             "Pacing", "ProducerHA", "Raft", "Repository", "Vocabulary", product("Logging", "swift-log"),
             product("NIOConcurrencyHelpers", "swift-nio"), product("NIOCore", "swift-nio"),
             product("NIOHTTP1", "swift-nio"), product("NIOPosix", "swift-nio"),
@@ -229,7 +229,7 @@ let tests: [Target] = [
     .testTarget(
         name: "NodeTests",
         dependencies: [
-            "API", "Antelope", "Configuration", "GateRules", "HTTP", "Leadership", "Node", "Pacing", "ProducerHA",
+            "API", "Antelope", "Configuration", "Guard", "HTTP", "Leadership", "Node", "Pacing", "ProducerHA",
             "Raft",
             "Repository", "Storage", "Transactions",
             "Transport", "Vocabulary", product("Logging", "swift-log"), product("NIOConcurrencyHelpers", "swift-nio"),

@@ -59,11 +59,11 @@ let package = Package(
                 "Accepting.swift", "RemotePeer.swift",
             ]),
         layer("HTTP", ["Names", "POSIX", "Pacing", "Vocabulary"]),
-        layer("GateRules", ["Antelope", "Keys", "ProducerHA", "Raft", "Vocabulary"]),
+        layer("Guard", ["Antelope", "Keys", "ProducerHA", "Raft", "Vocabulary"]),
         layer(
             "Gate",
             [
-                "API", "Antelope", "Configuration", "GateRules", "HTTP", "Keys", "Names", "Pacing", "ProducerHA",
+                "API", "Antelope", "Configuration", "Guard", "HTTP", "Keys", "Names", "Pacing", "ProducerHA",
                 "Raft", "Transactions", "Transport", "Vocabulary",
             ]),
         .systemLibrary(name: "CZlib", path: "Layers/CZlib", providers: [.apt(["zlib1g-dev"])]),

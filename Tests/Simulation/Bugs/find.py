@@ -22,9 +22,9 @@ ROOT = os.path.abspath(os.path.join(__file__, "../../../.."))
 PLACE = os.path.join(ROOT, ".build-planted")
 PREBUILT = os.path.join(ROOT, "Tests/prebuilt.py")
 # Tests of a layer that take a minute with a bug that others find in seconds, and those that need a real nodeos.
-SLOW = {"Gate": "NodeosControl", "GateRules": "NodeosControl"}
+SLOW = {"Gate": "NodeosControl", "Guard": "NodeosControl"}
 # Layers that the tests of other layers cover, too.
-TESTED_IN = {"Raft": ["Raft", "ProducerHA"], "GateRules": ["Gate", "Node"]}
+TESTED_IN = {"Raft": ["Raft", "ProducerHA"], "Guard": ["Gate", "Node"]}
 NEVER = "NodeosAcceptance|P2PNodeos"
 # Of one run of the tests or the simulator, in seconds.
 LONGEST = 3600

@@ -9,7 +9,7 @@
 // Moments (plans that are written, not drawn).
 
 import Antelope
-import GateRules
+import Guard
 import Raft
 import Simulation
 

@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
-import GateRules
+import Guard
 import Simulation
 
 /// One of the group's machines: a nodeos, the peer that guards it, and the local calls between them.

@@ -11,7 +11,7 @@ import Raft
 import Testing
 
 @testable import Gate
-@testable import GateRules
+@testable import Guard
 
 /// A driver beside a nodeos, and a group that is just a list of blocks. Used on the nodeos's loop.
 final class Guarded: NodeosDriverOwner, @unchecked Sendable {

@@ -5,7 +5,7 @@ import Raft
 import Testing
 
 @testable import Gate
-@testable import GateRules
+@testable import Guard
 
 @Suite struct NodeosControlTests {
     static let seeds = UInt64(300)

@@ -5,7 +5,7 @@ import Raft
 import Testing
 
 @testable import Gate
-@testable import GateRules
+@testable import Guard
 
 /// Drives `NodeosControl` with single answers that the test supplies.
 private struct ManualDriver {

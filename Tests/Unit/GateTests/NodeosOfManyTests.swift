@@ -5,7 +5,7 @@ import Raft
 import Testing
 
 @testable import Gate
-@testable import GateRules
+@testable import Guard
 
 /// A nodeos on a chain with several producers, and its group's log. It answers `get_info` at once, and the rest as the test says.
 private struct NodeosOfMany {

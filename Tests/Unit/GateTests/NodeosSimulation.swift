@@ -4,7 +4,7 @@ import Antelope
 import Raft
 
 @testable import Gate
-@testable import GateRules
+@testable import Guard
 
 /// A nodeos, a group and a signature gate on virtual time, around a `NodeosControl`. nodeos behaves as measured: it drops
 /// what it is given while it produces or finishes a block, says yes to every push, asks for one more signature after a

@@ -5,7 +5,7 @@ import Raft
 import Testing
 
 @testable import Gate
-@testable import GateRules
+@testable import Guard
 
 @Suite struct NodeosStandingTests {
     private static func block(_ number: UInt32, slot: UInt32, branch: UInt8 = 1) -> NodeosStanding.Block {

@@ -6,7 +6,7 @@ import Raft
 import Testing
 
 @testable import Gate
-@testable import GateRules
+@testable import Guard
 
 @Suite struct P2PVotesTests {
     private let now = Instant(nanoseconds: 0)

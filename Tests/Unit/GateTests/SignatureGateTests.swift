@@ -9,7 +9,7 @@ import Testing
 import Vocabulary
 
 @testable import Gate
-@testable import GateRules
+@testable import Guard
 @testable import HTTP
 
 /// Keys that the chain's own tools use for development, and that guard nothing.

@@ -6,7 +6,7 @@ import Testing
 import struct Raft.SplitMix64
 
 @testable import Gate
-@testable import GateRules
+@testable import Guard
 
 /// A nodeos as the permit knows it: one signing call at a time, a chain, and an own head that may never be committed.
 /// Calls time out, answers come late, either side restarts, leaders come and go.

@@ -11,7 +11,7 @@ import Storage
 import Testing
 import Vocabulary
 
-@testable import GateRules
+@testable import Guard
 @testable import Node
 
 private func id(_ number: UInt32, _ fill: UInt8 = 1) -> BlockID {

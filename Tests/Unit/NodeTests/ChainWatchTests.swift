@@ -6,7 +6,7 @@ import Keys
 import Raft
 import Testing
 
-@testable import GateRules
+@testable import Guard
 @testable import Node
 
 private func id(_ number: UInt32, _ branch: UInt8 = 1) -> BlockID {

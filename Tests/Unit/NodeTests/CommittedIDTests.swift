@@ -8,7 +8,7 @@ import Testing
 import Vocabulary
 
 @testable import Gate
-@testable import GateRules
+@testable import Guard
 @testable import Node
 
 /// How the gates classify a block by its height. In most tests a region takes over at block 100 and produces more

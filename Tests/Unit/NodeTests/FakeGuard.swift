@@ -4,7 +4,7 @@ import Antelope
 import ProducerHA
 import Raft
 
-@testable import GateRules
+@testable import Guard
 @testable import Node
 
 /// A guard whose facts a test sets. At first nodeos is well, and the group's head is block 100.

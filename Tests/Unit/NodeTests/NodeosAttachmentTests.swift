@@ -9,7 +9,7 @@ import Testing
 import Transactions
 import Vocabulary
 
-@testable import GateRules
+@testable import Guard
 @testable import Node
 
 /// The attachment on a fake group. Its driver is stopped, so it calls no nodeos.

@@ -5,7 +5,7 @@ import ProducerHA
 import Raft
 import Testing
 
-@testable import GateRules
+@testable import Guard
 @testable import Node
 
 @Suite struct NodeosGuardTests {

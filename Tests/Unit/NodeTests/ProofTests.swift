@@ -4,7 +4,7 @@ import Antelope
 import Raft
 import Testing
 
-@testable import GateRules
+@testable import Guard
 @testable import Node
 @testable import ProducerHA
 

@@ -3,7 +3,7 @@
 import Antelope
 import Testing
 
-@testable import GateRules
+@testable import Guard
 
 /// Which blocks are public although the log does not have them. Branch `a` is the chain, and branch `b` forks from it
 /// after block 5.

@@ -3,7 +3,7 @@
 import Raft
 import Testing
 
-@testable import GateRules
+@testable import Guard
 
 @Suite struct VoteWatchTests {
     private func at(_ milliseconds: Int64) -> Instant { Instant(nanoseconds: 0) + .milliseconds(milliseconds) }
