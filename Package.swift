@@ -116,10 +116,16 @@ let layers: [Target] = [
         dependencies: [
             "API", "Antelope", "CZlib", "Checks", "Configuration", "Failover", "HTTP", "Keys", "Names", "POSIX",
             "Transport", "Vocabulary",
-            product("Crypto", "swift-crypto"), product("SwiftASN1", "swift-asn1"),
-            product("X509", "swift-certificates"),
+            product("Crypto", "swift-crypto"),
             product("NIOConcurrencyHelpers", "swift-nio"), product("NIOCore", "swift-nio"),
             product("NIOPosix", "swift-nio"), product("NIOHTTP1", "swift-nio"), product("NIOSSL", "swift-nio-ssl"),
+        ]),
+    .target(
+        name: "Setup",
+        dependencies: [
+            "API", "Checks", "Configuration", "HTTP", "Keys", "Operations", "POSIX", "Vocabulary",
+            product("Crypto", "swift-crypto"), product("SwiftASN1", "swift-asn1"),
+            product("X509", "swift-certificates"), product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"),
         ]),
     .target(
         name: "Lab",
@@ -145,7 +151,7 @@ let layers: [Target] = [
     .executableTarget(
         name: "prodha",
         dependencies: [
-            "API", "Checks", "Configuration", "Console", "Lab", "Node", "Operations", "POSIX",
+            "API", "Checks", "Configuration", "Console", "Lab", "Node", "Operations", "POSIX", "Setup",
             product("ArgumentParser", "swift-argument-parser"),
         ], plugins: ["CommitStamp"]),
 ]
@@ -306,8 +312,13 @@ let tests: [Target] = [
             product("Logging", "swift-log"),
             product("NIOConcurrencyHelpers", "swift-nio"), product("NIOCore", "swift-nio"),
             product("NIOHTTP1", "swift-nio"), product("NIOPosix", "swift-nio"),
-            product("SwiftASN1", "swift-asn1"), product("X509", "swift-certificates"),
         ], exclude: ["Snapshots"]),
+    .testTarget(
+        name: "SetupTests",
+        dependencies: [
+            "Checks", "Configuration", "Keys", "Operations", "Setup", "Vocabulary", product("SwiftASN1", "swift-asn1"),
+            product("X509", "swift-certificates"),
+        ]),
 ]
 
 // A test target without a path is a unit test.

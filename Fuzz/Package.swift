@@ -9,7 +9,7 @@ let prebuilt = (Context.environment["PRODHA_PREBUILT"] ?? "").split(separator: "
 
 // Without it, they are compiled here. The versions are those of the project's Package.swift.
 let packages: [(name: String, version: Version, products: [String])] = [
-    ("swift-asn1", "1.7.4", ["SwiftASN1"]), ("swift-certificates", "1.21.1", ["X509"]),
+    ("swift-asn1", "1.7.4", ["SwiftASN1"]),
     ("swift-collections", "1.6.0", ["DequeModule", "HeapModule"]), ("swift-crypto", "4.5.2", ["Crypto"]),
     ("swift-log", "1.16.2", ["Logging"]), ("swift-nio-ssl", "2.37.6", ["NIOSSL"]),
     ("swift-nio", "2.101.2", ["NIOConcurrencyHelpers", "NIOCore", "NIOEmbedded", "NIOHTTP1", "NIOPosix", "NIOTLS"]),

@@ -4,6 +4,7 @@ import API
 import ArgumentParser
 import Console
 import Operations
+import Setup
 
 struct ActivateCommand: ActCommand {
     static let configuration = CommandConfiguration(

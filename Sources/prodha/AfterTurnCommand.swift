@@ -3,6 +3,7 @@
 import ArgumentParser
 import Operations
 import POSIX
+import Setup
 
 struct AfterTurnCommand: Command {
     static let configuration = CommandConfiguration(

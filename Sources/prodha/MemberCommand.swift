@@ -5,6 +5,7 @@ import ArgumentParser
 import Configuration
 import Console
 import Operations
+import Setup
 
 struct MemberCommand: SessionCommand {
     static let configuration = CommandConfiguration(

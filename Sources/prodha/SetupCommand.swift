@@ -3,6 +3,7 @@
 import ArgumentParser
 import Checks
 import Operations
+import Setup
 
 struct SetupCommand: Command {
     static let configuration = CommandConfiguration(
@@ -138,7 +139,7 @@ struct SetupCommand: Command {
     func execute() throws {
         guard changes.isEmpty else { return try changeFolder() }
         let invocation = Invocation.current
-        var choices = Setup.Choices()
+        var choices = GroupSetup.Choices()
         (choices.script, choices.arguments) = (nodeosScript, nodeosArguments)
         choices.isSoleProducer = soleProducer
         choices.version = nodeosVersion.flatMap(NodeosVersion.init)
@@ -170,7 +171,7 @@ struct SetupCommand: Command {
             if !answer.allSatisfy(\.isWhitespace) { choices.arguments = answer }
         }
         choices.running = try nodeosUrl.map(RunningNodeos.ask(at:))
-        let setup = try Setup(plan, nodeosFiles: nodeosConfig, choices: choices)
+        let setup = try GroupSetup(plan, nodeosFiles: nodeosConfig, choices: choices)
         for finding in setup.findings { invocation.sink.writeError(line: "\(finding)") }
         guard setup.isUsable else { throw ExitCode.badConfiguration }
         try invocation.print(setup.text, isJSON: false)

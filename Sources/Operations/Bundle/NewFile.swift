@@ -23,7 +23,7 @@ public enum NewFile {
     }
 
     /// Like `write`, but takes the place of an existing file, in one step.
-    static func replace(_ path: String, _ bytes: [UInt8]) throws(CommandError) {
+    package static func replace(_ path: String, _ bytes: [UInt8]) throws(CommandError) {
         let new = "\(path).new"
         unlink(new)
         try write(new, bytes)
@@ -61,7 +61,7 @@ public enum NewFile {
 }
 
 extension CommandError {
-    static func cannotWrite(_ path: String, number: Int32) -> Self {
+    package static func cannotWrite(_ path: String, number: Int32) -> Self {
         .cannotWrite("cannot write \(path): \(errorText(number))")
     }
 

@@ -4,32 +4,36 @@ import Glibc
 import Vocabulary
 
 /// Writes POSIX.1-1988 ustar archives, which every tar reads. Supports only regular files and directories.
-enum Tar {
+package enum Tar {
     private static let blockSize = 512
     private static let longestName = 100
     private static let longestPrefix = 155
 
     /// The mode of a file, and its owner when root unpacks it.
-    struct Access: Hashable, Sendable {
-        var mode: String
-        var owner: String
+    package struct Access: Hashable, Sendable {
+        package var mode: String
+        package var owner: String
 
         /// Private to the user who unpacks it.
-        static let unpacker = Access(mode: "0000600", owner: "")
-        static let everybody = Access(mode: "0000644", owner: "root")
+        package static let unpacker = Access(mode: "0000600", owner: "")
+        package static let everybody = Access(mode: "0000644", owner: "root")
         /// The user that `prodha run` runs as.
-        static let daemon = Access(mode: "0000600", owner: "prodha")
-        static let folder = Access(mode: "0000755", owner: "root")
+        package static let daemon = Access(mode: "0000600", owner: "prodha")
+        package static let folder = Access(mode: "0000755", owner: "root")
     }
 
-    struct Entry {
-        var name: String
-        var bytes: [UInt8]
-        var access: Access
+    package struct Entry {
+        package var name: String
+        package var bytes: [UInt8]
+        package var access: Access
+
+        package init(name: String, bytes: [UInt8], access: Access) {
+            (self.name, self.bytes, self.access) = (name, bytes, access)
+        }
     }
 
     /// Every name must fit into a header.
-    static func archive(_ entries: [Entry], modified: Int64) -> [UInt8] {
+    package static func archive(_ entries: [Entry], modified: Int64) -> [UInt8] {
         var archive: [UInt8] = []
         for entry in entries {
             guard
@@ -81,7 +85,7 @@ enum Tar {
     }
 
     /// Reads what `archive` has written. Nil for anything else.
-    static func entries(of archive: [UInt8]) -> [Entry]? {
+    package static func entries(of archive: [UInt8]) -> [Entry]? {
         var entries: [Entry] = []
         var start = 0
         func text(_ offset: Int, _ width: Int) -> String {

@@ -2,7 +2,7 @@
 
 /// Grouping that keeps the order of first appearance, so that output does not change from run to run.
 extension Array {
-    func grouped<Key: Hashable>(by key: (Element) -> Key) -> [(key: Key, elements: [Element])] {
+    package func grouped<Key: Hashable>(by key: (Element) -> Key) -> [(key: Key, elements: [Element])] {
         let groups = Dictionary(grouping: self, by: key)
         return map(key).uniqued().map { ($0, groups[$0, default: []]) }
     }

@@ -97,7 +97,7 @@ public indirect enum Tree: Hashable, Sendable {
 }
 
 /// Quotes a string for YAML or JSON, with escapes for all that is not printable.
-func quoted(_ value: String, isJSON: Bool = false) -> String {
+package func quoted(_ value: String, isJSON: Bool = false) -> String {
     var text = "\""
     for scalar in value.unicodeScalars {
         switch scalar {

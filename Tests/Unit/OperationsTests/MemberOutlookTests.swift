@@ -43,9 +43,4 @@ import Testing
         for (text, change) in changes { #expect(three.risks(of: three.changing(change)).first?.contains(text) == true) }
         #expect(three.risks(of: three.changing { $0[1].site = "rome" }) == [])
     }
-
-    @Test func aTurnEndsWithTheFirstBlockOfTheNextProducer() {
-        var end = TurnEnd(of: ["a", "b"])
-        #expect(["x", "a", "b", "x"].map { end.isReached(headProducer: $0) } == [false, false, false, true])
-    }
 }

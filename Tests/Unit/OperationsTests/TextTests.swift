@@ -39,18 +39,6 @@ private func bash(_ script: String) throws -> String {
         #expect(shell("prodha resume --region \(value)") == "prodha resume --region='-R x'")
         #expect(shell("systemctl start prodha@\(value)") == "systemctl start prodha@'-R x'")
     }
-
-    @Test func nodeosIsNotRestartedIfItsFileWasNotInstalled() throws {
-        let plan = try GroupPlan(["east=a,b,c"])
-        let steps = InstallationSteps(plan: plan, hasNodeos: true, configFile: "/main net;/config.ini")
-        let pasted = steps.section(for: plan.machines[0]).dropFirst(2).joined(separator: "\n")
-        func run(installExits code: Int) throws -> String {
-            try bash(
-                "tar() { :; }; install() { echo \"${@: -1}\"; return \(code); }; systemctl() { echo $1; }\n" + pasted)
-        }
-        #expect(try run(installExits: 0) == "/main net;/config.ini\nrestart\nenable\n")
-        #expect(try run(installExits: 1) == "/main net;/config.ini\n")
-    }
 }
 
 @Suite struct TerminalTextTests {

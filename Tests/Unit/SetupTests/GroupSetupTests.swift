@@ -2,12 +2,13 @@
 
 import Configuration
 import Foundation
+import Operations
 import Testing
 
-@testable import Operations
+@testable import Setup
 
 /// The files that `prodha setup` writes. `Tests/System/Hosts/run` runs groups with them.
-@Suite struct SetupTests {
+@Suite struct GroupSetupTests {
     private static let publicKey = "EOS6MRyAjQq8ud7hVNYcfnVPJqcVpscN5So8BhtHuGYqET5GDW5CV"
     private static let privateKey = "5KQwrPbwdL6PhXujxW37FSSQZ1JiwsST4cqQzDeyXtP79zkvFD3"
     private static let finalizer = "PUB_BLS_tCPH"
@@ -71,7 +72,7 @@ import Testing
         try withFolder { folder in
             let config = folder.appending(path: "config.ini")
             try Self.nodeosConfig.write(to: config, atomically: true, encoding: .utf8)
-            let setup = try Setup(plan, nodeosFiles: [config.path])
+            let setup = try GroupSetup(plan, nodeosFiles: [config.path])
             #expect(setup.isUsable, "\(setup.findings)")
             for machine in plan.machines {
                 let text = plan.configuration(of: machine, beside: setup.nodeos[machine])
@@ -95,7 +96,7 @@ import Testing
         try withFolder { folder in
             let file = folder.appending(path: "config.ini")
             try Self.nodeosConfig.write(to: file, atomically: true, encoding: .utf8)
-            let setup = try Setup(plan, nodeosFiles: [file.path])
+            let setup = try GroupSetup(plan, nodeosFiles: [file.path])
             #expect(setup.isUsable)
             #expect(!setup.findings.contains { $0.severity == .error }, "\(setup.findings)")
             #expect(!setup.text.contains(Self.privateKey) && !setup.text.contains("PVT_BLS"))
@@ -128,7 +129,7 @@ import Testing
         try withFolder { folder in
             let file = folder.appending(path: "config.ini")
             try Self.nodeosConfig.write(to: file, atomically: true, encoding: .utf8)
-            let (setup, first) = (try Setup(plan, nodeosFiles: [file.path]), plan.machines[0])
+            let (setup, first) = (try GroupSetup(plan, nodeosFiles: [file.path]), plan.machines[0])
             let bytes = Array(plan.configuration(of: first, beside: setup.nodeos[first]).utf8)
             let result = ConfigurationLoader.load(bytes: bytes, file: "group.yaml", environment: [:], purpose: .tool)
             #expect(result.configuration?.nodeos.p2p?.memberHosts == ["b", "c", "d", "e", "f"])
@@ -140,7 +141,7 @@ import Testing
         try withFolder { folder in
             let file = folder.appending(path: "config.ini")
             try Self.nodeosConfig.write(to: file, atomically: true, encoding: .utf8)
-            let setup = try Setup(GroupPlan(["east=bp1,bp2,bp3"]), nodeosFiles: [file.path])
+            let setup = try GroupSetup(GroupPlan(["east=bp1,bp2,bp3"]), nodeosFiles: [file.path])
             try SetupFolder(folder.path + "/group").create(setup)
             for (peer, mode) in [(1, 0o600), (2, 0o600)] {
                 let arguments = ["-xpf", "\(folder.path)/group/east-\(peer).tar", "-C", folder.path, "nodeos.ini"]
@@ -154,7 +155,7 @@ import Testing
     @Test func aGroupWithANameHasAFolderAndAUnitOfItsOwn() throws {
         try withFolder { folder in
             let group = SetupFolder(folder.appending(path: "group").path)
-            let setup = try Setup(GroupPlan(["east=a,b,c"], name: "wax"), nodeosFiles: [])
+            let setup = try GroupSetup(GroupPlan(["east=a,b,c"], name: "wax"), nodeosFiles: [])
             try group.create(setup)
             #expect(setup.nextSteps(in: "group").contains("prodha@wax"))
             try run("tar", "-xkf", "\(group.path)/east-2.tar", "-C", folder.path)
@@ -176,7 +177,7 @@ import Testing
     @Test func theFolderIsMadeOnceAndRenews() throws {
         try withFolder { folder in
             let path = folder.appending(path: "group").path
-            let setup = try Setup(GroupPlan(["east=bp1.example.net,10.0.0.2,2001:db8::3"]), nodeosFiles: [])
+            let setup = try GroupSetup(GroupPlan(["east=bp1.example.net,10.0.0.2,2001:db8::3"]), nodeosFiles: [])
             try SetupFolder(path).create(setup)
             #expect(throws: CommandError.self) { try SetupFolder(path).create(setup) }
             try FileManager.default.copyItem(atPath: "\(path)/east-2.tar", toPath: "\(path)/first.tar")
@@ -212,7 +213,7 @@ import Testing
     @Test func anAuthorityThatOpensslMadeGoesOnIssuing() throws {
         try withFolder { folder in
             let path = folder.appending(path: "group").path
-            try SetupFolder(path).create(Setup(GroupPlan(["east=10.0.0.1,10.0.0.2,10.0.0.3"]), nodeosFiles: []))
+            try SetupFolder(path).create(GroupSetup(GroupPlan(["east=10.0.0.1,10.0.0.2,10.0.0.3"]), nodeosFiles: []))
             let newKey =
                 "openssl req -x509 -new -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=authority -addext keyUsage=keyCertSign"
             try run("sh", "-c", "cd '\(path)' && \(newKey) -keyout ca.key -out ca.pem && cp ca.pem first.pem")
@@ -239,7 +240,7 @@ import Testing
     @Test func theDaemonMayEnterTheFolderOfCertificates() throws {
         try withFolder { folder in
             let path = folder.appending(path: "group").path
-            try SetupFolder(path).create(Setup(GroupPlan(["east=a,b,c"]), nodeosFiles: []))
+            try SetupFolder(path).create(GroupSetup(GroupPlan(["east=a,b,c"]), nodeosFiles: []))
             try run("sh", "-c", "umask 077; tar -xpkf '\(path)/east-1.tar' -C '\(folder.path)'")
             let tls = try FileManager.default.attributesOfItem(atPath: folder.appending(path: "tls").path)
             #expect(tls[.posixPermissions] as? Int == 0o755)

@@ -2,11 +2,12 @@
 
 import Checks
 import Foundation
+import Operations
 import Testing
 import Vocabulary
 
 @testable import Configuration
-@testable import Operations
+@testable import Setup
 
 private let publicKey = "EOS6MRyAjQq8ud7hVNYcfnVPJqcVpscN5So8BhtHuGYqET5GDW5CV"
 private let privateKey = "5KQwrPbwdL6PhXujxW37FSSQZ1JiwsST4cqQzDeyXtP79zkvFD3"
@@ -26,13 +27,13 @@ private struct Outcome {
         func values(_ name: String) -> [String] { nodeos[name].map(\.value) }
     }
 
-    let setup: Setup
+    let setup: GroupSetup
     let machines: [Files]
     var consents: Set<SetupConsent> { Set(setup.notes.compactMap(\.consent)) }
 
     init(
         _ text: String, start: String = producer + chainAPI, hosts: String = "192.0.2.1,192.0.2.2,192.0.2.3",
-        name: String? = nil, others: [String] = [], choose: (inout Setup.Choices) -> Void = { _ in }
+        name: String? = nil, others: [String] = [], choose: (inout GroupSetup.Choices) -> Void = { _ in }
     ) throws {
         let files = try ([text] + others).map { text in
             let file = FileManager.default.temporaryDirectory.appending(path: "prodha-form-\(UUID()).ini")
@@ -40,9 +41,9 @@ private struct Outcome {
             return file.path
         }
         defer { for file in files { try? FileManager.default.removeItem(atPath: file) } }
-        var choices = Setup.Choices()
+        var choices = GroupSetup.Choices()
         choose(&choices)
-        let setup = try Setup(GroupPlan(["east=\(hosts)"], name: name), nodeosFiles: files, choices: choices)
+        let setup = try GroupSetup(GroupPlan(["east=\(hosts)"], name: name), nodeosFiles: files, choices: choices)
         self.setup = setup
         machines = try setup.plan.machines.map { machine in
             let nodeos = try #require(setup.nodeos[machine])
@@ -201,7 +202,8 @@ private func refusal(_ body: () throws -> Outcome) -> String {
     // MARK: - Production
 
     @Test func onlyTheOperatorOrTheChainSaysThatTheGroupMakesAllBlocks() throws {
-        func producers(_ text: String = "", _ choose: (inout Setup.Choices) -> Void) throws -> NodeosSettings.Producers
+        func producers(_ text: String = "", _ choose: (inout GroupSetup.Choices) -> Void) throws
+            -> NodeosSettings.Producers
         {
             try Outcome(text, choose: choose).machines[0].prodha.nodeos.producers
         }

@@ -5,7 +5,7 @@ import SwiftASN1
 import Testing
 import X509
 
-@testable import Operations
+@testable import Setup
 
 /// Operators edit `REGION-ID.cnf` by hand, as they would for openssl.
 @Suite struct CertificateProfileTests {

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Operations
 import Vocabulary
 
 /// Finds the moment just after a producer's turn, from the producers of a nodeos's head as they are seen one by one.

@@ -2,6 +2,7 @@
 
 import API
 import Configuration
+import Operations
 
 /// The options on nodeos's command line, read as boost::program_options reads them. They override those of the
 /// `config.ini`, so the ones that a file can have move into it.

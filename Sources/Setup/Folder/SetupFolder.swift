@@ -2,6 +2,7 @@
 
 import Configuration
 import FoundationEssentials
+import Operations
 import POSIX
 import Vocabulary
 
@@ -23,7 +24,7 @@ public struct SetupFolder: Sendable {
     public init(_ path: String) { authority = CertificateAuthority(folder: path) }
 
     /// Creates the folder, which must not exist.
-    public func create(_ setup: Setup) throws(CommandError) {
+    public func create(_ setup: GroupSetup) throws(CommandError) {
         guard mkdir(path, 0o700) == 0 else {
             let why =
                 errno == EEXIST

@@ -3,6 +3,7 @@
 import Configuration
 import FoundationEssentials
 import Keys
+import Operations
 import Vocabulary
 
 /// One machine's archive from `prodha setup`. The archives are the folder's only record of the group.

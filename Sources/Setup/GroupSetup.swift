@@ -3,9 +3,10 @@
 import Checks
 import Configuration
 import Keys
+import Operations
 
 /// The files that `prodha setup` will write, with the findings of `prodha validate`.
-public struct Setup: Sendable {
+public struct GroupSetup: Sendable {
     /// What the operator says about nodeos, beyond its `config.ini`.
     public struct Choices: Sendable {
         /// A start script or systemd unit, and the arguments alone. At most one of them is given.

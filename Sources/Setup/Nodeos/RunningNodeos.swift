@@ -7,6 +7,7 @@ import FoundationEssentials
 import HTTP
 import NIOCore
 import NIOPosix
+import Operations
 import Vocabulary
 
 extension NodeosVersion {

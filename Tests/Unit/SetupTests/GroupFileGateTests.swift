@@ -2,7 +2,7 @@
 
 import Testing
 
-@testable import Operations
+@testable import Setup
 
 @Suite struct GroupFileGateTests {
     private func file(_ hosts: String...) -> GroupFile {

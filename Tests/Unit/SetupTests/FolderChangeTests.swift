@@ -2,9 +2,10 @@
 
 import Configuration
 import Foundation
+import Operations
 import Testing
 
-@testable import Operations
+@testable import Setup
 
 @Suite struct FolderChangeTests {
     private static let nodeosConfig = """
@@ -24,7 +25,7 @@ import Testing
         try Self.nodeosConfig.write(toFile: "\(scratch)/config.ini", atomically: true, encoding: .utf8)
         let folder = SetupFolder("\(scratch)/group")
         let plan = try GroupPlan(["east=10.0.0.1,10.0.0.2,10.0.0.3"], name: name)
-        try folder.create(Setup(plan, nodeosFiles: ["\(scratch)/config.ini"]))
+        try folder.create(GroupSetup(plan, nodeosFiles: ["\(scratch)/config.ini"]))
         try body(folder, scratch)
     }
 
@@ -100,7 +101,7 @@ import Testing
 
     @Test func theProducersMachineComesLastAndItsOldFileIsKept() throws {
         try withGroup { folder, scratch in
-            let setup = try Setup(
+            let setup = try GroupSetup(
                 GroupPlan(["east=10.0.0.2,10.0.0.1,10.0.0.3"]), nodeosFiles: ["\(scratch)/config.ini"])
             let steps = setup.nextSteps(in: "f")
             let places = ["east-3.tar", "activate --take-over 10.0.0.1:9876", "east-2.tar", "after-turn"].compactMap {

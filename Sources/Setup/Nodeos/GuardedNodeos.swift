@@ -3,6 +3,7 @@
 import Checks
 import Configuration
 import Keys
+import Operations
 import Vocabulary
 
 /// Rewrites one machine's `config.ini` to work behind the gates, and derives the `nodeos` section of prodha's file from
@@ -45,7 +46,9 @@ struct GuardedNodeos: Sendable {
 
     var text: String { ini.text }
 
-    init(_ ini: EditedINI, addresses: MachineAddresses, plan: GroupPlan, choices: Setup.Choices) throws(CommandError) {
+    init(_ ini: EditedINI, addresses: MachineAddresses, plan: GroupPlan, choices: GroupSetup.Choices)
+        throws(CommandError)
+    {
         self.ini = ini
         self.addresses = addresses
         let server = ini.options.last(NodeosHTTPServer.option).map(NodeosConfigFile.address) ?? NodeosHTTPServer.usual
@@ -114,7 +117,7 @@ struct GuardedNodeos: Sendable {
 
     // MARK: - Production
 
-    private mutating func guardProduction(_ choices: Setup.Choices) throws(CommandError) {
+    private mutating func guardProduction(_ choices: GroupSetup.Choices) throws(CommandError) {
         let entries = ini.options["producer-name"]
         let names = Set(entries.map(\.value))
         guard !names.isEmpty else {

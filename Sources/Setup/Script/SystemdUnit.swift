@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Operations
+
 /// The settings of a systemd unit, read as systemd.syntax(7) describes.
 struct SystemdUnit {
     private var settings: [(name: String, value: String)] = []

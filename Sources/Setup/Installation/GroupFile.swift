@@ -2,6 +2,7 @@
 
 import Configuration
 import FoundationEssentials
+import Operations
 import POSIX
 import Vocabulary
 

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Configuration
+import Operations
 import Vocabulary
 
 // Gives prodha the APIs that it needs on loopback, without serving anything new to the network.
@@ -9,7 +10,7 @@ extension GuardedNodeos {
     private typealias Server = NodeosHTTPServer
     private static let neededPlugins = ["chain_api_plugin", "producer_api_plugin"]
 
-    mutating func guardHTTP(_ choices: Setup.Choices) throws(CommandError) {
+    mutating func guardHTTP(_ choices: GroupSetup.Choices) throws(CommandError) {
         useOwnAddresses()
         let loaded = ini.options.plugins
         if ini.options.usesHTTPCategories {
@@ -70,7 +71,7 @@ extension GuardedNodeos {
         ini.set(Server.option, "\(http)")
     }
 
-    private mutating func guardLocalServer(_ choices: Setup.Choices) throws(CommandError) {
+    private mutating func guardLocalServer(_ choices: GroupSetup.Choices) throws(CommandError) {
         let (entry, server) = (ini.options.last(Server.option), ini.options.httpServer)
         let endpoint = entry == nil ? Server.usual : server?.endpoint
         let socket = ini.options.last(Server.socketOption)
@@ -106,11 +107,11 @@ extension GuardedNodeos {
 
     private var optionOfLeap4: EditedINI.Entry? { ini.options.entries.first { NodeosOptions.isOfLeap4Only($0.name) } }
 
-    private func hasCategories(_ choices: Setup.Choices) -> Bool {
+    private func hasCategories(_ choices: GroupSetup.Choices) -> Bool {
         choices.knownVersion?.hasHTTPCategories ?? (optionOfLeap4 == nil)
     }
 
-    private mutating func guardServerOnTheNetwork(_ server: Server, _ choices: Setup.Choices) {
+    private mutating func guardServerOnTheNetwork(_ server: Server, _ choices: GroupSetup.Choices) {
         guard let endpoint = server.endpoint else { return }
         if choices.accepted.contains(.openAPI) {
             http = Self.byAddress(endpoint)
@@ -140,8 +141,9 @@ extension GuardedNodeos {
     // MARK: - An address for each category
 
     /// - Parameter address: nil if nodeos has only a `unix-socket-path`.
-    private mutating func splitIntoCategories(_ address: String?, at entry: EditedINI.Entry?, _ choices: Setup.Choices)
-    {
+    private mutating func splitIntoCategories(
+        _ address: String?, at entry: EditedINI.Entry?, _ choices: GroupSetup.Choices
+    ) {
         let loaded = ini.options.plugins
         let served = Server.categories.filter { loaded.contains($0.plugin) }.map(\.name)
         let place = ini.place(of: entry)

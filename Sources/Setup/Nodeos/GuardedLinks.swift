@@ -2,6 +2,7 @@
 
 import Configuration
 import Keys
+import Operations
 import Vocabulary
 
 // Moves nodeos's listeners, peers and limits to the p2p gate, so that the same nodes link with it as before.

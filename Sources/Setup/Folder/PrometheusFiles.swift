@@ -2,6 +2,7 @@
 
 import API
 import Configuration
+import Operations
 import Vocabulary
 
 /// The files with which Prometheus scrapes a group of `prodha setup`.

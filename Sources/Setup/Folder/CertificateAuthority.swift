@@ -2,6 +2,7 @@
 
 import Crypto
 import FoundationEssentials
+import Operations
 import POSIX
 import SwiftASN1
 import X509

@@ -2,6 +2,7 @@
 
 import FoundationEssentials
 import NIOCore
+import Operations
 import SwiftASN1
 import Vocabulary
 import X509
