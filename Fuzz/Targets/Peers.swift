@@ -163,7 +163,7 @@ private func checkGreeting(_ body: ByteBuffer) throws(FrameError) {
     check(max(greeting.lastIndex, greeting.lastTerm) <= BodyReader.maxCounter, "\(greeting)")
     for role in [Role.accepted, .dialed(PeerID(1)), .dialed(head.sender)] {
         let own = GroupID(bytes: [UInt8](repeating: 7, count: GroupID.byteCount))
-        if let sentence = settings.mismatch(with: greeting, role: role, group: own) { checkSentence(sentence) }
+        if let refusal = settings.mismatch(with: greeting, role: role, group: own) { checkSentence(refusal.encoded) }
     }
     var written = ByteBuffer.frame(greeting)
     written.moveReaderIndex(forwardBy: FrameType.headerBytes)

@@ -255,7 +255,7 @@ public final class AMQPConsumer {
         guard phase == .open, link.isBusy(longerThan: settings.writeTimeout) else { return }
         end(
             .lost(
-                "the broker took nothing that was written for \(settings.writeTimeout.nanoseconds / 1_000_000_000) s: check "
+                "the broker accepted no data for \(settings.writeTimeout.nanoseconds / 1_000_000_000) s: check "
                     + "whether it is stopped, or blocks connections because memory or disk are short"))
     }
 }

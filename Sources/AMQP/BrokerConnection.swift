@@ -163,10 +163,10 @@ final class BrokerConnection {
     private func whyNotLoggedIn(_ status: Int32) -> String {
         switch amqp_status_enum(status) {
         case AMQP_STATUS_TIMEOUT, AMQP_STATUS_HEARTBEAT_TIMEOUT:
-            "\(endpoint) took the connection and did not answer in time: check that a broker listens there, and that it is "
+            "\(endpoint) accepted the connection and did not answer in time: check that a broker listens there, and that it is "
                 + "not overloaded"
         case AMQP_STATUS_CONNECTION_CLOSED, AMQP_STATUS_SOCKET_ERROR, AMQP_STATUS_SOCKET_CLOSED:
-            "\(endpoint) took the connection and closed it during the login: check that this is the broker's port for "
+            "\(endpoint) accepted the connection and closed it during the login: check that this is the broker's port for "
                 + "connections \(settings.address.isTLS ? "with" : "without") TLS"
         case AMQP_STATUS_SSL_ERROR:
             "\(endpoint) ended the TLS connection during the login: check whether it wants a certificate from this side"
@@ -228,7 +228,8 @@ final class BrokerConnection {
         case .channelClosed, .connectionClosed:
             throw .cannotConnect("the broker refused to \(task): \(reply)")
         case .failed(AMQP_STATUS_TIMEOUT.rawValue):
-            throw .cannotConnect("\(endpoint) took the login and then did not answer in time, when asked to \(task)")
+            throw .cannotConnect(
+                "\(endpoint) accepted the login and then did not answer in time, when asked to \(task)")
         case .failed:
             throw .cannotConnect("the connection to \(endpoint) broke when the broker was asked to \(task): \(reply)")
         }

@@ -87,7 +87,7 @@ struct ClusterEvent: Equatable, Sendable {
     func line(at time: UTCInstant) -> String {
         let clock = time.description.split(separator: "T").last?.prefix(8) ?? ""
         // The region itself is the subject of "is paused".
-        let mark = text.hasPrefix("is ") ? "" : ":"
+        let mark = kind == .region ? "" : ":"
         return "-- \(clock) " + (region.map { printable($0, limit: 64) + mark + " " } ?? "") + text
     }
 

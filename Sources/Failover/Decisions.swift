@@ -173,7 +173,7 @@ extension RegionSwitch {
             return send(
                 .activate, .to,
                 .activate(
-                    expects: record.toExpects, epoch: Limits.forcedEpoch(above: highest),
+                    expects: record.toExpects, epoch: SwitchLimits.forcedEpoch(above: highest),
                     base: forcedBase ?? lastBlock, force: true, switchID: record.id))
         case .back:
             if !isBegun || hasOtherSwitch(to) { return .end(.refused(why: reason ?? "")) }
@@ -225,7 +225,7 @@ extension RegionSwitch {
                     + "one, R; then failover --rollback closes what is still open"))
     }
 
-    func stuck(_ why: String) -> Ending {
+    func stuck(_ why: String) -> SwitchEnding {
         if !isBegun { return .refused(why: why) }
         let remedy =
             if fromIsLost { "once \(record.to) can be asked: failover --resume or --rollback" } else {

@@ -23,7 +23,7 @@ public enum Chain: Hashable, Sendable {
         switch self {
         case .none: true
         case .unknown: false
-        case .nodeos(let behind, _, _, _): behind <= Limits.nearBlocks
+        case .nodeos(let behind, _, _, _): behind <= SwitchLimits.nearBlocks
         }
     }
 

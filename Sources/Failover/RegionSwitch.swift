@@ -49,13 +49,13 @@ public struct RegionSwitch: Sendable {
     /// When the current phase started: going forward, rolling back, or finishing.
     var phaseSince: Int64?
     private var stoppedAt: Int64?
-    private var ending: Ending?
+    private var ending: SwitchEnding?
 
     enum Move {
         case send(SwitchRequest)
         case wait(Step)
         case turnBack(String)
-        case end(Ending)
+        case end(SwitchEnding)
     }
 
     /// Begins a switch, or resumes one that is open in a log.
@@ -130,9 +130,9 @@ public struct RegionSwitch: Sendable {
                 }
                 continue
             }
-            let isUnderWay = sent.map { $0.request == request && now - $0.at < Limits.retryMS } ?? false
+            let isUnderWay = sent.map { $0.request == request && now - $0.at < SwitchLimits.retryMS } ?? false
             guard let request, silence[request.to] == nil, !isUnderWay else {
-                return .wait(until: min(now + Limits.pauseMS, since + step.limitMS), for: step)
+                return .wait(until: min(now + SwitchLimits.pauseMS, since + step.limitMS), for: step)
             }
             (sent, hasSent) = ((request, now), true)
             if case .end(_, let outcome, _, _) = request.change { loggedResult = outcome }
@@ -153,7 +153,7 @@ public struct RegionSwitch: Sendable {
         let mayBeEnded = side == .to && facts.activity == .active
         let isStale = facts.epoch == began && wasOpen.contains(side) && !isOurs && !mayBeEnded
         guard facts.epoch >= max(known?.epoch ?? 0, began), !isStale else {
-            silence[side] = "it says how it stood before, at epoch \(facts.epoch)"
+            silence[side] = "it still reports its earlier state, of epoch \(facts.epoch)"
             return
         }
         silence[side] = nil
@@ -175,11 +175,12 @@ public struct RegionSwitch: Sendable {
         if now - since >= step.limitMS {
             return "\(step.rawValue) was not done within \(step.limitMS / 1_000) s" + trouble
         }
-        if goal == .forward, !isIrreversible, let stoppedAt, now - stoppedAt >= Limits.gapMS {
-            return "\(record.to) was not active within \(Limits.gapMS / 1_000) s after \(record.from) had stopped"
+        if goal == .forward, !isIrreversible, let stoppedAt, now - stoppedAt >= SwitchLimits.gapMS {
+            return "\(record.to) was not active within \(SwitchLimits.gapMS / 1_000) s after \(record.from) had stopped"
                 + trouble
         }
-        return now - phase >= Limits.phaseMS ? "it took longer than \(Limits.phaseMS / 1_000) s" + trouble : nil
+        return now - phase >= SwitchLimits.phaseMS
+            ? "it took longer than \(SwitchLimits.phaseMS / 1_000) s" + trouble : nil
     }
 
     /// Lists unreachable regions and refused requests, as the suffix of a message.

@@ -63,11 +63,11 @@ public enum Directive: Hashable, Sendable {
     case send(SwitchRequest)
     /// Read both regions and call `next` again, by then at the latest.
     case wait(until: Int64, for: Step)
-    case ended(Ending)
+    case ended(SwitchEnding)
 }
 
 /// How a switch ended, with texts for the operator.
-public enum Ending: Hashable, Sendable {
+public enum SwitchEnding: Hashable, Sendable {
     /// Only the new region is active. `witnessed` tells whether one of its blocks was seen on a follower. `gapMS` is
     /// the time between the slots of the old region's last block and the new region's first.
     case done(witnessed: Bool, gapMS: Int64?, summary: String)

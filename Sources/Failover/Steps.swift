@@ -72,7 +72,7 @@ public enum Step: String, CaseIterable, Hashable, Sendable {
 }
 
 /// The bounds of a switch, apart from the time limits of single steps.
-public enum Limits {
+public enum SwitchLimits {
     /// The longest time between stopping the old region and activating the new one. After it, the switch rolls back.
     public static let gapMS: Int64 = 10_000
     /// The time limit of each phase: going forward, rolling back, and finishing after the activation.

@@ -75,10 +75,11 @@ public enum InvalidKey: Error, Hashable, Sendable, CustomStringConvertible {
         case .unknownForm(let wanted): "it does not begin with \(wanted)"
         case .unsupported(let prefix): "what begins with \(prefix) is not supported; use a K1 key"
         case .badCharacter(let position):
-            "character \(position + 1) behind its prefix is none of those used (1-9, A-Z, a-z, without I, O, l)"
+            "character \(position + 1) after its prefix is not a Base58 character (1-9, A-Z, a-z, without I, O, l)"
         case .wrongLength: "it is too long or too short; was all of it copied?"
         case .wrongChecksum: "its checksum is wrong; was it copied correctly?"
-        case .invalidForCurve: "its checksum is right, but it is no number that a key can have"
+        case .invalidForCurve:
+            "its checksum is right, but its value is not a valid key on its elliptic curve; create a new key"
         }
     }
 }

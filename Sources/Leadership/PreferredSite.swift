@@ -8,7 +8,6 @@ import Vocabulary
 public struct PreferredSite: Sendable {
     /// Two returns are at least this many delays apart, so that a flapping site does not cause constant transfers.
     static let pause = 10
-    private static let operation = "home-"
 
     public let site: String
     let delay: Duration
@@ -23,7 +22,7 @@ public struct PreferredSite: Sendable {
     /// - Parameter wall: in milliseconds since 1970.
     public func act(of leader: PeerID, term: Term, at wall: Int64) -> OperatorAct {
         OperatorAct(
-            operation: "\(Self.operation)\(term)", who: OperatorAct.prodha, from: "peer \(leader)",
+            .preferredSite, number: term, from: "peer \(leader)",
             reason: "leadership belongs to site \(site)", at: wall)
     }
 
@@ -39,9 +38,7 @@ public struct PreferredSite: Sendable {
     /// Whether the last return is long enough ago. The history is replicated, so it includes returns by other leaders.
     /// - Parameter wall: in milliseconds since 1970.
     func mayReturn(after history: History, at wall: Int64) -> Bool {
-        let last = history.items.last {
-            $0.act.map { $0.who == OperatorAct.prodha && $0.operation.hasPrefix(Self.operation) } ?? false
-        }
+        let last = history.items.last { $0.act?.automaticChange == .preferredSite }
         guard let at = last?.at else { return true }
         return Duration.milliseconds(wall - at) >= delay * Self.pause
     }

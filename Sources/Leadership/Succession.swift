@@ -26,7 +26,7 @@ public enum SuccessionObstacle: Hashable, Sendable, CustomStringConvertible {
         case .unreachable: "it cannot be reached"
         case .noVote: "its vote does not count yet, since it came without data"
         case .behind(let entries): "it is \(entries) entries behind"
-        case .unhealthyNodeos: "its nodeos is not well"
+        case .unhealthyNodeos: "its nodeos is unhealthy"
         }
     }
 }

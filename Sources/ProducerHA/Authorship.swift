@@ -20,6 +20,7 @@ struct Authorship: Hashable, Sendable {
 }
 
 extension OperatorAct {
+    fileprivate var isOfFiles: Bool { automaticChange == .editedFiles }
     fileprivate var isCommand: Bool { !isOfFiles }
 }
 

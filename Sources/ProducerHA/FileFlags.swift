@@ -9,47 +9,13 @@ import Raft
 // machine was reinstalled from its archive. So it counts while the region returns, and not while it runs. Once the peer
 // has seen the region run beside it, it is a leftover, and counts only together with another file's `false`.
 
-/// What this peer stores about its configuration file.
-public struct FlagRecord: Hashable, Sendable {
-    /// The value in the file when it was last read; nil before the first start.
-    public var lastRead: Bool?
-    /// The latest edit of the file.
-    public var edit: Edit?
-
-    public struct Edit: Hashable, Sendable {
-        public var isActive: Bool
-        /// The region's epoch when the edit was noticed.
-        public var epoch: UInt64
-
-        public init(isActive: Bool, epoch: UInt64) {
-            self.isActive = isActive
-            self.epoch = epoch
-        }
-    }
-
-    public init(lastRead: Bool? = nil, edit: Edit? = nil) {
-        self.lastRead = lastRead
-        self.edit = edit
-    }
-}
-
 /// The edits of this peer's file, and those that the other peers have reported.
 public struct FileFlags: Sendable {
-    /// Stands for the present epoch in an edit that was read before this peer had caught up.
-    static let currentEpoch = UInt64.max
-
-    /// Stands for the present epoch in the report of a `false` that is in doubt. Older versions take it for an edit.
-    static let doubtfulEpoch = UInt64.max - 1
-    /// A leftover `false` as it is stored, and as it is reported. Older versions take the first for an unedited `false`,
-    /// and ignore the second.
-    static let leftover = FlagRecord.Edit(isActive: false, epoch: 0)
-    static let leftoverReport = FlagRecord.Edit(isActive: true, epoch: 0)
-
     public fileprivate(set) var record: FlagRecord
     /// The activation in which the files were seen to permit production, unless the region has been away since.
     var runsSince: UInt64?
     /// The other peers' `flagReport`.
-    fileprivate var reported: [PeerID: FlagRecord.Edit?] = [:]
+    fileprivate var reported: [PeerID: FlagState?] = [:]
 
     init(_ record: FlagRecord) { self.record = record }
 
@@ -57,25 +23,10 @@ public struct FileFlags: Sendable {
 
     /// If only files have changed the region since this peer's edit, the edit stays valid for the new epoch.
     mutating func follow(_ state: GroupState) {
-        guard record.edit != Self.leftover else { return }
-        guard let edit = record.edit, edit.epoch < state.region.epoch, state.isChangedByFilesAlone(since: edit.epoch)
-        else { return }
-        record.edit?.epoch = state.region.epoch
+        guard case .edited(let isActive, let epoch) = record.state, epoch < state.region.epoch else { return }
+        guard state.isChangedByFilesAlone(since: epoch) else { return }
+        record.state = .edited(isActive: isActive, epoch: state.region.epoch)
     }
-}
-
-extension OperatorAct {
-    private static let files = "configuration files"
-
-    /// - Parameter editors: the peers whose files were edited.
-    static func ofFiles(epoch: UInt64, editors: [PeerID], at wall: Int64) -> OperatorAct {
-        OperatorAct(
-            operation: "files-\(epoch)", who: files,
-            from: "peers \(editors.map(\.description).joined(separator: ", "))",
-            reason: "is_active_raft_cluster was edited", at: wall)
-    }
-
-    var isOfFiles: Bool { who == Self.files && operation.hasPrefix("files-") }
 }
 
 extension GroupState {
@@ -91,15 +42,15 @@ extension Replica {
         let before = flags.record
         if let isActive, isActive != before.lastRead {
             // The leader may act on the edit at once, so it must survive a restart even without its epoch.
-            if before.lastRead != nil { flags.record.edit = .init(isActive: isActive, epoch: FileFlags.currentEpoch) }
+            if before.lastRead != nil { flags.record.state = .pending(isActive: isActive) }
             flags.record.lastRead = isActive
         }
-        if hasCaughtUp, flags.record.edit?.epoch == FileFlags.currentEpoch {
-            flags.record.edit?.epoch = max(state.region.epoch, 1)
+        if hasCaughtUp, case .pending(let value) = flags.record.state {
+            flags.record.state = .edited(isActive: value, epoch: max(state.region.epoch, 1))
         }
         if flags.record == FlagRecord(lastRead: false), isRunning, raft.hardState.voterSince != 0 || wasActivatedByFiles
         {
-            flags.record.edit = FileFlags.leftover
+            flags.record.state = .leftover
         }
         return flags.record == before ? nil : flags.record
     }
@@ -122,36 +73,49 @@ extension Replica {
         flags.runsSince = state.region.activatedEpoch
     }
 
-    /// The edit that this peer reports to the others. A `false` that it never saw change is an edit of epoch 0.
-    public var flagReport: FlagRecord.Edit? {
-        if flags.record.edit == FileFlags.leftover { return FileFlags.leftoverReport }
-        guard flags.record.edit == nil, flags.record.lastRead == false else { return flags.record.edit }
+    /// What this peer reports to the others about its file.
+    public var flagReport: FlagState? {
+        guard flags.record == FlagRecord(lastRead: false) else { return flags.record.state }
         // A peer without data cannot know whether its file was edited.
-        guard raft.isVoter else { return .init(isActive: false, epoch: FileFlags.doubtfulEpoch) }
+        guard raft.isVoter else { return .doubtful(mayBeEdited: true) }
         // A region that has been active since its first start had `true` in its files. Only a founder with all its
         // data knows that its own file differed from the beginning.
         let region = state.region
         let mustBeEdited = region.activity == .active && region.activatedEpoch == 1 && raft.hardState.voterSince != 0
-        return .init(isActive: false, epoch: mustBeEdited ? FileFlags.doubtfulEpoch : 0)
+        return .doubtful(mayBeEdited: mustBeEdited)
     }
 
-    /// The peers, including this one, whose files were edited to this value since the region's state changed.
+    /// How this peer counts its own file. Without a vote, it relies only on what it has stored.
+    private var ownFlag: FlagState? {
+        if raft.isVoter { return flagReport }
+        return flags.record.state == .leftover ? .doubtful(mayBeEdited: false) : flags.record.state
+    }
+
+    /// Whether that file asks for this value, and may have been written since the region's state changed.
     ///
     /// If edited files made the region active, every `false` can count. Its peer may have lost its disk, or may have been
     /// down while the file said `true`; the region would then return and produce beside its successor.
-    private func editors(to isActive: Bool) -> [PeerID] {
-        var edits = flags.reported.compactMapValues { $0 }
-        edits[raft.id] = raft.isVoter ? flagReport : flags.record.edit
+    private func isEdit(_ file: FlagState, to isActive: Bool) -> Bool {
         let everyEditCounts = !isActive && wasActivatedByFiles
-        let candidates = edits.filter { _, edit in
-            edit.isActive == isActive && (edit.epoch >= state.region.epoch || everyEditCounts)
+        switch file {
+        case .edited(let value, let epoch): return value == isActive && (epoch >= state.region.epoch || everyEditCounts)
+        case .pending(let value): return value == isActive
+        case .doubtful(let mayBeEdited): return !isActive && (mayBeEdited || state.region.epoch == 0 || everyEditCounts)
+        case .leftover: return false
         }
+    }
+
+    /// The peers, including this one, whose files count as edited to this value.
+    private func editors(to isActive: Bool) -> [PeerID] {
+        var files = flags.reported.compactMapValues { $0 }
+        files[raft.id] = ownFlag
+        let candidates = files.filter { isEdit($0.value, to: isActive) }
         guard !isActive else { return candidates.keys.sorted() }
-        let areAllInDoubt = candidates.values.allSatisfy { [0, FileFlags.doubtfulEpoch].contains($0.epoch) }
+        let areAllInDoubt = candidates.values.allSatisfy(\.isDoubtful)
         if candidates.isEmpty || areAllInDoubt && isRunning { return [] }
         // Only files that said `true` can have made the region active.
         let leftoversCount = wasActivatedByFiles || state.region.activatedEpoch == 1
-        let leftovers = edits.filter { $0.value == FileFlags.leftoverReport && leftoversCount }
+        let leftovers = files.filter { $0.value == .leftover && leftoversCount }
         return (Array(candidates.keys) + leftovers.keys).sorted()
     }
 
@@ -171,7 +135,7 @@ extension Replica {
     }
 
     /// Records another peer's report. The file of a member without a vote does not count.
-    public mutating func hear(_ edit: FlagRecord.Edit?, from peer: PeerID) {
+    public mutating func hear(_ edit: FlagState?, from peer: PeerID) {
         returnCheck.heard(peer)
         if raft.members.voters.contains(peer) { flags.reported[peer] = .some(edit) }
     }
@@ -187,9 +151,11 @@ extension Replica {
             let editors = editors(to: activity == .active)
             guard editors.count >= raft.members.quorum else { continue }
             let epoch = activity == .active ? regions.epochOfActivation(region) : region.epoch + 1
+            let act = OperatorAct(
+                .editedFiles, number: epoch, from: "peers \(editors.map(\.description).joined(separator: ", "))",
+                reason: "is_active_raft_cluster was edited", at: regions.wall(at: now))
             return RegionChange(
-                expects: region.epoch, epoch: epoch, activity: activity, isPaused: region.isPaused,
-                act: .ofFiles(epoch: epoch, editors: editors, at: regions.wall(at: now)))
+                expects: region.epoch, epoch: epoch, activity: activity, isPaused: region.isPaused, act: act)
         }
         return nil
     }

@@ -119,8 +119,8 @@ struct PeerRow {
             Int64(bitPattern: state.term), state.vote.map { Int64($0.value) }, state.grant.inNanoseconds,
             state.voterSince.map { Int64(bitPattern: $0) }, Int64(bitPattern: state.commit),
             Int64(bitPattern: base.index),
-            Int64(bitPattern: base.term), flag.lastRead.map { $0 ? 1 : 0 }, flag.edit.map { $0.isActive ? 1 : 0 },
-            flag.edit.map { Int64(bitPattern: $0.epoch) }, Int64(bitPattern: state.writes),
+            Int64(bitPattern: base.term), flag.lastRead.map { $0 ? 1 : 0 }, flag.state.map { $0.stored.flag ? 1 : 0 },
+            flag.state.map { Int64(bitPattern: $0.stored.number) }, Int64(bitPattern: state.writes),
         ]
     }
 
@@ -146,7 +146,7 @@ struct PeerRow {
             base = (row.number(5), row.number(6))
             flag.lastRead = row.signed(7).map { $0 != 0 }
             if let edit = row.signed(8), let epoch = row.signed(9) {
-                flag.edit = FlagRecord.Edit(isActive: edit != 0, epoch: UInt64(bitPattern: epoch))
+                flag.state = FlagState(stored: (edit != 0, UInt64(bitPattern: epoch)))
             }
             state.writes = row.number(10)
             return false

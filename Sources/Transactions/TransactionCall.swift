@@ -4,7 +4,7 @@
 // leader changes, they are given to the new one again; the chain refuses duplicates.
 //
 // Read in this order: TransactionCall, NodeosVerdict, NodeosErrors, CommittedTransactions, TrackerEvents,
-// TransactionTracker, TrackerAttempts, TrackerCommits, IrreversibleBlocks, BlockShelf, PeerCall.
+// TransactionTracker, TrackerAttempts, TrackerCommits, IrreversibleBlocks, BlockShelf, ForwardingFormat.
 
 import Antelope
 

@@ -183,7 +183,7 @@ final class Connection: ChannelInboundHandler {
             if links.settings.wasRemoved(theirs.sender), let group = theirs.group,
                 group == links.owner?.makeGreeting(to: theirs.sender).group
             {
-                return refuse(LinkSettings.removalNotice(for: theirs.sender))
+                return refuse(.removed(theirs.sender))
             }
             // A peer that does not belong here gets no greeting. The groups are compared below.
             if let mismatch = links.settings.mismatch(with: theirs, role: role, group: nil) { return refuse(mismatch) }
@@ -244,7 +244,7 @@ final class Connection: ChannelInboundHandler {
     }
 
     private func receive(refusal body: ByteBuffer) {
-        links.refused(self, by: .theOtherSide, reason: body.reason)
+        links.refused(self, by: .theOtherSide, with: LinkRefusal(encoded: body.reason))
         if !isUp { phase = .refusing }
         end("the other side refuses: \(body.reason)")
     }
@@ -351,11 +351,14 @@ final class Connection: ChannelInboundHandler {
 
     // MARK: - Ending
 
-    /// Tells the other side the reason, and gives it time to read it.
-    func refuse(_ reason: String) {
+    private func refuse(_ reason: String) { refuse(.other(reason)) }
+
+    /// Sends the refusal, and gives the other side time to read it.
+    func refuse(_ refusal: LinkRefusal) {
         guard isOpen else { return }
+        let reason = refusal.encoded
         let wasUp = isUp
-        links.refused(self, by: .thisSide, reason: reason)
+        links.refused(self, by: .thisSide, with: refusal)
         write(.frame(refusal: reason))
         flush()
         phase = .refusing

@@ -86,12 +86,13 @@ extension PeerLinks {
         }
     }
 
-    func refused(_ connection: Connection, by refuser: Refuser, reason: String) {
+    func refused(_ connection: Connection, by refuser: Refuser, with refusal: LinkRefusal) {
         guard isRunning else { return }
+        let reason = refusal.encoded
         let remote = connection.peer.flatMap { remotes[$0] }
         remote?.status.lastRefusal = reason
         remote?.status.lastFailure = reason
-        if reason.contains(LinkSettings.otherGroupPhrase) { remote?.metOtherGroupAt = .now() }
+        if case .otherGroup = refusal { remote?.metOtherGroupAt = .now() }
         let from = connection.remoteAddress
         let who = connection.peer.map { "peer \($0)" } ?? "a stranger"
         switch refuser {
@@ -101,8 +102,8 @@ extension PeerLinks {
             logThrottled(.warning, kind: "\(who) refuses \(reason)", "\(who) at \(from) refuses this peer: \(reason)")
             // An incoming connection without an accepted greeting could be anybody's, and must not stop this peer.
             let isMember = connection.isUp || connection.role != .accepted
-            if isMember, reason == LinkSettings.removalNotice(for: settings.id) { owner?.removedFromGroup() }
-            if isMember, let peer = connection.peer { owner?.refused(by: peer, reason: reason) }
+            if isMember, refusal == .removed(settings.id) { owner?.removedFromGroup() }
+            if isMember, let peer = connection.peer { owner?.refused(by: peer, with: refusal) }
         }
     }
 

@@ -135,9 +135,6 @@ enum Role: Equatable {
 }
 
 extension LinkSettings {
-    /// Both sides recognize the refusal of another group by this, so it is part of the wire format.
-    static let otherGroupPhrase = " has the data of group "
-
     /// One sentence that both sides can log, if no wire version is known to both.
     func noCommonVersion(with head: GreetingHead) -> String {
         let theirs = list(head.lowestWireVersion...head.wireVersion)
@@ -145,8 +142,16 @@ extension LinkSettings {
             "peer \(head.sender) speaks wire version \(theirs) and peer \(id) \(list(wireVersions)): update the older one"
     }
 
-    /// One sentence that both sides can log, or nil if these two belong together.
-    func mismatch(with theirs: Greeting, role: Role, group: GroupID?) -> String? {
+    /// Nil if these two belong together.
+    func mismatch(with theirs: Greeting, role: Role, group: GroupID?) -> LinkRefusal? {
+        if let reason = wrongPeer(theirs, role: role) { return .other(reason) }
+        if let group, let other = theirs.group, group != other {
+            return .otherGroup(refused: theirs.sender, other, refuser: id, group)
+        }
+        return differentMembers(theirs).map(LinkRefusal.other)
+    }
+
+    private func wrongPeer(_ theirs: Greeting, role: Role) -> String? {
         let them = theirs.sender
         if theirs.region != region {
             return "peer \(them) belongs to region \(theirs.region) and peer \(id) to region \(region)"
@@ -170,9 +175,11 @@ extension LinkSettings {
                     + "check that peer \(id) can reach peer \(them)"
             }
         }
-        if let group, let other = theirs.group, group != other {
-            return "peer \(them)\(Self.otherGroupPhrase)\(other) and peer \(id) that of group \(group)"
-        }
+        return nil
+    }
+
+    private func differentMembers(_ theirs: Greeting) -> String? {
+        let them = theirs.sender
         // After the first change of members, the log defines them, so the configuration files may differ.
         if membersAt > 0 || theirs.membersAt > 0 { return nil }
         if theirs.peers != members {

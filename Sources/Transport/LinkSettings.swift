@@ -55,9 +55,6 @@ public struct LinkSettings: Sendable {
 
     func wasRemoved(_ peer: PeerID) -> Bool { peers[peer] == nil && highestID.map { peer <= $0 } ?? false }
 
-    /// The refusal that makes a removed peer stop. The peer compares the text, so it is part of the wire format.
-    public static func removalNotice(for peer: PeerID) -> String { "peer \(peer) was removed from the group" }
-
     /// The versions that this peer offers. Once the members have changed, older versions cannot take part.
     var wireVersions: ClosedRange<UInt16> {
         let known = wire.versions

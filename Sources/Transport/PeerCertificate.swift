@@ -92,7 +92,7 @@ func tlsReason(_ error: any Error) -> String {
             + "a peer's needs serverAuth and clientAuth, or no extendedKeyUsage"
     }
     if name.contains("ALERT"), name.contains("CERTIFICATE") || name.contains("UNKNOWN_CA") {
-        return "the other side does not take this peer's certificate (\(reason))"
+        return "the other side does not accept this peer's certificate (\(reason))"
     }
     if name == "WRONG_VERSION_NUMBER" { return "the other side does not speak TLS" }
     return reason

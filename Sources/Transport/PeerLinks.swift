@@ -26,9 +26,9 @@ public protocol PeerLinksOwner: AnyObject {
     /// A member says that this peer was removed.
     func removedFromGroup()
     /// A reason of the owner's own not to link with the sender of this greeting.
-    func refusal(of greeting: Greeting) -> String?
+    func refusal(of greeting: Greeting) -> LinkRefusal?
     /// A member has refused this peer: it answered at its own address, or had a link.
-    func refused(by peer: PeerID, reason: String)
+    func refused(by peer: PeerID, with refusal: LinkRefusal)
     /// An attempt to connect has ended without a link.
     func failedToReach(_ peer: PeerID, after length: Duration)
     /// The answer to a `StatusInquiry`; nil declines it.
@@ -36,8 +36,8 @@ public protocol PeerLinksOwner: AnyObject {
 }
 
 extension PeerLinksOwner {
-    public func refusal(of _: Greeting) -> String? { nil }
-    public func refused(by _: PeerID, reason _: String) {}
+    public func refusal(of _: Greeting) -> LinkRefusal? { nil }
+    public func refused(by _: PeerID, with _: LinkRefusal) {}
     public func failedToReach(_: PeerID, after _: Duration) {}
     public func statusForInquiry() -> [UInt8]? { nil }
 }
@@ -115,7 +115,7 @@ public final class PeerLinks {
             remote.redial?.cancel()
             // Deferred, so that `linkDown` is not called from within the owner's own call.
             eventLoop.assumeIsolated().execute {
-                remote.connection?.refuse(LinkSettings.removalNotice(for: id))
+                remote.connection?.refuse(.removed(id))
                 self.remotes[id] = nil
             }
         }

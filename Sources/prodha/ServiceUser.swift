@@ -29,11 +29,13 @@ struct ServiceUser {
     ///   that the user cannot even read is taken to be somebody else's.
     func findings(in file: String, isCertain: Bool, check: () -> [Diagnostic]) -> [Diagnostic]? {
         let errors = acting { isCertain || access(file, R_OK) == 0 ? check().filter { $0.severity == .error } : [] }
+        // An error that root does not get comes from a missing permission.
+        let errorsOfRoot = errors?.isEmpty == false ? check() : []
         return errors?.map { error in
             var finding = error
             finding.severity = isCertain ? .error : .warning
             finding.message = "as the user \(name), which the service runs as: \(error.message)"
-            if error.message.contains(String(cString: strerror(EACCES))) {
+            if !errorsOfRoot.contains(error) {
                 finding.suggestion =
                     "run `\(shell("chown \(name):"))` on that file, and let \(name) enter the folders above it"
             }

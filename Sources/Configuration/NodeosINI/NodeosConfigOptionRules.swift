@@ -75,7 +75,8 @@ struct NodeosConfigRules {
     private func unknown(_ entry: Entry, isForSpring: Bool) {
         let name = entry.name.shortened
         if let refused = NodeosOptions.refused[entry.name] {
-            let message = "Spring does not start with \(name); \(refused.last) was the last version that accepted it"
+            let message =
+                "Spring does not start with \(name); \(refused.last.rawValue) was the last version that accepted it"
             let instead = refused.instead.map { ", and use \($0)" } ?? ""
             let isForLeap = refused.isTakenByLeap && !isForSpring
             report(

@@ -79,18 +79,26 @@ package enum NodeosOptions {
         """,
     ]
 
+    enum OlderVersion: String {
+        case eosio2 = "EOSIO 2.0"
+        case taurus = "Taurus"
+        case leap3 = "Leap 3"
+        case leap4 = "Leap 4"
+        case leap5 = "Leap 5"
+    }
+
     /// An option of an older version, with which Spring 1.2 does not start.
     struct Refused {
         /// The last version that accepts it.
-        var last: String
+        var last: OlderVersion
         /// Its replacement.
         var instead: String?
         /// Whether a version that prodha supports still accepts it.
-        var isTakenByLeap: Bool { last == "Leap 4" || last == "Leap 5" }
+        var isTakenByLeap: Bool { last == .leap4 || last == .leap5 }
     }
 
     /// Whether Leap 5 and Spring refuse this option, and Leap 4 accepts it.
-    package static func isOfLeap4Only(_ name: String) -> Bool { refused[name]?.last == "Leap 4" }
+    package static func isOfLeap4Only(_ name: String) -> Bool { refused[name]?.last == .leap4 }
 
     /// Whether this option ended with Leap 4 or 5.
     package static func isOfLeapOnly(_ name: String) -> Bool { refused[name]?.isTakenByLeap == true }
@@ -118,9 +126,9 @@ package enum NodeosOptions {
         return result
     }()
 
-    private static let withoutSuccessor: KeyValuePairs = [
-        "EOSIO 2.0": "filter-on filter-out reversible-blocks-db-guard-size-mb reversible-blocks-db-size-mb",
-        "Taurus": """
+    private static let withoutSuccessor: KeyValuePairs<OlderVersion, String> = [
+        .eosio2: "filter-on filter-out reversible-blocks-db-guard-size-mb reversible-blocks-db-size-mb",
+        .taurus: """
         amqp-trx-speculative-execution amqp-trx-startup-stopped amqps-verify-peer \
         background-snapshot-write-period-in-blocks database-on-invalid-mode eos-vm-oc-code-cache-map-mode \
         event-delete-unsent event-loggers event-rabbits-immediately event-tag handshake-backoff-cap-ms \
@@ -128,24 +136,24 @@ package enum NodeosOptions {
         persist-data telemetry-retry-interval-us telemetry-service-name telemetry-timeout-us telemetry-url \
         telemetry-wait-timeout-seconds
         """,
-        "Leap 3": """
+        .leap3: """
         disable-api-persisted-trx https-certificate-chain-file https-client-root-cert https-client-validate-peers \
         https-ecdh-curve https-private-key-file https-server-address max-login-requests max-login-timeout \
         txn-reference-block-lag txn-test-gen-account-prefix txn-test-gen-expiration-seconds \
         txn-test-gen-stop-on-push-failed txn-test-gen-threads
         """,
-        "Leap 4": """
+        .leap4: """
         incoming-defer-ratio max-nonprivileged-inline-action-size max-scheduled-transaction-time-per-block-ms \
         per-authorized-account-transaction-msg-rate-limit \
         per-authorized-account-transaction-msg-rate-limit-time-frame-sec \
         per-code-account-transaction-msg-rate-limit per-code-account-transaction-msg-rate-limit-time-frame-sec \
         prometheus-exporter-address
         """,
-        "Leap 5": "producer-threads",
+        .leap5: "producer-threads",
     ]
 
-    private static let withSuccessor = [
-        "Taurus": [
+    private static let withSuccessor: [OlderVersion: [String: String]] = [
+        .taurus: [
             "amqp-trx-ack-mode": "amqp.ack_mode in prodha's file",
             "amqp-trx-address": "amqp.address in prodha's file",
             "amqp-trx-queue-name": "amqp.queue in prodha's file",
@@ -157,8 +165,8 @@ package enum NodeosOptions {
             "amqps-key-perm": "amqp.key_file in prodha's file",
             "producer-ha-config": "prodha run --config with that file",
         ],
-        "Leap 3": ["private-key": "the signature gate"],
-        "Leap 4": [
+        .leap3: ["private-key": "the signature gate"],
+        .leap4: [
             "cpu-effort-percent": "produce-block-offset-ms",
             "disable-subjective-billing": "disable-subjective-api-billing and disable-subjective-p2p-billing",
             "last-block-cpu-effort-percent": "produce-block-offset-ms",

@@ -149,7 +149,7 @@ struct ConfigurationRules {
     private mutating func findAPIs() {
         var ids: [Int: String] = [:]
         var addresses: [HostPort: String] = [:]
-        var ports = Ports()
+        var ports = PortOwners()
         for (index, peer) in configuration.peers.enumerated() {
             let (id, address) = ("peers[\(index)].id", "peers[\(index)].address")
             // Taurus does not check this, but two machines that vote as one member would break every guarantee.
@@ -168,7 +168,7 @@ struct ConfigurationRules {
             .filter { findings.isValid($0.path) }
         for (path, peer) in peers { claimLinks(of: peer, path, &ports) }
         for (path, peer) in peers where findings.has("\(path).api") {
-            if let owner = ports.claim(peer.api.endpoint, "the API of peer \(peer.id)") {
+            if let owner = ports.claim(peer.api.endpoint, .api(peer.id)) {
                 findings.error("\(path).api", "\(peer.api.endpoint) is taken: \(owner)", "choose a free port")
             }
         }
@@ -179,13 +179,13 @@ struct ConfigurationRules {
     }
 
     /// Two peers may share a host and listening port behind NAT, but never on loopback.
-    private func claimLinks(of peer: Peer, _ path: String, _ ports: inout Ports) {
-        if let owner = ports.claim(peer.address, "the Raft link of peer \(peer.id)"), !owner.hasPrefix("the Raft link")
-        {
+    private func claimLinks(of peer: Peer, _ path: String, _ ports: inout PortOwners) {
+        // Another rule reports two peers with one address.
+        if let owner = ports.claim(peer.address, .link(peer.id)), !owner.isLink {
             findings.warn("\(path).address", "\(peer.address) is also \(owner)", "give every peer ports of its own")
         }
         let listening = HostPort(host: peer.address.host, port: peer.listeningPort)
-        guard listening != peer.address, let owner = ports.claim(listening, "the listening port of peer \(peer.id)")
+        guard listening != peer.address, let owner = ports.claim(listening, .listener(peer.id))
         else { return }
         let message = "\(listening) is also \(owner)"
         if listening.isLoopback {
@@ -198,10 +198,9 @@ struct ConfigurationRules {
 
     /// A port over 65535 or taken twice is an error. A Taurus file cannot say where the API is, so it gets the next
     /// free port, which is the same on every peer with the same list.
-    private func defaultAPI(of peer: Peer, _ path: String, _ ports: inout Ports) -> ServiceURL {
+    private func defaultAPI(of peer: Peer, _ path: String, _ ports: inout PortOwners) -> ServiceURL {
         var endpoint = HostPort(host: peer.address.host, port: peer.listeningPort + defaultPortStep)
-        let name = "the API of peer \(peer.id)"
-        let owner = ports.claim(endpoint, name)
+        let owner = ports.claim(endpoint, .api(peer.id))
         if endpoint.port > Port.range.upperBound || owner != nil {
             let problem = owner.map { "which is \($0)" } ?? "over \(Port.range.upperBound)"
             let free = ports.free(on: endpoint.host, above: endpoint.port)
@@ -211,7 +210,7 @@ struct ConfigurationRules {
                     + (findings.isTaurusFile ? "; \(free) is used" : ""),
                 "give this peer an \"api\": \"http://host:port\"")
             endpoint.port = free
-            _ = ports.claim(endpoint, name)
+            _ = ports.claim(endpoint, .api(peer.id))
         }
         return ServiceURL(scheme: configuration.apiTLS == nil ? .http : .https, endpoint: endpoint)
     }
@@ -324,11 +323,27 @@ extension HostPort {
 }
 
 /// Tracks which listener uses each port of each host.
-private struct Ports {
-    private var owners: [HostPort: String] = [:]
+private struct PortOwners {
+    enum Owner: CustomStringConvertible {
+        case link(Int)
+        case listener(Int)
+        case api(Int)
+
+        var isLink: Bool { if case .link = self { true } else { false } }
+
+        var description: String {
+            switch self {
+            case .link(let peer): "the Raft link of peer \(peer)"
+            case .listener(let peer): "the listening port of peer \(peer)"
+            case .api(let peer): "the API of peer \(peer)"
+            }
+        }
+    }
+
+    private var owners: [HostPort: Owner] = [:]
 
     /// Claims the port, or returns its present owner.
-    mutating func claim(_ endpoint: HostPort, _ owner: String) -> String? { owners.add(owner, for: endpoint.key) }
+    mutating func claim(_ endpoint: HostPort, _ owner: Owner) -> Owner? { owners.add(owner, for: endpoint.key) }
 
     /// The first free port above `start`, else the first from 1024 on.
     func free(on host: String, above start: Int) -> Int {

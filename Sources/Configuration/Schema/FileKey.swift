@@ -36,18 +36,18 @@ struct FileKey<Object: FileObject>: Sendable {
     /// - Parameters:
     ///   - path: the property. Its initial value is the default.
     ///   - required: the suggestion if the key is missing; nil for an optional key.
+    ///   - requiredWith: for the manual, the setting with which a rule demands this key.
     ///   - defaultText: describes the default in the manual, if it is not the property's initial value.
     ///   - from: computes a default that depends on other keys.
     ///   - help: one sentence for the manual.
     init<Value>(
         _ name: String, _ path: WritableKeyPath<Object, Value> & Sendable, _ kind: Kind<Value>,
-        is traits: KeyTraits = [], required: String? = nil, defaultText: String? = nil,
+        is traits: KeyTraits = [], required: String? = nil, requiredWith: String? = nil, defaultText: String? = nil,
         from: (@Sendable (Object) -> Value)? = nil, _ help: String
     ) {
         let initial = kind.show(Object()[keyPath: path])?.plainText ?? "none"
-        let summary =
-            required != nil
-            ? "required" : defaultText.map { $0.hasPrefix("required") ? $0 : "default: \($0)" } ?? "default \(initial)"
+        let demand = required != nil ? "required" : requiredWith.map { "required with \($0)" }
+        let summary = demand ?? defaultText.map { "default: \($0)" } ?? "default \(initial)"
         known = KnownKey(
             name: name, isTaurus: traits.contains(.taurus), summary: "\(kind.name), \(summary)", help: help,
             isList: kind.isList, members: kind.members)
@@ -73,9 +73,12 @@ struct FileKey<Object: FileObject>: Sendable {
     /// A key whose property is optional.
     init<Value>(
         _ name: String, _ path: WritableKeyPath<Object, Value?> & Sendable, _ kind: Kind<Value>,
-        is traits: KeyTraits = [], required: String? = nil, defaultText: String? = nil, _ help: String
+        is traits: KeyTraits = [], required: String? = nil, requiredWith: String? = nil, defaultText: String? = nil,
+        _ help: String
     ) {
-        self.init(name, path, kind.optional, is: traits, required: required, defaultText: defaultText, help)
+        self.init(
+            name, path, kind.optional, is: traits, required: required, requiredWith: requiredWith,
+            defaultText: defaultText, help)
     }
 }
 

@@ -25,12 +25,12 @@ struct KnownKeys: Sendable {
     static let root = KnownKeys(Configuration.keys.map(\.known))
 
     /// All objects with their paths, to recognize a known key in the wrong object.
-    static let objects = [("the top level", root)] + root.inner(below: "")
+    static let objects = [("", root)] + root.inner(below: "")
 
     /// The path of every key but those of objects, such as `peers[].address`.
     static let all: [(path: String, key: KnownKey)] = objects.flatMap { place, keys in
         keys.keys.filter { $0.isList || !$0.isObject }.map {
-            (place == "the top level" ? $0.name : "\(place).\($0.name)", $0)
+            (place.isEmpty ? $0.name : "\(place).\($0.name)", $0)
         }
     }
 
@@ -64,7 +64,9 @@ struct KnownKeys: Sendable {
     func suggestion(for unknown: String) -> String? {
         guard let nearest = Nearest.candidate(to: unknown, among: names) else { return nil }
         if nearest.isLikely { return "did you mean \(nearest.word.quoted)?" }
-        let elsewhere = Self.objects.filter { $0.1.names.contains(unknown) }.map(\.0)
+        let elsewhere = Self.objects.filter { $0.1.names.contains(unknown) }.map {
+            $0.0.isEmpty ? "the top level" : $0.0
+        }
         let nearestText = "the nearest known key is \(nearest.word.quoted)"
         return elsewhere.isEmpty ? nearestText : "it belongs in \(elsewhere.joined(separator: " or ")); \(nearestText)"
     }

@@ -114,14 +114,14 @@ public struct Configuration: FileObject, Hashable, Sendable {
         FileKey("enable_ssl", \.usesTLS, .flag, is: .taurus, "Mutual TLS between peers."),
         FileKey(
             "server_cert_file", \.tls[\.certificateFile], .conditionalFile, is: [.taurus, .reloaded],
-            defaultText: "required with enable_ssl",
+            requiredWith: "enable_ssl",
             "This peer's certificate in PEM, followed by any intermediate ones."),
         FileKey(
             "server_key_file", \.tls[\.keyFile], .conditionalFile, is: [.taurus, .reloaded],
-            defaultText: "required with enable_ssl", "The private key of that certificate, in PEM."),
+            requiredWith: "enable_ssl", "The private key of that certificate, in PEM."),
         FileKey(
             "root_cert_file", \.tls[\.rootFile], .conditionalFile, is: [.taurus, .reloaded],
-            defaultText: "required with enable_ssl", "The authorities of the peers' certificates, in PEM."),
+            requiredWith: "enable_ssl", "The authorities of the peers' certificates, in PEM."),
         FileKey(
             "allowed_ssl_subject_names", \.tls[\.allowedSubjectNames],
             .list(of: .text(like: "/CN=bp01"), isShownEmpty: true), is: [.taurus, .reloaded],
@@ -294,7 +294,7 @@ extension Kind<[String]> {
             // This is only a warning: a broken notification hook must not stop a peer.
             if field.findings.checksFiles, !FileAccess.isExecutable(path) {
                 field.warn(
-                    "\(path.quoted) cannot be run by this user, so nobody will be told of changes",
+                    "\(path.quoted) cannot be run by this user, so no event will reach it",
                     "check the path and its permissions")
             }
             return command

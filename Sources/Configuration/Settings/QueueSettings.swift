@@ -52,7 +52,7 @@ public struct QueueSettings: FileObject, Hashable, Sendable {
             "The connection ends after twice this time of silence from either side, 1 to 60."),
         FileKey(
             "root_cert_file", \.tls[\.rootFile], .text("path", like: "/etc/prodha/ca.pem"),
-            defaultText: "required with amqps",
+            requiredWith: "amqps",
             "The authority that signs the broker's certificate, in PEM."),
         FileKey(
             "cert_file", \.tls[\.certificateFile], Kind<String>.text("path", like: "/etc/prodha/peer.pem").optional,

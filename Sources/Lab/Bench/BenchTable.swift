@@ -27,7 +27,7 @@ extension BenchDocument {
         let times = groups.flatMap { group in
             [
                 ("\(group.name) leader killed", group.failoverMS),
-                ("\(group.name) leader told to end", group.handOverMS),
+                ("\(group.name) leader stopped cleanly", group.handOverMS),
                 ("\(group.name) recovery, \(group.recoveredEntries ?? 0)", group.recoveryMS),
             ].compactMap { label, times in
                 times.map { row(label, [whole($0.min), whole($0.median), whole($0.max), "\($0.count)"]) }

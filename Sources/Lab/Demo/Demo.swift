@@ -41,7 +41,7 @@ public actor Demo {
     private var lost: Set<BlockID> = []
     /// The epoch in which each region reported them.
     private var lossEpochs: [DemoRegion: UInt64] = [:]
-    private var transactions = CommittedTransactions()
+    private var transactions = TransactionTally()
     private var outside: OutsideNode?
     private var next = "the peers are started"
     /// Why the demonstration was asked to stop.

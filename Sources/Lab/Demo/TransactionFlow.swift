@@ -88,7 +88,7 @@ struct TransactionFlow: Sendable {
 }
 
 /// The newest transactions that peers reported as committed, by their blocks.
-struct CommittedTransactions: Sendable {
+struct TransactionTally: Sendable {
     /// Enough for more than an hour.
     private static let kept = 25_000
 

@@ -51,7 +51,8 @@ struct BlockAPI: APISection {
                 ? Array(request.body.readableBytesView)
                 : try request.body.withUnsafeReadableBytes { try CommitBlockRequest(body: $0).block.bytes }
             guard bytes.count <= NodeAPI.maxBlockBytes else {
-                throw Rejection(.bodyTooLarge, "the block has \(bytes.count) bytes, \(NodeAPI.maxBlockBytes) are taken")
+                throw Rejection(
+                    .bodyTooLarge, "the block has \(bytes.count) bytes, \(NodeAPI.maxBlockBytes) are allowed")
             }
             return (BlockRef(try SignedBlock(checking: bytes).header), bytes)
         } catch {

@@ -61,7 +61,7 @@ final class EventStreams {
 
     private func missed(before next: EventDocument?) -> EventDocument {
         var event = log.document(
-            .missed, "events before this one are not kept any more, or were told by an earlier run of this peer", [:],
+            .missed, "events before this one are no longer kept, or belong to an earlier run of this peer", [:],
             at: Clock.unixMilliseconds())
         if let next { event.id = next.id }
         return event

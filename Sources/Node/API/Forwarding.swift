@@ -6,7 +6,6 @@ import HTTP
 import NIOCore
 import NIOHTTP1
 import Raft
-import Transactions
 import Transport
 
 /// A path with the prefix `/v1/prodha/peer/REGION/ID`, which addresses a request to that peer. Operators therefore need

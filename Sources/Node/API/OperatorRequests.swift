@@ -28,7 +28,11 @@ extension APISection {
             let bytes = Array(request.body.readableBytesView)
             let body = try OperatorRequest<Body>(json: bytes.isEmpty ? Array("{}".utf8) : bytes)
             try body.metadata.validate()
-            return try handler(body.change, act(request, caller, body.metadata))
+            let record = act(request, caller, body.metadata)
+            guard record.automaticChange == nil else {
+                throw Rejection.malformed("this who and operation mark prodha's own changes; choose another operation")
+            }
+            return try handler(body.change, record)
         }
         return serve(endpoint, withCaller: parse)
     }
@@ -65,7 +69,8 @@ extension APISection {
         case .doesNotFit(.switchRunning): Rejection(.switchRunning, details: openSwitchDetails)
         case .doesNotFit(.noSuchSwitch): Rejection(.noSuchSwitch, details: openSwitchDetails)
         case .member(let why): rejection(.memberRefused, "\(why)")
-        case .doesNotFit(let refusal): Rejection(.busy, "it does not fit any more (\(refusal)); look again")
+        case .doesNotFit(let refusal):
+            Rejection(.busy, "the group has changed since the request was made (\(refusal)); check prodha status")
         }
     }
 
@@ -75,7 +80,7 @@ extension APISection {
     func outcomeUnknown<Content>(_ act: OperatorAct) -> APIReply<Content> {
         .error(
             .outcomeUnknown,
-            message: "whether it was done is unknown; the history tells, under the operation \(act.operation)",
+            message: "whether it was done is unknown; look for the operation \(act.operation) in the history",
             details: ["leader_id": .integer(group.replica.leaderID), "operation": .string(act.operation)])
     }
 

@@ -131,7 +131,7 @@ extension Response {
             "not_in_blocks": blocks.map {
                 ["from": .integer(Int64($0.from)), "to": .integer(Int64($0.to)), "to_time": .string("\($0.toTime)")]
             } ?? .null,
-            "refusal": unknown.refusal.flatMap { try? Refusal(json: $0.body) }?.value ?? .null,
+            "refusal": unknown.refusal.flatMap { try? NodeosRefusal(json: $0.body) }?.value ?? .null,
         ]
         var text = unknown.isShuttingDown ? "this peer ends: " : ""
         text += "no committed block holds transaction \(unknown.id.map { "\($0)" } ?? "(id not known)") yet"
@@ -146,7 +146,7 @@ extension Response {
 }
 
 /// nodeos's error, whatever its members are.
-private struct Refusal: Document {
+private struct NodeosRefusal: Document {
     let value: JSONValue
 
     init(from decoder: any Decoder) throws { value = try JSONValue(from: decoder) }

@@ -47,7 +47,7 @@ final class HandOvers {
         case .handOver(let successor, .nodeos):
             guard let attachment else { return }
             let fault = attachment.faultText(isOverdue: isOverdue)
-            group.logger.warning("hands leadership to peer \(successor), whose nodeos is well: \(fault)")
+            group.logger.warning("hands leadership to peer \(successor), whose nodeos is healthy: \(fault)")
             leaders.intendHandOver(because: fault, at: now)
             transfers.handOver(to: successor, after: attachment.drain(hangs: isOverdue))
         case .handOver(let successor, .file):
@@ -91,6 +91,6 @@ extension NodeosAttachment {
         if let obstacle { return obstacle.rawValue }
         if let lag { return "the local nodeos lacks \(counted(Int(lag), "block")) of the chain" }
         if isOverdue { return "the local nodeos makes no block" }
-        return lacksVotes ? "the local nodeos gets no finalizers' votes" : "the local nodeos is not well"
+        return lacksVotes ? "the local nodeos gets no finalizers' votes" : "the local nodeos is unhealthy"
     }
 }

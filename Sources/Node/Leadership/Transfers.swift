@@ -4,7 +4,7 @@ import Leadership
 import NIOCore
 import ProducerHA
 import Raft
-import Transactions
+import Transport
 
 /// The result of this peer's request to become the leader.
 enum LeadershipOutcome: Equatable {

@@ -36,7 +36,7 @@ extension NodeosStatus {
         switch production {
         case .resumed: return "produces"
         case .paused: return "is paused"
-        case .pausing, .unknown: return "is well"
+        case .pausing, .unknown: return "is healthy"
         }
     }
 }

@@ -65,22 +65,26 @@ extension RunningPeer: PeerLinksOwner {
 
     func received(call: [UInt8], from peer: PeerID) -> EventLoopFuture<[UInt8]> {
         switch PeerCall(encoded: call) {
-        case .transaction(let call, let body): transactions.execute(call, body).map { $0.encoded() }
+        case .transaction(let code, let body):
+            TransactionCall(code: code).map { transactions.execute($0, body).map { $0.encoded() } }
+                ?? refuseUnknownCall()
         case .status: node.eventLoop.makeSucceededFuture(snapshot().status.json())
         case .handOver(let record): transfers.handOver(to: peer, asRecorded: record).map { $0.encoded() }
         case .request(let call): api.forwarding.received(call)
-        case nil:
-            node.eventLoop.makeSucceededFuture(
-                TransactionTracker.Outcome.notTaken("peer \(node.id) does not know this call: update its prodha")
-                    .encoded())
+        case nil: refuseUnknownCall()
         }
+    }
+
+    private func refuseUnknownCall() -> EventLoopFuture<[UInt8]> {
+        let outcome = TransactionTracker.Outcome.notTaken("peer \(node.id) does not know this call: update its prodha")
+        return node.eventLoop.makeSucceededFuture(outcome.encoded())
     }
 
     func removedFromGroup() { membership.removedFromGroup() }
 
-    func refusal(of greeting: Greeting) -> String? { survivors.refusal(of: greeting) }
+    func refusal(of greeting: Greeting) -> LinkRefusal? { survivors.refusal(of: greeting) }
 
-    func refused(by peer: PeerID, reason: String) { survivors.refused(by: peer, reason: reason) }
+    func refused(by peer: PeerID, with refusal: LinkRefusal) { survivors.refused(by: peer, with: refusal) }
 
     func failedToReach(_ peer: PeerID, after length: Duration) { survivors.failedToReach(peer, after: length) }
 

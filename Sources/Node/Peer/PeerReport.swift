@@ -10,7 +10,7 @@ import Raft
 /// What each peer reports to the others once a second, outside the Raft protocol.
 struct PeerReport {
     /// The last change of `is_active_raft_cluster` in the peer's configuration file.
-    var edit: FlagRecord.Edit?
+    var edit: FlagState?
     /// nil until an attached nodeos has answered.
     var nodeos: Nodeos?
     var regions: [SecondHandReport] = []
@@ -61,8 +61,8 @@ struct PeerReport {
     static let mostRegions = 16
 
     func encoded() -> [UInt8] {
-        var out = ByteBuffer(bytes: [Self.version, Marker(edit?.isActive).rawValue])
-        if let edit { out.writeInteger(edit.epoch, endianness: .little) }
+        var out = ByteBuffer(bytes: [Self.version, Marker(edit?.reported.flag).rawValue])
+        if let edit { out.writeInteger(edit.reported.number, endianness: .little) }
         out.writeInteger(Marker(nodeos?.isHealthy).rawValue)
         if let nodeos {
             out.writeBytes(nodeos.chainID.bytes)
@@ -92,8 +92,8 @@ extension PeerReport {
             let flag = Marker(rawValue: byte)
         else { return nil }
         if flag != .absent {
-            guard let epoch = input.readInteger(endianness: .little, as: UInt64.self) else { return nil }
-            edit = FlagRecord.Edit(isActive: flag == .isTrue, epoch: epoch)
+            guard let number = input.readInteger(endianness: .little, as: UInt64.self) else { return nil }
+            edit = FlagState(reported: (flag == .isTrue, number))
         }
         if let health = input.readInteger(as: UInt8.self), health != Marker.absent.rawValue {
             guard let chain = checksum(), let irreversible = input.readInteger(endianness: .little, as: UInt32.self),

@@ -4,7 +4,7 @@ import Antelope
 import NIOCore
 import ProducerHA
 import Raft
-import Transactions
+import Transport
 
 /// What this peer and the others tell each other outside the Raft protocol: reports, and their statuses.
 final class PeerReports {

@@ -78,28 +78,29 @@ final class SurvivorWatch {
         if group.replica.returnCheck.unasked.contains(peer) { group.links?.ask(peer) }
     }
 
-    func refusal(of greeting: Greeting) -> String? {
+    func refusal(of greeting: Greeting) -> LinkRefusal? {
         let (own, latest) = (group.replica.state.groupID, group.replica.supersededBy)
         if let newest = latest ?? own, let theirs = greeting.group, newest.supersedes(theirs) {
             // The released version knows only this way to stop.
             if greeting.wireVersion == LinkSettings.firstWithMembers {
-                return LinkSettings.removalNotice(for: greeting.sender)
+                return .removed(greeting.sender)
             }
-            return SurvivorNotice(group: newest, takesAlong: latest == nil && takenAlong.contains(greeting.sender)).text
+            return .superseded(by: newest, takesAlong: latest == nil && takenAlong.contains(greeting.sender))
         }
-        return latest == nil ? nil : "peer \(group.id) has data that a survivor has superseded: run prodha rejoin there"
+        return latest == nil
+            ? nil : .other("peer \(group.id) has data that a survivor has superseded: run prodha rejoin there")
     }
 
-    func refused(by peer: PeerID, reason: String) {
-        guard let notice = SurvivorNotice(text: reason),
-            group.replica.state.groupID.map(notice.group.supersedes) == true
+    func refused(by peer: PeerID, with refusal: LinkRefusal) {
+        guard case .superseded(let successor, let takesAlong) = refusal,
+            group.replica.state.groupID.map(successor.supersedes) == true
         else { return }
         group.perform { [self] replica, _ in
-            guard replica.supersede(by: notice.group) else { return [] }
-            group.eventLoop.assumeIsolated().execute { self.wasSuperseded(by: notice.group, source: peer) }
+            guard replica.supersede(by: successor) else { return [] }
+            group.eventLoop.assumeIsolated().execute { self.wasSuperseded(by: successor, source: peer) }
             return []
         }
-        guard notice.takesAlong else { return }
+        guard takesAlong else { return }
         do { try rejoin() } catch { group.logger.error("\(error)") }
     }
 

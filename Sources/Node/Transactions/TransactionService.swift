@@ -346,7 +346,7 @@ final class TransactionService {
     private func forward(_ call: TransactionCall, _ body: [UInt8], to peer: PeerID) -> EventLoopFuture<Outcome> {
         let loop = group.eventLoop
         guard let links = group.links else { return loop.makeSucceededFuture(.notTaken("this peer has no links yet")) }
-        return links.call(PeerCall.transaction(call, body: body).encoded(), to: peer, timeout: Self.peerTime)
+        return links.call(PeerCall.transaction(call: call.code, body: body).encoded(), to: peer, timeout: Self.peerTime)
             .hop(to: group.workers.replyLoop)
             .map { Outcome(encoded: $0) ?? .unknown("peer \(peer) gave an answer that this one cannot read") }
             .recover { error in

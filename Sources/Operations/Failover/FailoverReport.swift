@@ -173,7 +173,7 @@ extension OpenSwitch {
 }
 
 extension GivenUpRegion {
-    /// For example "east was given up; its last known block was 123 (0000007bab12cd34), told by its peer 2; ...".
+    /// For example "east was given up; its last known block was 123 (0000007bab12cd34), reported by its peer 2; ...".
     var text: String {
         guard !region.isEmpty else { return "which region was active was not known" }
         let name = printable(region, limit: 64)
@@ -185,16 +185,16 @@ extension GivenUpRegion {
 extension GivenUpRegion.Known {
     private var peer: String { toldBy.map { "its peer \($0)" } ?? "one of its peers" }
 
-    /// For the plan: "told by its peer 2 (the region was heard last 1.2 s ago)", or "as its peer 2 answers now".
+    /// For the plan: "reported by its peer 2 (the region was heard last 1.2 s ago)", or "as its peer 2 answers now".
     var origin: String {
         if source == .command { return "as \(peer) answers now" }
-        return "told by \(peer) (the region was heard last \(span(ageMS.value)) ago)"
+        return "reported by \(peer) (the region was heard last \(span(ageMS.value)) ago)"
     }
 
-    /// For the history: "123 (0000007bab12cd34), told by its peer 2; the region was heard last 1.2 s before".
+    /// For the history: "123 (0000007bab12cd34), reported by its peer 2; the region was heard last 1.2 s before".
     var text: String {
         let id = printable(String(block.blockID.prefix(16)), limit: 16)
-        let origin = source == .command ? "as \(peer) answered" : "told by \(peer); the region was heard last"
+        let origin = source == .command ? "as \(peer) answered" : "reported by \(peer); the region was heard last"
         return "\(block.blockNum) (\(id)), \(origin) \(span(ageMS.value)) before"
     }
 }

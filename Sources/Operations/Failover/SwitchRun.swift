@@ -96,7 +96,7 @@ final class SwitchRun {
             case _ where interruptions > 1: return interrupted
             case .wait(let until, let step):
                 enter(step, region: "")
-                runner.timing.pause(max(1, min(until - now, Limits.pauseMS)))
+                runner.timing.pause(max(1, min(until - now, SwitchLimits.pauseMS)))
             case .send(let request):
                 enter(request.step, region: request.region)
                 send(request)
@@ -185,7 +185,7 @@ final class SwitchRun {
 
     // MARK: - Outcome
 
-    private func outcome(of ending: Ending) -> FailoverOutcome {
+    private func outcome(of ending: SwitchEnding) -> FailoverOutcome {
         switch ending {
         case .done(let isWitnessed, let gapMS, let text):
             let gap = gapMS.map { "; the gap is \(tenths(Double($0)))" } ?? ""

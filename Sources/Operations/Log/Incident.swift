@@ -234,7 +234,7 @@ extension Report<Incident> {
             lines.append("nothing is known to have happened")
         } else {
             let listing = Listing(
-                titles: ["time", "term", "index", "told by", "what"], numbers: [1, 2], expendable: [2, 1],
+                titles: ["time", "term", "index", "source", "what"], numbers: [1, 2], expendable: [2, 1],
                 rows: incident.items.map { item in
                     [
                         item.at?.description ?? "-", String(item.term), item.index.map { String($0) } ?? "",

@@ -114,7 +114,7 @@ extension Inspector {
     }
 
     private func unavailable(_ reason: String, isDenied: Bool = false) -> CommandError {
-        let message = "no peer tells its log: \(reason)"
+        let message = "no peer returns its log: \(reason)"
         return isDenied ? .denied(message) : .unreachable(message)
     }
 

@@ -136,7 +136,7 @@ extension GuardedNodeos {
     private mutating func takeServerAddress(_ old: [NodeosP2PAddress]) {
         let entries = ini.options[Self.serverOption]
         for entry in entries.dropFirst() {
-            ini.note(at: entry, "nodeos has one listener left, so all links are told the first \(Self.serverOption)")
+            ini.note(at: entry, "nodeos has one listener left, so all links announce the first \(Self.serverOption)")
         }
         ini.remove(Array(entries.dropFirst()))
         let host = addresses.machine.address.host

@@ -29,7 +29,7 @@ enum Happening {
     case phase(token: Int)
     // The flags of configuration files.
     case reportFlag(host: Int, life: Int)
-    case flag(from: Int, to: Int, connection: Int, FlagRecord.Edit?)
+    case flag(from: Int, to: Int, connection: Int, FlagState?)
 }
 
 /// The first message of a peer on a new connection.

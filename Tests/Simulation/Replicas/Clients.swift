@@ -38,7 +38,7 @@ extension World {
     func operate(_ host: Int, _ event: Event) {
         guard hosts[host].replica != nil, !hosts[host].isStopped else { return }
         if case .transfer = event { report.transfersStarted += 1 }
-        trace.add(time, host) { "is told: \(event)" }
+        trace.add(time, host) { "receives: \(event)" }
         let now = hosts[host].clock.reading(at: time)
         if let actions = hosts[host].replica?.step(event, at: now) { perform(actions, host) }
     }

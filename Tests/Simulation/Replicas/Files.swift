@@ -14,7 +14,7 @@ extension World {
         guard let isActive = hosts[host].file, !hosts[host].isStopped else { return }
         trace.add(time, host) { "reads \(isActive) in its file" }
         keep(hosts[host].replica?.readFlag(isActive), host)
-        tellFlag(host)
+        reportFlag(host)
     }
 
     private func keep(_ record: FlagRecord??, _ host: Int) {
@@ -22,7 +22,7 @@ extension World {
     }
 
     /// - Parameter other: nil for all.
-    func tellFlag(_ host: Int, to other: Int? = nil) {
+    func reportFlag(_ host: Int, to other: Int? = nil) {
         guard hosts[host].file != nil, !hosts[host].isStopped, let replica = hosts[host].replica else { return }
         for to in hosts.indices where to != host && other ?? to == to {
             guard let connection = network[to, host].established, network[host, to].cuts == 0 else { continue }
@@ -32,7 +32,7 @@ extension World {
         }
     }
 
-    func hearFlag(_ edit: FlagRecord.Edit?, from: Int, to: Int, _ connection: Int) {
+    func hearFlag(_ edit: FlagState?, from: Int, to: Int, _ connection: Int) {
         guard network[from, to].established == connection, !hosts[to].isStopped else { return }
         hosts[to].replica?.hear(edit, from: PeerID(from + 1))
     }
@@ -42,7 +42,7 @@ extension World {
         guard hosts[host].life == life, hosts[host].replica != nil else { return }
         agenda.add(.reportFlag(host: host, life: life), at: time + Self.reportInterval)
         guard !hosts[host].isStopped else { return }
-        tellFlag(host)
+        reportFlag(host)
         keep(hosts[host].replica?.readFlag(), host)
         followFiles(host)
     }

@@ -79,7 +79,7 @@ extension World {
             .linkUp(
                 PeerID(from + 1), emptyDisk: greeting.emptyDisk, hasGroup: greeting.hasGroup,
                 remembers: greeting.remembers))
-        tellFlag(to, to: from)
+        reportFlag(to, to: from)
     }
 
     func disconnected(_ host: Int, _ from: Int, _ connection: Int) {

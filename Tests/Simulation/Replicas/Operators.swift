@@ -170,7 +170,7 @@ extension TwoRegions {
         agenda.add(.operators, at: time + random.milliseconds(300...3000))
         actByHand()
         for id in commands.keys.sorted() where random.chance(1, in: 15) {
-            trace.add(time, nil) { "command \(id) is told to go back" }
+            trace.add(time, nil) { "command \(id) is asked to go back" }
             commands[id]?.engine.rollBack()
         }
         guard commands.isEmpty || commands.count < 3 && random.chance(1, in: 3) else { return }

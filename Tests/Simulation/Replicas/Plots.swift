@@ -37,7 +37,7 @@ extension World {
         after(500_000_000, .plot(tries: 20))
     }
 
-    private func plotWhenAllIsWell(_ tries: Int) {
+    private func plotWhenHealthy(_ tries: Int) {
         guard time <= undisturbedUntil else { return }
         let leader = newestLeader
         let mayProduce =
@@ -304,7 +304,7 @@ extension World {
         case .transferToward(let host):
             if let leader = newestLeader, leader != host { operate(leader, .transfer(to: PeerID(host + 1))) }
         case .crash(let host, let down): crash(host, restartsAfter: down)
-        case .plot(let tries): plotWhenAllIsWell(tries)
+        case .plot(let tries): plotWhenHealthy(tries)
         }
     }
 }

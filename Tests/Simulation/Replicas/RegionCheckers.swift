@@ -263,7 +263,7 @@ final class RegionCheckers {
             "the log of \(RegionsPlan.names[region]) says that \(end.id) was \(end.isDone ? "" : "not ")done")
     }
 
-    func judge(_ ending: Ending, _ engine: RegionSwitch) {
+    func judge(_ ending: SwitchEnding, _ engine: RegionSwitch) {
         let id = engine.record.id
         switch ending {
         case .done:

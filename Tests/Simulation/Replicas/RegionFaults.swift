@@ -31,7 +31,7 @@ extension TwoRegions {
     func calmDown() {
         isCalm = true
         calmSince = time
-        trace.add(time, nil) { "all is well" }
+        trace.add(time, nil) { "the group is healthy" }
         for from in cuts.indices { for to in cuts.indices { cuts[from][to] = 0 } }
         linkedSince = max(linkedSince, time)
         for region in worlds.indices { enter(region).calmDown() }

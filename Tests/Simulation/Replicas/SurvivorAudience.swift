@@ -52,7 +52,8 @@ struct SurvivorAudience {
     ///   - end: the last block that the survivor has sent.
     func violation(confirmed: [CommittedTransaction], end: BlockID) -> (checker: String, facts: String)? {
         if let lost = confirmed.first(where: { block(with: $0.receipt.id, upTo: end) != $0.block.id }) {
-            let facts = "a client was told that \(lost.receipt.id) is in block \(lost.block.id), which the chain lacks"
+            let facts =
+                "a client got the answer that \(lost.receipt.id) is in block \(lost.block.id), which the chain lacks"
             return ("confirmed is in the chain", facts)
         }
         return rival.map { ("no rival of a published block", "block \($0.id) competes with \(floor?.id as Any)") }

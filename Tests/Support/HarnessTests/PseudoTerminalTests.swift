@@ -126,9 +126,10 @@ import Testing
             let failure = await #expect(throws: Violation.self) {
                 try await shell.shows("the impossible", within: .milliseconds(200)) { $0.text == "something else" }
             }
-            let told = failure?.description ?? ""
+            let reported = failure?.description ?? ""
             #expect(
-                told.contains("the impossible") && told.contains("|only this") && told.contains(#"only \u{1B}[1mthis"#))
+                reported.contains("the impossible") && reported.contains("|only this")
+                    && reported.contains(#"only \u{1B}[1mthis"#))
             // The wait fails at once if the process has exited.
             try await shell.press(.enter)
             await #expect(throws: Violation.self) { try await shell.shows(text: "more", within: .seconds(100)) }

@@ -32,7 +32,7 @@ extension BrokerTests {
                     }
                     consumer.acknowledge(delivery.tag)
                 }
-                try await eventually("all came") { session.count >= part }
+                try await eventually("all messages have arrived") { session.count >= part }
                 let time = ContinuousClock.now - start
                 print(
                     "prefetch \(prefetch), replies \(isReplying): \(Int(Double(part) / (time / .seconds(1)))) per second"

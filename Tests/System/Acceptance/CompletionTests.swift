@@ -109,11 +109,11 @@ extension Acceptance {
                     "LC_ALL": "C.UTF-8",
                 ]) { given, _ in given }, within: .seconds(120))
             try #require(finished.ending == .exit(0), "\(finished)")
-            let told = try JSON(parsing: Array(finished.output.utf8))
-            let screen = try #require(told["screen"]?.string)
+            let reported = try JSON(parsing: Array(finished.output.utf8))
+            let screen = try #require(reported["screen"]?.string)
             let isCalm = !["rror", "not found", "usage", "prodha: "].contains { screen.contains($0) }
-            #expect(isCalm, "\(shell) was told:\n\(screen)")
-            let offered = try #require(told["offers"]?.array)
+            #expect(isCalm, "\(shell) printed:\n\(screen)")
+            let offered = try #require(reported["offers"]?.array)
             return offered.map { words in (words.array ?? []).compactMap(\.string) }
         }
     }

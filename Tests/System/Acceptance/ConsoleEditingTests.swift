@@ -37,12 +37,12 @@ extension Acceptance {
             for key in keys { try await terminal.press(key) }
             try await session.edits(line, at: place)
             try await terminal.type("?")
-            let told = try await terminal.shows("'\(line)?' is explained") { screen -> [String]? in
+            let reported = try await terminal.shows("'\(line)?' is explained") { screen -> [String]? in
                 let lines = screen.lines(from: row).map(\.text)
                 let isAll = words.allSatisfy { word in lines.contains { Self.explains(word, $0) } }
                 return isAll ? lines : nil
             }
-            for word in absent { #expect(!told.contains { Self.explains(word, $0) }, "\(word): \(told)") }
+            for word in absent { #expect(!reported.contains { Self.explains(word, $0) }, "\(word): \(reported)") }
             // The unchanged line is shown again below the help.
             try await session.edits(line, at: place)
             #expect(terminal.screen.current.line.row > row + words.count)

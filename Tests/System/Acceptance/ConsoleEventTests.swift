@@ -30,14 +30,14 @@ extension Acceptance {
                     ["transfer", "--to", "\(next.id)", "--config", leader.configurationFile.path],
                     in: cluster.directory)
                 try #require(moved.ending == .exit(0), "\(moved)")
-                let told = try await event(
+                let reported = try await event(
                     session, #"east: peer \#(next.id) leads now \(was peer \#(leader.id)\), term \d+"#)
                 let term = try #require(try await next.status()["raft.term"]?.int)
-                #expect(told.hasSuffix("term \(term)"))
+                #expect(reported.hasSuffix("term \(term)"))
                 // The edited line reappears unchanged below the event, with an updated prompt.
                 try await session.edits("histor", at: 4, "the peer follows") { $0.role == "follower" }
                 let rows = session.terminal.screen.lines()
-                let place = try #require(rows.first { $0.text == told }?.row)
+                let place = try #require(rows.first { $0.text == reported }?.row)
                 #expect(place < session.terminal.screen.cursorRow)
                 #expect(rows.count { $0.text.hasSuffix("> histor") } == 1, "\(session.terminal)")
                 // Editing continues.

@@ -143,7 +143,7 @@ extension Acceptance {
                 for peer in cluster.others(than: leader) { try await peer.startAndServe() }
                 let next = try await cluster.leader()
                 try await session.run("connect \(next.id)")
-                try await session.prompt("all is well") { $0.peer == "east/\(next.id)" && $0.state == "ok" }
+                try await session.prompt("the group is healthy") { $0.peer == "east/\(next.id)" && $0.state == "ok" }
             }
         }
 

@@ -45,7 +45,9 @@ extension Acceptance {
 
         @Test func aScriptStopsAtTheFirstFailureWithItsExitCode() async throws {
             try await withEast { cluster, leader, chain in
-                try await eventually("all is well") { try await run(cluster, commands("status")).ending == .exit(0) }
+                try await eventually("the group is healthy") {
+                    try await run(cluster, commands("status")).ending == .exit(0)
+                }
                 let well = try await run(cluster, commands("status", "peers", "help status"))
                 #expect(well.ending == .exit(0) && well.errors.isEmpty, "\(well)")
                 #expect(try await run(cluster, input: "status\npeers\n\n# that is all\nhelp").ending == .exit(0))
@@ -166,8 +168,8 @@ extension Acceptance {
                 let dead = try await run(
                     cluster, ["-o", "json", "--keep-going"] + commands("history", "log", "status"))
                 _ = try documents(dead.output)
-                let told = try documents(dead.errors)
-                #expect(dead.ending == .exit(69) && told.allSatisfy { $0["error.exit_code"]?.int == 69 }, "\(dead)")
+                let reported = try documents(dead.errors)
+                #expect(dead.ending == .exit(69) && reported.allSatisfy { $0["error.exit_code"]?.int == 69 }, "\(dead)")
             }
         }
 

@@ -85,8 +85,8 @@ extension Acceptance {
                     #expect(try await switchID(regions.east) == nil)
 
                     let started = try await begin(session, "west")
-                    let told = try await session.ended("failover --region west --reason drill", from: started)
-                    #expect(told.count > 5, "its steps: \(told)")
+                    let reported = try await session.ended("failover --region west --reason drill", from: started)
+                    #expect(reported.count > 5, "its steps: \(reported)")
                     try await waitUntilActive(regions, "west")
                     try await load.advances(by: 2)
                     try await session.prompt("the old region stands by") {
@@ -229,7 +229,7 @@ extension Acceptance {
                         let answer = try await cluster.leader().post("/v1/prodha/region/switch/begin", switchRecord)
                         try #require(answer.status == 200, "\(answer)")
                     }
-                    try await session.terminal.shows("it is told") { screen in
+                    try await session.terminal.shows("the console announces the switch") { screen in
                         screen.lines().contains {
                             $0.text.hasPrefix("-- ") && $0.text.contains("switch") && $0.text.contains("west")
                         }

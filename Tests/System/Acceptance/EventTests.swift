@@ -129,7 +129,7 @@ extension Acceptance {
                 try await cluster.start()
                 let leader = try await cluster.leader()
                 let readers = (0..<64).map { _ in EventReader(leader) }
-                try await eventually("all are taken in") { readers.allSatisfy(\.isSubscribed) }
+                try await eventually("all readers are subscribed") { readers.allSatisfy(\.isSubscribed) }
                 try #require(try await leader.get("/v1/prodha/events").status == 503)
                 try await cluster.commit(try Chain().growing { try $0.next(3) })
                 for reader in readers {
@@ -147,8 +147,8 @@ extension Acceptance {
 
         @Test func theOperatorsCommandIsRunForEachChange() async throws {
             try await withCluster(.calm) { cluster in
-                let told = cluster.directory.appending(path: "told")
-                let program = try script("echo \"$PRODHA_EVENT $1 $(cat)\" >> \(told.path)", in: cluster)
+                let reported = cluster.directory.appending(path: "reported")
+                let program = try script("echo \"$PRODHA_EVENT $1 $(cat)\" >> \(reported.path)", in: cluster)
                 for peer in cluster.peers {
                     try peer.edit { $0["on_change"] = [.string(program), .string("peer-\(peer.id)")] }
                 }
@@ -156,13 +156,13 @@ extension Acceptance {
                 let leader = try await cluster.leader()
                 try await cluster.commit(try Chain().growing { try $0.next(3) })
                 try #require(try await leader.post("/v1/prodha/region/pause", ["reason": "page me"]).status == 200)
-                try await eventually("all three are told of the pause") {
-                    let lines = try String(contentsOf: told, encoding: .utf8).split(separator: "\n")
+                try await eventually("on_change gets the pause on all three peers") {
+                    let lines = try String(contentsOf: reported, encoding: .utf8).split(separator: "\n")
                     return Set(cluster.peers.map(\.id)).allSatisfy { id in
                         lines.contains { $0.hasPrefix("region peer-\(id) {") && $0.contains("page me") }
                     }
                 }
-                let lines = try String(contentsOf: told, encoding: .utf8).split(separator: "\n")
+                let lines = try String(contentsOf: reported, encoding: .utf8).split(separator: "\n")
                 try #require(lines.contains { $0.hasPrefix("role peer-\(leader.id) {") && $0.contains("leads") })
                 try #require(!lines.contains { $0.hasPrefix("commit ") }, "a command for each block")
                 for line in lines {

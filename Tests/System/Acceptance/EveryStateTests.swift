@@ -140,12 +140,12 @@ extension Acceptance {
             let lines = try log.output.split(separator: "\n").map { try JSON(parsing: Array($0.utf8)) }
             try #require(!lines.isEmpty && lines.allSatisfy(known.contains), "\(log)")
 
-            let told = try #require(try await runner.json(["history"], .exit(0))["regions"]?.array?.first)
-            let sourcePeer = try runner.cluster.peer(try #require(told["told_by"]?.int, "\(told)"))
+            let reported = try #require(try await runner.json(["history"], .exit(0))["regions"]?.array?.first)
+            let sourcePeer = try runner.cluster.peer(try #require(reported["told_by"]?.int, "\(reported)"))
             try #require(!runner.silent.contains(sourcePeer.id))
             let kept = try await sourcePeer.get("/v1/prodha/history").document()
-            let (shown, written) = (told["entries"]?.array ?? [], kept["entries"]?.array ?? [])
-            try #require(!shown.isEmpty && shown.allSatisfy(written.contains), "\(told) but \(kept)")
+            let (shown, written) = (reported["entries"]?.array ?? [], kept["entries"]?.array ?? [])
+            try #require(!shown.isEmpty && shown.allSatisfy(written.contains), "\(reported) but \(kept)")
 
             let incident = try await runner.run(["log", "--incident"])
             try #require(incident.ending == .exit(0), "\(incident)")
@@ -326,7 +326,7 @@ extension Acceptance {
                 try await look(runner, .exit(2), "paused", "paused")
                 try await act(runner, ["resume"], [0])
                 try network.join()
-                try await eventually("all is well") { try await runner.run(["status"]).ending == .exit(0) }
+                try await eventually("the group is healthy") { try await runner.run(["status"]).ending == .exit(0) }
             }
         }
 

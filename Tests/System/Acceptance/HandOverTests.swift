@@ -23,7 +23,7 @@ extension Acceptance {
                         try #require(try await follower.status()["raft.role"]?.string == "leader")
                         try #require(try await cluster.leader() === follower)
                         // The history records who asked, and the result.
-                        try await eventually("the history tells") {
+                        try await eventually("the history shows the hand-over") {
                             let entries =
                                 try await follower.get("/v1/prodha/history").document()["entries"]?.array ?? []
                             let last = entries.last { $0["event"]?.string == "transfer" }

@@ -114,7 +114,7 @@ extension Acceptance {
                     ["log", "--data-dir", peer.dataDirectory.path, "--from", "1", "-o", "json"], in: cluster.directory)
                 let sound = try entries(good.output)
                 try #require(!sound.isEmpty, "\(good)")
-                var told = 0
+                var reported = 0
                 for round in 0..<8 * rounds {
                     let copy = cluster.directory.appending(path: "copy-\(round)")
                     try FileManager.default.copyItem(at: peer.dataDirectory, to: copy)
@@ -135,12 +135,12 @@ extension Acceptance {
                     switch read.ending {
                     case .exit(0): break
                     case .exit(1):
-                        told += 1
+                        reported += 1
                         try #require(read.errors.contains("\"name\""), "\(read)")
                     default: throw Violation(description: "round \(round): \(read)")
                     }
                 }
-                print("\(told) of \(8 * rounds) damaged copies ended with an error")
+                print("\(reported) of \(8 * rounds) damaged copies ended with an error")
                 try await peer.startAndServe()
             }
         }
@@ -188,8 +188,8 @@ extension Acceptance {
                 try #require(try await process.end() == .exit(0))
                 let shown = try entries(try String(contentsOf: output, encoding: .utf8))
                 try #require(shown.map { $0["index"]?.int } == Array(1...shown.count), "gaps or repetitions")
-                let told = try String(contentsOf: errors, encoding: .utf8)
-                try #require(told.contains("continuing with peer"), "\(told)")
+                let reported = try String(contentsOf: errors, encoding: .utf8)
+                try #require(reported.contains("continuing with peer"), "\(reported)")
             }
         }
 
@@ -209,18 +209,18 @@ extension Acceptance {
                     try #require(moved.ending == .exit(0), "\(moved)")
                     try await load.advances()
                 }
-                let told = try await run(cluster, ["--incident", "-o", "json"])
-                try #require(told.ending == .exit(0), "\(told)")
-                let json = try JSON(parsing: Array(told.output.utf8))
+                let reported = try await run(cluster, ["--incident", "-o", "json"])
+                try #require(reported.ending == .exit(0), "\(reported)")
+                let json = try JSON(parsing: Array(reported.output.utf8))
                 let items = try #require(json["items"]?.array)
                 let terms = items.compactMap { $0["term"]?.int }
-                try #require(terms == terms.sorted() && terms.count == items.count, "\(told)")
+                try #require(terms == terms.sorted() && terms.count == items.count, "\(reported)")
                 let entries = items.compactMap { $0["index"]?.int }
-                try #require(entries == entries.sorted() && Set(entries).count == entries.count, "\(told)")
+                try #require(entries == entries.sorted() && Set(entries).count == entries.count, "\(reported)")
                 func place(_ peer: Int?, _ words: String) throws -> Int {
                     try #require(
                         items.firstIndex { $0["peer"]?.int == peer && $0["what"]?.string?.hasPrefix(words) == true },
-                        "nothing of \(words): \(told)")
+                        "nothing of \(words): \(reported)")
                 }
                 let now = try await cluster.leader()
                 let between = try #require(cluster.running.first { $0 !== now })
@@ -229,10 +229,10 @@ extension Acceptance {
                 let drill = try place(nil, "transfer to peer \(now.id) by")
                 let end = try place(now.id, "peer \(now.id) leads")
                 try #require(
-                    try place(nil, "peer \(first.id) leads") < leads && leads < drill && drill < end, "\(told)")
+                    try place(nil, "peer \(first.id) leads") < leads && leads < drill && drill < end, "\(reported)")
                 _ = try place(now.id, "the link to peer \(first.id) is down")
-                try #require(json["notes"]?.text.contains("peer \(first.id) does not answer") == true, "\(told)")
-                try #require(json["clocks"]?.array?.count == 2, "\(told)")
+                try #require(json["notes"]?.text.contains("peer \(first.id) does not answer") == true, "\(reported)")
+                try #require(json["clocks"]?.array?.count == 2, "\(reported)")
                 let recent = try await run(cluster, ["--incident", "--since", "1s", "-o", "tsv"])
                 try #require(recent.output.split(separator: "\n").count < items.count, "\(recent)")
             }

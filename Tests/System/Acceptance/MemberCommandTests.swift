@@ -138,7 +138,7 @@ extension Acceptance {
                     ["validate", "--live", try cluster.peer(3).configurationFile.path], in: cluster.directory)
                 try #require(check.output.contains("peers 1, 2 and 3, now 3, 4, 5 and 6"), "\(check)")
                 try #require(check.output.contains("\"leader_election_quorum_size\": 3,"), "\(check)")
-                try await eventually("all is well") { try await run(cluster, ["status"]).ending == .exit(0) }
+                try await eventually("the group is healthy") { try await run(cluster, ["status"]).ending == .exit(0) }
                 let head = try #require(try await cluster.leader().head())
                 try await cluster.allReach(head.number)
             }

@@ -94,6 +94,7 @@ extension Acceptance {
         @Test(arguments: [
             #"{"operation":3}"#, #"{"reason":"two\nlines"}"#, #"{"operation":""}"#, #"{"reason":7}"#, "[]", "x",
             #"{"who":"\#(String(repeating: "w", count: 200))"}"#,
+            #"{"who": "configuration files", "operation": "files-1"}"#,
         ])
         func badBodiesAreRefusedAndChangeNothing(_ body: String) async throws {
             try await withCluster(.calm) { cluster in
@@ -203,7 +204,9 @@ extension Acceptance {
                 let paused = try await run(cluster, "pause")
                 try #require(paused.ending == .exit(0), "\(paused)")
                 leader.send(SIGCONT)
-                try await eventually("it knows too") { try await leader.status()["production.paused"]?.bool == true }
+                try await eventually("the leader shows the pause") {
+                    try await leader.status()["production.paused"]?.bool == true
+                }
                 try #require(try await history(cluster).count { $0["event"]?.string == "pause" } == 1)
             }
         }
@@ -221,8 +224,8 @@ extension Acceptance {
                     try #require(refused.ending == .exit(3), "\(refused)")
                     try #require(refused.errors.contains("nothing was done") && refused.output.isEmpty, "\(refused)")
                 }
-                let told = try await run(cluster, "history")
-                try #require(told.ending == .exit(0) && told.output.contains("does not lead"), "\(told)")
+                let reported = try await run(cluster, "history")
+                try #require(reported.ending == .exit(0) && reported.output.contains("does not lead"), "\(reported)")
                 try await cluster.peers[0].kill()
                 let nobody = try await run(cluster, "history")
                 try #require(nobody.ending == .exit(69), "\(nobody)")

@@ -47,7 +47,9 @@ extension Acceptance {
                                             throw Violation(description: "it hung, and first says: \(document)")
                                         }
                                     }
-                                    try await eventually("it was asked a lot") { questions.answers > before + 500 }
+                                    try await eventually("the peer has answered 500 more requests") {
+                                        questions.answers > before + 500
+                                    }
                                     try network.join()
                                     try await eventually("it follows") { try await old.leaderID() == new.id }
                                     try await rest.advances()

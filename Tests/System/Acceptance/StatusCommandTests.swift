@@ -53,7 +53,7 @@ extension Acceptance {
                 try await cluster.start()
                 try await cluster.commit(try Chain().growing { try $0.next(3) })
                 try await cluster.allReach(1002)
-                try await eventually("all is well") { try await status(cluster).ending == .exit(0) }
+                try await eventually("the group is healthy") { try await status(cluster).ending == .exit(0) }
                 try await check(cluster, ending: .exit(0))
 
                 // This includes the peer whose file the command reads.
@@ -62,7 +62,7 @@ extension Acceptance {
                     try await eventually("a dead peer is noticed") { try await status(cluster).ending == .exit(2) }
                     try await check(cluster, ending: .exit(2))
                     try await peer.startAndServe()
-                    try await eventually("it is well again") { try await status(cluster).ending == .exit(0) }
+                    try await eventually("the group is healthy again") { try await status(cluster).ending == .exit(0) }
                 }
                 for peer in cluster.peers[1...] {
                     try await peer.kill()

@@ -33,7 +33,7 @@ extension Acceptance {
         /// Checks that `status` shows all three regions, whichever region's file it is given.
         private func statusAgrees(_ active: Int, _ regions: Regions) async throws {
             for cluster in regions.clusters {
-                try await eventually("status tells that \(regions.names[active]) produces and the others are ready") {
+                try await eventually("status shows that \(regions.names[active]) produces and the others are ready") {
                     let status = try await run(cluster, "status")
                     let words = status.output.split(whereSeparator: \.isWhitespace).joined(separator: " ")
                     return status.ending == .exit(0)

@@ -46,10 +46,10 @@ extension Acceptance {
         }
 
         private func knows(_ peer: Peer, _ transaction: Recorded) async throws {
-            let told = try await state(transaction.id, peer)
+            let reported = try await state(transaction.id, peer)
             try #require(
-                told["state"]?.string == "committed" && told["block_num"]?.int == transaction.block.number
-                    && told["block_id"]?.string == transaction.block.id, "\(told)")
+                reported["state"]?.string == "committed" && reported["block_num"]?.int == transaction.block.number
+                    && reported["block_id"]?.string == transaction.block.id, "\(reported)")
         }
 
         @Test func everyPeerKnowsTheTransactionsOfTheBlocksAlsoAfterARestart() async throws {
@@ -64,12 +64,12 @@ extension Acceptance {
                 let later = transactions.filter { $0.block.number > early[49].number }
                 try #require(later.count >= 5)
                 for transaction in later.prefix(5) {
-                    let told = try await state(transaction.id, cluster.peers[0])
+                    let reported = try await state(transaction.id, cluster.peers[0])
                     // A deferred transaction may already be known from its first receipt.
-                    if told["state"]?.string != "committed" {
-                        #expect(told["state"]?.string == "unknown", "\(told)")
-                        #expect(told["not_in_blocks.from"]?.int == blocks[0].number)
-                        #expect(told["not_in_blocks.to"]?.int == early[49].number)
+                    if reported["state"]?.string != "committed" {
+                        #expect(reported["state"]?.string == "unknown", "\(reported)")
+                        #expect(reported["not_in_blocks.from"]?.int == blocks[0].number)
+                        #expect(reported["not_in_blocks.to"]?.int == early[49].number)
                     }
                 }
                 try await cluster.commit(Array(blocks.dropFirst(50)))
@@ -117,12 +117,12 @@ extension Acceptance {
                 let lowest = try #require(try await late.status()["transactions.known_from_block_num"]?.int)
                 #expect(lowest > blocks[20].number)
                 for transaction in try transactions(of: blocks) {
-                    let told = try await state(transaction.id, late)
+                    let reported = try await state(transaction.id, late)
                     if transaction.block.number >= lowest {
-                        #expect(told["block_num"]?.int == transaction.block.number, "\(told)")
+                        #expect(reported["block_num"]?.int == transaction.block.number, "\(reported)")
                     } else {
-                        #expect(told["state"]?.string == "unknown", "\(told)")
-                        #expect(told["not_in_blocks.from"]?.int == lowest, "\(told)")
+                        #expect(reported["state"]?.string == "unknown", "\(reported)")
+                        #expect(reported["not_in_blocks.from"]?.int == lowest, "\(reported)")
                     }
                 }
             }

@@ -222,7 +222,7 @@ extension Acceptance {
                 try await leader.commit(try chain.candidate()).error(409, "region_unconfirmed")
                 // One peer of west cannot know west's state. A quorum of two can.
                 try await regions.west.start([regions.west.peers[0]])
-                try await always("one peer's word is not west's") {
+                try await always("one peer's report does not stand for west") {
                     try await leader.canProduce()["reason"]?.string == "region_unconfirmed"
                 }
                 try await regions.west.start([regions.west.peers[1]])
@@ -368,14 +368,16 @@ extension Acceptance {
                 }
                 try await eventually("the first one hears west") { try await report(first)?["current"]?.bool == true }
                 for peer in others {
-                    try await eventually("it tells peer \(peer.id)") { try await report(peer)?["epoch"] != nil }
+                    try await eventually("the report reaches peer \(peer.id)") {
+                        try await report(peer)?["epoch"] != nil
+                    }
                     try #require(try await report(peer)?["current"]?.bool == false)
                 }
                 try await first.kill()
                 try await others[1].kill()
                 try await others[1].startAndServe()
                 _ = try await regions.east.leader()
-                try await always("peer \(others[0].id) tells it no further", for: .seconds(4)) {
+                try await always("peer \(others[0].id) does not pass the report on", for: .seconds(4)) {
                     try await report(others[1])?["epoch"] == nil
                 }
                 try #require(try await report(others[0])?["epoch"] != nil)

@@ -37,7 +37,7 @@ extension Acceptance {
                         try await load.advances(by: 20)
                     }
                     // A link that broke while the last one was exchanged is dialled again.
-                    try await eventually("status finds all well, and the new version") {
+                    try await eventually("status shows a healthy group, and the new version") {
                         let status = try await Program.run(
                             ["status", "--config", leader.configurationFile.path], in: cluster.directory)
                         return status.ending == .exit(0) && status.output.contains("\(old)+next")

@@ -31,7 +31,7 @@ extension Guarded {
             let client = try Nodeos(.nobody, in: chain.cluster.directory.appending(path: "client"))
             defer { client.killNow() }
             try await client.startAndServe(.usual, chain.dialling([machine]))
-            try await eventually("it has what is irreversible") {
+            try await eventually("the node has the irreversible blocks") {
                 let irreversible = try await machine.nodeos.info()["last_irreversible_block_num"]?.int
                 return try await client.head().number >= irreversible ?? .max
             }
@@ -99,7 +99,7 @@ extension Guarded {
                 let client = try Nodeos(.nobody, in: cluster.directory.appending(path: "client"))
                 defer { client.killNow() }
                 try await client.startAndServe(.usual, ["--p2p-peer-address", "127.0.0.1:\(machine.gatePort)"])
-                try await eventually("it has what is irreversible") {
+                try await eventually("the node has the irreversible blocks") {
                     try await client.head().number >= block.number - 1
                 }
                 try await always("it does not get the abandoned block") { try await client.head().id != block.id }
@@ -132,7 +132,7 @@ extension Guarded {
                     try await machine.peer.start()
                 }
                 for machine in machines { try await machine.peer.serves() }
-                try await eventually("one of them says so", within: .seconds(60)) {
+                try await eventually("a peer logs why the region cannot start", within: .seconds(60)) {
                     machines.contains { $0.peer.log.contains("cannot start while another nodeos makes blocks") }
                 }
                 for machine in machines {

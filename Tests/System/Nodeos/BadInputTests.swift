@@ -32,7 +32,7 @@ extension Guarded {
                     try #require(try await machine.peer.end() == .exit(78))
                     let logged = String(machine.peer.log.dropFirst(mark))
                     #expect(logged.contains(expected), "\(logged)")
-                    #expect(!logged.contains(key), "it tells the key")
+                    #expect(!logged.contains(key), "the log contains the key")
                 }
                 try await chain.advances()
                 try machine.write(key: Nodeos.developmentWIF)
@@ -93,7 +93,7 @@ extension Guarded {
                 try machine.nodeos.wipe()
                 try machine.nodeos.setGenesisTime("2024-01-01T00:00:00.000")
                 try await machine.nodeos.startAndServe()
-                try await eventually("it is told") {
+                try await eventually("the status names the wrong chain") {
                     try await machine.status()["condition"]?.string == "wrong_chain"
                 }
                 try await machine.peer.says("another chain")
@@ -117,7 +117,7 @@ extension Guarded {
                 try await machine.nodeos.start()
                 try await machine.nodeos.end()
                 try #require(machine.nodeos.log.contains("dirty"))
-                try await eventually("what to do is told") {
+                try await eventually("the remedy is reported") {
                     let status = try await machine.status()
                     return status["reachable"]?.bool == false && status["condition"]?.string == "unreachable"
                         && status["problem"]?.string?.contains("--replay-blockchain") == true

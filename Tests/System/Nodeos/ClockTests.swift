@@ -42,7 +42,7 @@ extension Guarded {
                 try await chain.advances(by: 6)
                 let gap = chain.watch.longestGap(since: start)
                 print("clock of \(whose) set \(seconds) s ahead: longest time without a block \(gap)")
-                try await eventually("it is told") { try await reportsClockProblem(machine) }
+                try await eventually("the status reports the clock") { try await reportsClockProblem(machine) }
                 let end = try await chain.outside.head().number
                 let slots = try await Heights.slots(chain.outside, height...end)
                 let now = Int(Date().timeIntervalSince1970 * 2) - 2 * 946_684_800

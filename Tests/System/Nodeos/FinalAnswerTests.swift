@@ -43,12 +43,14 @@ extension Guarded {
                     let found = try await sendCopies(alteration, to: machine, chain)
                     try chain.relay.restore()
                     for (id, number) in found {
-                        let told = try await value("peer \(machine.peer.id) has read block \(number)") { () -> JSON? in
-                            let told = try await machine.peer.get("/v1/prodha/transaction?id=\(id)").document()
-                            return told["not_in_blocks.to"]?.int ?? .max >= number ? told : nil
+                        let reported = try await value("peer \(machine.peer.id) has read block \(number)") {
+                            () -> JSON? in
+                            let reported = try await machine.peer.get("/v1/prodha/transaction?id=\(id)").document()
+                            return reported["not_in_blocks.to"]?.int ?? .max >= number ? reported : nil
                         }
-                        let isRight = told["block_num"]?.int == number && told["receipt_status"]?.string == "executed"
-                        #expect(isRight, "\(alteration): block \(number) has \(id): \(told)")
+                        let isRight =
+                            reported["block_num"]?.int == number && reported["receipt_status"]?.string == "executed"
+                        #expect(isRight, "\(alteration): block \(number) has \(id): \(reported)")
                     }
                 }
             }

@@ -78,8 +78,10 @@ extension Guarded {
                         }
                         return activation?["transaction_id"]?.string
                     }
-                    let told = try await value("the chain has \(id)") { try await activatedKey(by: id, chain.outside) }
-                    #expect(told == key(of: leader, chain))
+                    let reported = try await value("the chain has \(id)") {
+                        try await activatedKey(by: id, chain.outside)
+                    }
+                    #expect(reported == key(of: leader, chain))
                     let next = try #require(chain.others(than: leader).first)
                     let moved = try await leader.peer.post("/v1/prodha/transfer", ["to": .int(next.peer.id)])
                     #expect(moved.status == 200, "\(moved)")

@@ -209,7 +209,9 @@ extension Guarded {
             let goal = try await chain.outside.head().number
             let start = ContinuousClock.now
             try await node.ask("/v1/net/connect", .string("127.0.0.1:\(port)"))
-            try await eventually("it has all", within: .seconds(600)) { try await node.head().number >= goal }
+            try await eventually("the node has all blocks", within: .seconds(600)) {
+                try await node.head().number >= goal
+            }
             let time = (ContinuousClock.now - start) / .seconds(1)
             try await node.kill()
             return time

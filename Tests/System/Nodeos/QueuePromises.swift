@@ -223,7 +223,7 @@ final class QueuePromises: Sendable {
         let (repeated, told) = state.withLock { ($0.repeated, $0.blockMessages) }
         let inChain = Set(places.values.joined().map(\.blockID))
         for id in told.values where !inChain.contains(id) {
-            throw Violation(description: "a message tells of block \(id), which the chain has not")
+            throw Violation(description: "a message names block \(id), which the chain lacks")
         }
         print(
             """

@@ -282,7 +282,7 @@ extension Guarded {
         @Test func aMissingQueueIsReportedAndConsumedOnceItExists() async throws {
             try await withQueue(["queue": "later", "retry_timeout_us": 1_000_000]) { chain, broker in
                 let machine = try await chain.producer()
-                try await eventually("it says so") {
+                try await eventually("the queue's status shows it") {
                     let document = try await machine.queue()
                     return document["state"]?.string == "failing"
                         && document["reason"]?.string?.contains("later") == true

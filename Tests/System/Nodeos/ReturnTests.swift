@@ -129,7 +129,7 @@ extension Guarded {
                 }
                 // None of its blocks gets out any more.
                 try await withClient(of: east[0], chain, "client") { client in
-                    try await eventually("it has what is the chain's") { try await client.head().number >= base }
+                    try await eventually("the node has the chain's blocks") { try await client.head().number >= base }
                     try await always("it gets no lost block") { try await client.id(at: base + 1) != lost[base + 1] }
                 }
 

@@ -98,7 +98,7 @@ extension Guarded {
             try await chain.advances()
         }
 
-        @Test(arguments: [true, false]) func aWaitingClientIsToldOnlyOfABlockOfTheChain(othersGoOn: Bool) async throws {
+        @Test(arguments: [true, false]) func aWaitingClientLearnsOnlyOfABlockOfTheChain(othersGoOn: Bool) async throws {
             try await withStrandedClient(othersGoOn: othersGoOn) { chain, stranded in
                 try await activate(stranded.survivor.peer, chain)
                 let isKept = try await chain.outside.id(at: stranded.block.number) == stranded.block.id

@@ -60,8 +60,10 @@ extension Guarded {
                         #expect(again.json?["processed.receipt.status"]?.string == "executed")
                         for other in chain.machines {
                             try await other.peer.reaches(number)
-                            let told = try await other.peer.get("/v1/prodha/transaction?id=\(id)").document()
-                            #expect(told["state"]?.string == "committed" && told["block_num"]?.int == number, "\(told)")
+                            let reported = try await other.peer.get("/v1/prodha/transaction?id=\(id)").document()
+                            #expect(
+                                reported["state"]?.string == "committed" && reported["block_num"]?.int == number,
+                                "\(reported)")
                         }
                     }
                 }
@@ -90,8 +92,8 @@ extension Guarded {
                     let response = try await machine.peer.post("/v1/chain/push_transaction", transaction)
                     try #require(response.status == 202, "\(response)")
                     let id = try #require(response.json?["transaction_id"]?.string)
-                    let told = try await machine.peer.get("/v1/prodha/transaction?id=\(id)").document()
-                    #expect(told["state"]?.string == "committed")
+                    let reported = try await machine.peer.get("/v1/prodha/transaction?id=\(id)").document()
+                    #expect(reported["state"]?.string == "committed")
                 }
             }
         }
@@ -180,13 +182,13 @@ extension Guarded {
                     "/v1/chain/send_transaction?timeout_ms=60000", transaction, within: .seconds(70))
                 try await Task.sleep(for: .seconds(4))
                 for machine in others { try await machine.restart(.prodha) }
-                let told = try await long
+                let reported = try await long
                 // The leader's nodeos may have had it in the block that it was making.
                 let document = try await producer.peer.get("/v1/prodha/transaction?id=\(id)").document()
-                if told.status == 202 {
+                if reported.status == 202 {
                     #expect(document["state"]?.string == "committed", "\(document)")
                 } else {
-                    #expect(told.status == 500 && told.reason == "expired_tx_exception", "\(told)")
+                    #expect(reported.status == 500 && reported.reason == "expired_tx_exception", "\(reported)")
                     #expect(document["state"]?.string == "expired", "\(document)")
                 }
                 print("without a leader it was \(document["state"] ?? .null)")
@@ -262,13 +264,15 @@ extension Guarded {
                 try await follower.kill(.prodha)
                 try await follower.restart(.prodha)
                 try await eventually("it has read its log") {
-                    let told = try await follower.peer.get("/v1/prodha/transaction?id=\(id)").document()
-                    guard told["state"]?.string == "committed" else { throw TimedOut(description: "\(told)") }
-                    return told["block_num"] == response.json?["block_num"]
+                    let reported = try await follower.peer.get("/v1/prodha/transaction?id=\(id)").document()
+                    guard reported["state"]?.string == "committed" else { throw TimedOut(description: "\(reported)") }
+                    return reported["block_num"] == response.json?["block_num"]
                 }
                 let other = String(repeating: "0", count: 64)
-                let told = try await follower.peer.get("/v1/prodha/transaction?id=\(other)").document()
-                #expect(told["state"]?.string == "unknown" && told["not_in_blocks.from"]?.int ?? 99 <= 2, "\(told)")
+                let reported = try await follower.peer.get("/v1/prodha/transaction?id=\(other)").document()
+                #expect(
+                    reported["state"]?.string == "unknown" && reported["not_in_blocks.from"]?.int ?? 99 <= 2,
+                    "\(reported)")
                 try await follower.peer.get("/v1/prodha/transaction?id=12").error(400, "malformed_request")
             }
         }

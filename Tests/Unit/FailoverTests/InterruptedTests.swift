@@ -26,7 +26,7 @@ struct InterruptedTests {
     private static func run(
         _ engine: inout RegionSwitch, _ name: String, in world: inout World, late: inout [(SwitchRequest, after: Int)],
         until interruption: Interruption? = nil
-    ) -> Ending? {
+    ) -> SwitchEnding? {
         var count = 0
         for _ in 0..<2_000 {
             let lost = engine.fromIsLost

@@ -21,7 +21,7 @@ private struct Stage {
     }
 
     /// Runs the engine until it ends or `stop` returns true.
-    mutating func run(until stop: (Stage) -> Bool = { _ in false }) -> Ending? {
+    mutating func run(until stop: (Stage) -> Bool = { _ in false }) -> SwitchEnding? {
         for _ in 0..<20_000 where !stop(self) {
             let directive = engine.next(
                 from: from(world.facts("east")), to: to(world.facts("west")), at: world.now)
@@ -121,13 +121,13 @@ struct SwitchTests {
         stage.to = {
             turn += 1
             var facts = $0
-            // Twenty readings, `Limits.pauseMS` apart, take less time than any step's limit.
+            // Twenty readings, `SwitchLimits.pauseMS` apart, take less time than any step's limit.
             facts.chain = turn / 20 % 2 == 0 ? .unknown : .none
             return .facts(facts)
         }
         guard case .rolledBack(let why)? = stage.run() else { return fail("not rolled back") }
-        #expect(why.contains("it took longer than \(Limits.phaseMS / 1_000) s"), "\(why)")
-        #expect(stage.world.now >= Limits.phaseMS && stage.world.now < Limits.phaseMS + 30_000)
+        #expect(why.contains("it took longer than \(SwitchLimits.phaseMS / 1_000) s"), "\(why)")
+        #expect(stage.world.now >= SwitchLimits.phaseMS && stage.world.now < SwitchLimits.phaseMS + 30_000)
         #expect(stage.steps.contains(.catchUp) && stage.steps.contains(.stop))
         #expect(stage.world.active == ["east"])
     }

@@ -32,7 +32,7 @@ struct World {
 
     enum Event {
         case came(SwitchRequest, by: String, ModelRegion.Answer, ModelRegion)
-        case ended(String, Ending)
+        case ended(String, SwitchEnding)
         case did(String)
     }
 
@@ -160,7 +160,7 @@ struct World {
     }
 
     /// Checks that the engine's result matches the logs. From then on its late requests must have no effect.
-    mutating func judge(_ ending: Ending, of engine: RegionSwitch, by name: String) {
+    mutating func judge(_ ending: SwitchEnding, of engine: RegionSwitch, by name: String) {
         note(.ended(name, ending))
         let record = engine.record
         let outcome: SwitchResult

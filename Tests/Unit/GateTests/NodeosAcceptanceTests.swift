@@ -177,12 +177,12 @@ struct NodeosAcceptanceTests {
             try await first.commit(common + others.prefix(1))
             // nodeos may break the tie between the two blocks by ID, and switch to the group's at once.
             let competitor = try BlockHeader(parsingPrefixOf: others[0]).id
-            try await eventually("it is not well any more, or has switched") {
+            try await eventually("nodeos is unhealthy, or has switched forks") {
                 try await a.info().head == competitor ? true : !first.isHealthy()
             }
             if try await a.info().head != competitor {
                 #expect(try await a.info().head == own)
-                try await first.until("it says so") {
+                try await first.until("the queue's status shows it") {
                     $0.condition == .diverged(own) && $0.production == .paused && $0.distance == 0
                 }
             }
@@ -213,7 +213,7 @@ struct NodeosAcceptanceTests {
             try await guarded.until("it produces") { $0.isReadyToProduce }
             try await eventually("a block") { try await nodeos.info().head.blockNumber > head.blockNumber }
             try await guarded.confirm(7)
-            try await eventually("the head is told") { try await guarded.answer(to: 7) != nil }
+            try await eventually("nodeos reports its head") { try await guarded.answer(to: 7) != nil }
             // The lease is lost: signatures are refused, then it pauses.
             try await nodeos.loop.submit { nodeos.maySign = { false } }.get()
             try await guarded.mayProduce(false)
@@ -239,7 +239,7 @@ struct NodeosAcceptanceTests {
             }
             try await guarded.confirm(1)
             try await eventually("no head") { try await guarded.answer(to: 1) == .some(nil) }
-            try await eventually("not well") { try await !guarded.isHealthy() }
+            try await eventually("nodeos is unhealthy") { try await !guarded.isHealthy() }
             nodeos.process.send(SIGCONT)
             try await guarded.until("well again") {
                 $0.condition == .well && $0.production == .paused
@@ -268,7 +268,7 @@ struct NodeosAcceptanceTests {
             try await guarded.commit(Array(RecordedBlocks.packed.prefix(3)))
             let chain = try await nodes[0].info().chainID
             try await guarded.until("it is the wrong chain") { $0.condition == .wrongChain(chain) }
-            try await eventually("not well") { try await !guarded.isHealthy() }
+            try await eventually("nodeos is unhealthy") { try await !guarded.isHealthy() }
             #expect(try await nodes[0].call(.isPaused) == .isPaused(false))
             await guarded.stop()
         }

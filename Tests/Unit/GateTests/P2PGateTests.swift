@@ -46,7 +46,7 @@ import Testing
             let before = Frames.time(1) + Frames.time(2)
             try await one.outside.receives(Frames.handshake(11) + before)
             try await two.outside.receives(Frames.handshake(21) + before)
-            try await eventually("the owner is told") { !gate.owner.heldBlocks.isEmpty }
+            try await eventually("the gate notifies its owner") { !gate.owner.heldBlocks.isEmpty }
             #expect(gate.owner.heldBlocks == [Frames.id(Frames.blocks[0])])
             #expect(gate.owner.state.withLockedValue(\.heldBytes) == [Frames.blocks[0]])
             try await gate.release(0)

@@ -113,9 +113,14 @@ import Testing
             let (local, outside) = (try await node.wire(0), try await peer.wire(0))
             try await eventually("a handshake comes") { local.bytes.count > 4 && Frames.split(local.bytes).count == 1 }
             let opening = local.bytes
-            #expect(
-                opening[4] == 0 && Array(opening[5..<7]) == [188, 4] && Array(opening[7..<39]).allSatisfy { $0 == 0 })
-            #expect(opening.count == Int(opening[0]) + Int(opening[1]) << 8 + 4)
+            var frame = ByteBuffer(bytes: opening)
+            let header = frame.readMultipleIntegers(endianness: .little, as: (UInt32, UInt8, UInt16).self)
+            let (length, type, networkVersion) = try #require(header)
+            let chainID = frame.readBytes(length: 32)
+            #expect(Int(length) == opening.count - MemoryLayout<UInt32>.size)
+            #expect(P2PMessageType(code: UInt32(type)) == .handshake)
+            #expect(networkVersion == 1212)
+            #expect(chainID == [UInt8](repeating: 0, count: 32))
             // The gate drops what nodeos sends before its handshake, and forwards the rest.
             try await local.send(Frames.notice(1) + Frames.block(0) + Frames.handshake(1) + Frames.time(2))
             try await outside.receives(Frames.handshake(1) + Frames.time(2))
@@ -181,7 +186,9 @@ import Testing
         try await TestGate.run(node: node.port, peers: [peer.port], limits: limits) { gate in
             _ = try await peer.wire(0)
             await node.stop()
-            try await eventually("it is missed") { try await gate.on(\.nodeos.isReachable) == false }
+            try await eventually("the gate finds nodeos unreachable") {
+                try await gate.on(\.nodeos.isReachable) == false
+            }
             // A node that dials now has to wait.
             let outside = try await Wire.dial(gate.port)
             try await outside.send(Frames.handshake(5))
@@ -211,7 +218,9 @@ import Testing
             _ = try await peer.wire(0)
             gate.owner.state.withLockedValue { $0.isNodeosReady = false }
             await node.stop()
-            try await eventually("it is missed") { try await gate.on(\.nodeos.isReachable) == false }
+            try await eventually("the gate finds nodeos unreachable") {
+                try await gate.on(\.nodeos.isReachable) == false
+            }
             let again = try await FakeNode.start(port: node.port)
             // The gate may have dialled the peer just before it missed nodeos.
             try await eventually("it is looked for") { again.count > 3 }
@@ -293,7 +302,7 @@ import Testing
         try await TestGate.run(node: node.port, peers: [peer.port], limits: quick()) { gate in
             let local = try await node.wire(0)
             try await local.send(Frames.frame(2, [3] + [UInt8](repeating: 0, count: 32)))
-            try await eventually("it is told") {
+            try await eventually("the gate's status has nodeos's reason") {
                 (try await gate.status.peers.first?.lastFailure ?? "").contains("it is on another chain")
             }
         }
@@ -342,7 +351,7 @@ import Testing
             let marked = try await node.wire(3)
             try await marked.receives(Frames.handshake(4) + Frames.handshake(4))
             try await marked.send(Frames.handshake(1))
-            try await eventually("all stand") { try await gate.status.links.count(where: \.up) == 4 }
+            try await eventually("all links are up") { try await gate.status.links.count(where: \.up) == 4 }
             let nodes = try await gate.on(\.report.outsideNodes.withBlocks)
             #expect(Set(nodes).count == 4, "the checks count the stranger as the peer")
             await outside.close()

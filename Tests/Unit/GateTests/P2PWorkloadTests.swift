@@ -116,7 +116,7 @@ import Testing
                     try await gate.on { $0.links.count { $0.local?.loss == nil } } == links.count - index - 1
                 }
             }
-            try await eventually("the owner is told") { gate.owner.state.withLockedValue(\.hasNodeosLeft) }
+            try await eventually("the gate notifies its owner") { gate.owner.state.withLockedValue(\.hasNodeosLeft) }
             #expect(try await gate.status.links.count == 1)
         }
         await node.stop()

@@ -10,7 +10,7 @@ import Vocabulary
 @Suite struct PreferredSiteTests {
     private func at(_ milliseconds: Int64) -> Instant { Instant(nanoseconds: milliseconds * 1_000_000) }
 
-    @Test func aPeerMustHaveBeenWellForTheWholeDelay() {
+    @Test func aPeerMustHaveBeenHealthyForTheWholeDelay() {
         var home = PreferredSite("east", delay: .seconds(1))
         let (one, two) = (PeerID(1), PeerID(2))
         #expect(home.settled(among: [one], at: at(0)) == [])

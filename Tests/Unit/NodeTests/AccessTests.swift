@@ -140,7 +140,7 @@ import Testing
         let error = #expect(throws: PlainError.self) { try TokenList(file: path) }
         #expect(error?.description.contains(words) == true && error?.description.contains(path) == true, "\(error)")
         for word in text.split(whereSeparator: \.isWhitespace) where word.count > 10 {
-            #expect(error?.description.contains(word) == false, "the token itself is not told")
+            #expect(error?.description.contains(word) == false, "the error does not contain the token")
         }
     }
 

@@ -30,7 +30,9 @@ private func id(_ number: UInt32, _ fill: UInt8 = 1) -> BlockID {
         sourcePeer: PeerID(1 << 40), ageMS: 0xfedc_ba98)
 
     @Test func everyReportIsReadAsItWasWritten() {
-        for edit in [nil, FlagRecord.Edit(isActive: true, epoch: 1 << 40), FlagRecord.Edit(isActive: false, epoch: 2)] {
+        for edit in [
+            nil, FlagState.edited(isActive: true, epoch: 1 << 40), FlagState.edited(isActive: false, epoch: 2),
+        ] {
             for nodeos in [nil, nodeos] {
                 let report = PeerReport(edit: edit, nodeos: nodeos, regions: [region, region])
                 let read = PeerReport(encoded: report.encoded())
@@ -59,7 +61,7 @@ private func id(_ number: UInt32, _ fill: UInt8 = 1) -> BlockID {
 
     @Test func aReportOfAVersionWithoutNodeosIsRead() {
         let read = PeerReport(encoded: [2, 2, 5, 0, 0, 0, 0, 0, 0, 0])
-        #expect(read?.edit == FlagRecord.Edit(isActive: true, epoch: 5) && read?.nodeos == nil)
+        #expect(read?.edit == FlagState.edited(isActive: true, epoch: 5) && read?.nodeos == nil)
         #expect(PeerReport(encoded: [2, 0])?.nodeos == nil)
         #expect(PeerReport(encoded: [1, 0]) == nil)
     }

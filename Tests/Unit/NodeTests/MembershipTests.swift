@@ -17,12 +17,6 @@ import Vocabulary
         #expect(PeerReport(encoded: bytes) == nil && MemberNews(encoded: PeerReport().encoded()) == nil)
     }
 
-    @Test(arguments: [true, false]) func aSurvivorsNoticeIsReadBack(takesAlong: Bool) throws {
-        let notice = SurvivorNotice(group: try #require(GroupID(bytes: Array(1...16))), takesAlong: takesAlong)
-        #expect(SurvivorNotice(text: notice.text) == notice)
-        #expect(SurvivorNotice(text: notice.text + "0") == nil)
-    }
-
     @Test func theGateDropsFormerMembersAndDialsNewOnes() {
         func gate(_ host: Int, port: Int = 9876) -> P2PEndpoint {
             P2PEndpoint(HostPort(host: "10.0.0.\(host)", port: port))

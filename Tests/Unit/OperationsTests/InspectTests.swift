@@ -274,7 +274,7 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
             ports.append(
                 try await net.serve { path, token in
                     let ports = shared.ports
-                    if token == "Bearer secret", id != 1 { return Array("the token was told to a stranger".utf8) }
+                    if token == "Bearer secret", id != 1 { return Array("the token was sent to a stranger".utf8) }
                     var fixture = id == 1 ? PeerFixture.leader(1) : .follower(id) { $0.leader = 1 }
                     fixture.members = [1, 2, 3]
                     var status = fixture.status

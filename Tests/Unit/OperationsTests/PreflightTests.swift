@@ -316,7 +316,7 @@ let flaws: [Flaw] = [
             let west = try #require(view.regions.last)
             guard let readiness = west.readiness, readiness.kind == .planned else { continue }
             #expect(readiness.isReady == Preflight(view.regions, to: "west", kind: .planned).passes, "\(flaw)")
-            #expect(readiness.isReady || west.verdict == .degraded, "\(flaw): not ready is not well")
+            #expect(readiness.isReady || west.verdict == .degraded, "\(flaw): a region that is not ready is degraded")
             #expect(readiness.isReady || view.headline.contains("not ready: "), "\(flaw)")
             compared += 1
         }
@@ -414,7 +414,7 @@ let flaws: [Flaw] = [
         let none = try forcedPlan { $0.eachOfWest { $0.hears = [.init(name: "east", ageMS: 7000, report: heard)] } }
         #expect(
             none.loss.contains(
-                "the last block of east that is known is 1034, told by its peer 1 (the region was heard last 7.0 s ago), and west lacks 34 blocks "
+                "the last block of east that is known is 1034, reported by its peer 1 (the region was heard last 7.0 s ago), and west lacks 34 blocks "
                     + "of those that are known, for it has block 1000, the end of its log"), "\(none.loss)")
         let most = try forcedPlan {
             $0.eachOfWest { $0.hears = [.init(name: "east", ageMS: 7000, report: heard, held: held(1030))] }

@@ -269,7 +269,7 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
         #expect(
             text(loss)
                 == "east: it has not answered; when it was given up at 2026-09-21T14:12:20.000Z its last known block was "
-                + "123 (0000007bab12cd34), told by its peer 2; the region was heard last 1.2 s before; west went on from block 120: at least 3 "
+                + "123 (0000007bab12cd34), reported by its peer 2; the region was heard last 1.2 s before; west went on from block 120: at least 3 "
                 + "blocks are lost if it does not return\n")
         #expect(text(find([entry("east", known, base: 122)])).contains("at least 1 block is lost"))
         #expect(text(find([entry("east", known, base: 123)])).contains("no block that was known is lost"))

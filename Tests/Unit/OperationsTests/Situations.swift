@@ -35,7 +35,7 @@ let silence = PeerFailure.noAnswer(withinMS: 2000)
 
 let situations: [Situation] = [
     .init(
-        "all is well", reports(of: .follower(1), .leader(), .follower(3)), .well, "producing",
+        "the group is healthy", reports(of: .follower(1), .leader(), .follower(3)), .well, "producing",
         "east is producing, peer 2 leads, 3 of 3 up"),
     .init(
         "a well standby region", standby("east"), .well, "standby", "east is standby, peer 1 leads, 3 of 3 up"),

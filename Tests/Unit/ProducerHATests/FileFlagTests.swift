@@ -233,9 +233,9 @@ import Vocabulary
     @Test(arguments: [true, false]) func anEditSurvivesFileChangesThatTheHistoryHasDropped(byFiles: Bool) throws {
         let trio = try reactivated(byFiles: byFiles)
         operate(trio, times: History.kept + 2)
-        let flag = FlagRecord(lastRead: true, edit: .init(isActive: true, epoch: 1))
+        let flag = FlagRecord(lastRead: true, state: .edited(isActive: true, epoch: 1))
         let replica = try restarted(trio, from: trio.replicas[2].state.snapshot(), flag: flag)
-        #expect(replica.flagReport?.epoch == (byFiles ? 3 : 1))
+        #expect(replica.flagReport == .edited(isActive: true, epoch: byFiles ? 3 : 1))
     }
 
     @Test func aReleasedSnapshotRecoversTheActivationSourceFromItsHistory() throws {
@@ -273,11 +273,11 @@ import Vocabulary
         var replica = Replica(
             raft: RaftCore(settings: settings, recovered: RecoveredLog(), randomSeed: 1, at: now), state: GroupState(),
             blocks: BlockIndex(), lastSnapshot: 0, options: .init(newGroupID: group, members: .init([], quorum: 0)),
-            flag: FlagRecord(lastRead: false, edit: .init(isActive: false, epoch: 1)))
-        #expect(replica.flagReport == .init(isActive: false, epoch: 1))
+            flag: FlagRecord(lastRead: false, state: .edited(isActive: false, epoch: 1)))
+        #expect(replica.flagReport == .edited(isActive: false, epoch: 1))
         for isActive in [true, false] {
-            let edit = FlagRecord.Edit(isActive: isActive, epoch: .max)
-            #expect(replica.readFlag(isActive) == FlagRecord(lastRead: isActive, edit: edit))
+            let edit = FlagState.pending(isActive: isActive)
+            #expect(replica.readFlag(isActive) == FlagRecord(lastRead: isActive, state: edit))
             #expect(replica.flagReport == edit)
             #expect(replica.readFlag(isActive) == nil)
         }

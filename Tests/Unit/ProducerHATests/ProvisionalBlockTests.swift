@@ -344,7 +344,7 @@ private struct CutOffLeader {
         #expect(group.state.head?.block == group.head && group.state.provisional?.block == group.last)
     }
 
-    @Test func aCallerIsNotToldOfACommitAfterThePeerHasHeardOfTheSwitch() throws {
+    @Test func aCallerGetsNoConfirmationAfterThePeerHasHeardOfTheSwitch() throws {
         let group = try CutOffLeader(otherRegions: ["west"])
         let trio = group.trio
         let ticket = try trio.commit(group.lastBytes, at: 0)

@@ -127,8 +127,8 @@ struct Model: Equatable {
             return .flag(
                 FlagRecord(
                     lastRead: [nil, true, false].randomElement(using: &random) ?? nil,
-                    edit: Bool.random(using: &random)
-                        ? nil : .init(isActive: Bool.random(using: &random), epoch: random.next())))
+                    state: Bool.random(using: &random)
+                        ? nil : .edited(isActive: Bool.random(using: &random), epoch: random.next())))
         case 1, 2:
             let index = LogIndex.random(in: base...max(base, lastIndex), using: &random)
             let drop = LogIndex.random(in: 0...index, using: &random)

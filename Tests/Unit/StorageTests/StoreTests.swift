@@ -15,7 +15,7 @@ import Testing
 
     @Test func writtenDataSurvivesReopening() throws {
         let snapshot = Snapshot(index: 3, term: 1, state: [1, 2, 3])
-        let flag = FlagRecord(lastRead: false, edit: .init(isActive: true, epoch: .max))
+        let flag = FlagRecord(lastRead: false, state: .pending(isActive: true))
         var expected = Model()
         let writes: [StoreWrite] = [
             .persist(Persist(state(term: 1), entries(1...5))), .keep(snapshot, dropThrough: 2, droppedTerm: 1),

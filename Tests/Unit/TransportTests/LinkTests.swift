@@ -164,7 +164,7 @@ private final class NextVersion: Sendable {
     @Test func aPeerThatStaysOutOfReachIsWarnedOfOnce() async throws {
         let two = try await PeerHandle.make(settings(2) { $0.patience = .milliseconds(300) })
         _ = try await two.start()
-        try await eventually("it is warned of") { !two.log.all(with: "warning").isEmpty }
+        try await eventually("the peer logs a warning") { !two.log.all(with: "warning").isEmpty }
         let attempts = try await two.status(of: 1)
         #expect(attempts.lastFailure != nil && two.log.all(with: "warning").count == 1, "\(two.log.text)")
         #expect(two.log.all(with: "warning")[0].contains("peer 1 at 127.0.0.1:9 is not reached: "))
@@ -174,7 +174,7 @@ private final class NextVersion: Sendable {
     @Test func aNameThatDoesNotResolveIsRetriedAndReported() async throws {
         let two = try await PeerHandle.make(settings(2, host: "no-such-host.invalid"))
         _ = try await two.start()
-        try await eventually("the failure is told") { try await two.status(of: 1).lastFailure != nil }
+        try await eventually("the link's status has the failure") { try await two.status(of: 1).lastFailure != nil }
         #expect(!two.log.all(with: "peer 1 at no-such-host.invalid:9 is not reached").isEmpty)
         try await two.stop()
     }
@@ -205,7 +205,7 @@ private final class NextVersion: Sendable {
         try await probe.stop()
         let two = try await PeerHandle.make(settings(2, ports: [1: port]))
         _ = try await two.start()
-        try await eventually("the refused connection is told") { try await two.status(of: 1).lastFailure != nil }
+        try await eventually("the refused connection is reported") { try await two.status(of: 1).lastFailure != nil }
         let one = try await PeerHandle.make(settings(1, ports: [1: port]))
         _ = try await one.start()
         try await linked(one, two)

@@ -41,7 +41,7 @@ import Vocabulary
         try await eventually("they are linked") { try await one.events() == ["up 3"] }
         try await take(one, [1: port, 2: 9], at: 8)
         try await eventually("the link ends") { try await one.events() == ["up 3", "down 3"] }
-        try await eventually("it is told why") {
+        try await eventually("the peer learns of its removal") {
             try await three.on { $0.wasRemoved }
         }
         #expect(try await one.with { $0.links[PeerID(3)] == nil })

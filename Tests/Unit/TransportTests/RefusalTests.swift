@@ -159,7 +159,7 @@ private func attempts(_ peer: PeerHandle) async throws -> Int { try await peer.o
         let three = try await PeerHandle.make(settings(3, of: 3, ports: [1: port, 2: port]))
         _ = try await three.start()
         try await eventually("the right one links") { try await three.isLinked(to: 2) }
-        try await eventually("the wrong one is told") {
+        try await eventually("the wrong peer gets the refusal") {
             try await three.status(of: 1).lastRefusal?.contains("looks for peer 1, but this is peer 2") == true
         }
         #expect(try await two.events() == ["up 3"])
@@ -195,7 +195,7 @@ private func attempts(_ peer: PeerHandle) async throws -> Int { try await peer.o
         let one = try await PeerHandle.make(settings(1))
         let client = try await RawClient(port: try await one.start())
         try await client.send(.frame(.transferRequest(term: 1)))
-        try await eventually("it is hung up on") { !client.isOpen }
+        try await eventually("the peer closes the connection") { !client.isOpen }
         #expect(try await one.on { $0.messages.isEmpty })
         try await one.stop()
     }

@@ -101,7 +101,9 @@ private func stop(_ peers: PeerHandle...) async throws { for peer in peers { try
             certificate: Certificates.bp02, key: Certificates.bp02Key, allowed: ["bp01"])
         let two = try await PeerHandle.make(settings(2, ports: [1: port], tls: files))
         _ = try await two.start()
-        try await eventually("it is told") { !one.log.all(with: "a TLS record, but this peer has no TLS").isEmpty }
+        try await eventually("the peer logs that it has no TLS") {
+            !one.log.all(with: "a TLS record, but this peer has no TLS").isEmpty
+        }
         try await stop(one, two)
     }
 

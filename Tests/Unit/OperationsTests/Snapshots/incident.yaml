@@ -31,7 +31,7 @@ items:
     index: 4
     peer: null
     kind: region
-    what: "region active (epoch 1000000), from block 1030 by alice@ops-1 (east burns); east was given up; its last known block was 1034 (0000040a5ca1ab1e), told by its peer 2; the region was heard last 1.2 s before"
+    what: "region active (epoch 1000000), from block 1030 by alice@ops-1 (east burns); east was given up; its last known block was 1034 (0000040a5ca1ab1e), reported by its peer 2; the region was heard last 1.2 s before"
   - at: "2026-09-21T14:13:26.013Z"
     term: 12
     index: null

@@ -2,9 +2,8 @@
 
 /// A call from one peer to another over their link. The first byte is the kind and must never change its meaning.
 public enum PeerCall: Hashable, Sendable {
-    /// A transaction for the other peer's nodeos, if that produces for the group. One byte for the kind of call, then
-    /// its body.
-    case transaction(TransactionCall, body: [UInt8])
+    /// A transaction for the other peer's nodeos, if that produces for the group. `call` is a `TransactionCall.code`.
+    case transaction(call: UInt8, body: [UInt8])
     /// Asks for the peer's status, as in the HTTP API.
     case status
     /// Asks the leader to transfer leadership to the caller, and to log this record of who requested it.
@@ -21,7 +20,7 @@ public enum PeerCall: Hashable, Sendable {
 
     public func encoded() -> [UInt8] {
         switch self {
-        case .transaction(let call, let body): [Self.transactionCode, call.code] + body
+        case .transaction(let call, let body): [Self.transactionCode, call] + body
         case .status: [Self.statusCode]
         case .handOver(let record): [Self.handOverCode] + record
         case .request(let call): [Self.requestCode] + call
@@ -31,10 +30,8 @@ public enum PeerCall: Hashable, Sendable {
     /// Nil: this version does not know the call.
     public init?(encoded: [UInt8]) {
         switch encoded.first {
-        case Self.transactionCode:
-            guard encoded.count >= 2, let call = TransactionCall.allCases.first(where: { $0.code == encoded[1] })
-            else { return nil }
-            self = .transaction(call, body: Array(encoded[2...]))
+        case Self.transactionCode where encoded.count >= 2:
+            self = .transaction(call: encoded[1], body: Array(encoded[2...]))
         case Self.statusCode where encoded.count == 1: self = .status
         case Self.handOverCode where encoded.count > 1: self = .handOver(record: Array(encoded.dropFirst()))
         case Self.requestCode: self = .request(Array(encoded.dropFirst()))
@@ -48,16 +45,6 @@ public enum PeerCall: Hashable, Sendable {
     /// Nil: the other peer's version does not know requests.
     public static func answer(to encoded: [UInt8]) -> ArraySlice<UInt8>? {
         encoded.first == answerCode ? encoded.dropFirst() : nil
-    }
-}
-
-extension TransactionCall {
-    fileprivate var code: UInt8 {
-        switch self {
-        case .pushTransaction: 1
-        case .sendTransaction: 2
-        case .sendTransaction2: 3
-        }
     }
 }
 
@@ -82,37 +69,6 @@ public enum HandOverReply: Hashable, Sendable {
         case Self.doneCode where encoded.count == 1: self = .done
         case Self.refusedCode:
             self = .refused(String(decoding: encoded.dropFirst().prefix(1024), as: UTF8.self))
-        default: return nil
-        }
-    }
-}
-
-/// The response to a transaction. The first byte is its kind.
-extension TransactionTracker.Outcome {
-    private static let notTakenCode: UInt8 = 1
-    private static let unknownCode: UInt8 = 2
-    /// Two bytes for nodeos's status, little-endian, then its body.
-    private static let answeredCode: UInt8 = 3
-
-    public func encoded() -> [UInt8] {
-        switch self {
-        case .notTaken(let why): [Self.notTakenCode] + why.utf8
-        case .unknown(let why): [Self.unknownCode] + why.utf8
-        case .answered(let reply):
-            [Self.answeredCode] + .littleEndian(UInt16(truncatingIfNeeded: reply.status)) + reply.body
-        }
-    }
-
-    /// Nil if it is invalid. The reason is cut to 1024 bytes.
-    public init?(encoded: [UInt8]) {
-        let text = { String(decoding: encoded.dropFirst().prefix(1024), as: UTF8.self) }
-        switch encoded.first {
-        case Self.notTakenCode: self = .notTaken(text())
-        case Self.unknownCode: self = .unknown(text())
-        case Self.answeredCode where encoded.count >= 3:
-            let status = Int(encoded[1]) | Int(encoded[2]) << 8
-            guard (100...599).contains(status) else { return nil }
-            self = .answered(NodeosReply(status: status, body: Array(encoded[3...])))
         default: return nil
         }
     }

@@ -2,12 +2,14 @@
 
 import Testing
 import Transactions
+import Transport
 
 @Suite struct PeerCallTests {
     @Test func everyCallAndOutcomeSurvivesTheWire() {
         for call in TransactionCall.allCases {
+            #expect(TransactionCall(code: call.code) == call)
             for body in [[], [0], Array("{}".utf8), [UInt8](repeating: 255, count: 2 << 20)] {
-                let asked = PeerCall.transaction(call, body: body)
+                let asked = PeerCall.transaction(call: call.code, body: body)
                 #expect(PeerCall(encoded: asked.encoded()) == asked)
             }
         }
@@ -28,9 +30,9 @@ import Transactions
 
     /// Peers of the next version may meet this one: these bytes never change.
     @Test func theEncodingStaysAsReleased() {
-        #expect(PeerCall.transaction(.pushTransaction, body: [7]).encoded() == [1, 1, 7])
-        #expect(PeerCall.transaction(.sendTransaction, body: [7]).encoded() == [1, 2, 7])
-        #expect(PeerCall.transaction(.sendTransaction2, body: [7]).encoded() == [1, 3, 7])
+        #expect(PeerCall.transaction(call: TransactionCall.pushTransaction.code, body: [7]).encoded() == [1, 1, 7])
+        #expect(PeerCall.transaction(call: TransactionCall.sendTransaction.code, body: [7]).encoded() == [1, 2, 7])
+        #expect(PeerCall.transaction(call: TransactionCall.sendTransaction2.code, body: [7]).encoded() == [1, 3, 7])
         #expect(PeerCall.status.encoded() == [2])
         #expect(PeerCall.handOver(record: [7]).encoded() == [3, 7])
         #expect(HandOverReply.done.encoded() == [4] && HandOverReply.refused("a").encoded() == [5, 0x61])
@@ -41,9 +43,10 @@ import Transactions
     }
 
     @Test func unknownEncodingsAreRejected() {
-        for bytes in [[], [1], [1, 0], [1, 4, 7], [0, 1, 7], [2, 1, 7], [2, 0], [3]] as [[UInt8]] {
+        for bytes in [[], [1], [0, 1, 7], [2, 1, 7], [2, 0], [3]] as [[UInt8]] {
             #expect(PeerCall(encoded: bytes) == nil, "\(bytes)")
         }
+        #expect(TransactionCall(code: 0) == nil && TransactionCall(code: 4) == nil)
         // The answer of an older version that does not know the call.
         let unknown = TransactionTracker.Outcome.notTaken("update").encoded()
         for bytes in [[], [0], [4, 0], [3, 1], unknown] as [[UInt8]] {
