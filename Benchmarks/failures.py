@@ -8,79 +8,79 @@ Needs root, iproute2 and /dev/net/tun; PRODHA and PRODHA_NODEOS name the program
 """
 import argparse
 import json
-import os
 import signal
 import sys
+from collections.abc import Callable
+from functools import partial
+from pathlib import Path
 
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'Tests', 'System', 'Hosts'))
-from guarded import Group, figures  # noqa: E402
-from chain import is_spring  # noqa: E402
-from machines import PATIENCE, workshop  # noqa: E402
+sys.path.append(str(Path(__file__).resolve().parents[1] / 'Tests/Support/Python'))
+from harness.nodeos import is_spring
+from harness.outages import Outage, Trial, print_figures
+from harness.peer import Peer
+from harness.results import Tally
+from harness.workspace import Workspace
 
-
-def kill(process, number=signal.SIGKILL):
-    os.killpg(process.pid, number)
-
-
-def start_again(group, leader):
-    """What has ended. A nodeos that was killed reads its blocks again."""
-    if leader.nodeos.poll() is not None:
-        leader.start_nodeos(group.nodeos, os.path.join(leader.folder, 'config.ini'), '--replay-blockchain')
-    if leader.process.poll() is not None:
-        leader.start()
-
-
-def freeze(leader, number, *processes):
-    leader.is_frozen = number == signal.SIGSTOP and leader.process in processes
-    for process in processes:
-        kill(process, number)
-
-
-def transfer(group, leader):
-    code, text = leader.prodha('transfer', '--yes')
-    if code:
-        raise SystemExit(f'FAIL transfer: exit {code}: {text}')
-
-
-# What happens to the leader, and what ends it.
-KINDS = {
-    'prodha transfer': (transfer, lambda group, leader: None),
-    'prodha ends by SIGTERM': (lambda group, leader: (leader.process.terminate(), leader.process.wait(PATIENCE)), start_again),
-    'nodeos is killed': (lambda group, leader: kill(leader.nodeos), start_again),
-    'prodha is killed': (lambda group, leader: kill(leader.process), start_again),
-    'both are killed': (lambda group, leader: (kill(leader.nodeos), kill(leader.process)), start_again),
-    'the machine freezes': (lambda group, leader: freeze(leader, signal.SIGSTOP, leader.process, leader.nodeos),
-                            lambda group, leader: freeze(leader, signal.SIGCONT, leader.process, leader.nodeos)),
-    'the machine is cut off': (lambda group, leader: group.network.lose(leader.site),
-                               lambda group, leader: group.network.find(leader.site)),
-    'nodeos hangs': (lambda group, leader: freeze(leader, signal.SIGSTOP, leader.nodeos),
-                     lambda group, leader: freeze(leader, signal.SIGCONT, leader.nodeos)),
+# What happens to the leader.
+KINDS: dict[str, Callable[[Trial, Peer], object]] = {
+    'prodha transfer': lambda _, leader: leader.prodha('transfer', '--yes', must=True),
+    'prodha ends by SIGTERM': lambda _, leader: leader.stop(),
+    'nodeos is killed': lambda _, leader: leader.nodeos.kill(),
+    'prodha is killed': lambda _, leader: leader.kill(),
+    'both are killed': lambda _, leader: kill_both(leader),
+    'the machine freezes': lambda _, leader: freeze_both(leader),
+    'the machine is cut off': lambda trial, leader: trial.network.lose(leader.machine.site),
+    'nodeos hangs': lambda _, leader: leader.nodeos.freeze(),
 }
 
 
-def main():
+def kill_both(peer: Peer) -> None:
+    """The peer must get no time to notice the end of its nodeos."""
+    peer.nodeos.send(signal.SIGKILL)
+    peer.kill()
+
+
+def freeze_both(peer: Peer) -> None:
+    peer.freeze()
+    peer.nodeos.freeze()
+
+
+def mend(trial: Trial, peer: Peer) -> None:
+    """Undoes any of the kinds. A nodeos that was killed reads its blocks again."""
+    trial.network.restore(peer.machine.site)
+    for daemon in (peer, peer.nodeos):
+        if daemon.is_frozen:
+            daemon.thaw()
+    if not peer.nodeos.is_running:
+        peer.nodeos.start('--replay-blockchain', wait=False)
+    if not peer.is_running:
+        peer.start()
+
+
+def measure(trial: Trial, kind: str) -> Outage:
+    leader = trial.group.leader()
+    return trial.round(kind, partial(KINDS[kind], trial, leader), partial(mend, trial, leader))
+
+
+def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument('--rounds', type=int, default=5, help='of each kind')
     parser.add_argument('--only', nargs='*', choices=KINDS, default=list(KINDS), metavar='KIND', help=', '.join(KINDS))
     parser.add_argument('--settings', type=json.loads, default={'logging_level': 5}, help='more keys for every file, as JSON')
     parser.add_argument('--rival', action='store_true', help='a second producer has every other turn')
     options = parser.parse_args()
-    with workshop() as (folder, nodeos), Group(
-            f'{folder}/group', ['a', 'b', 'c'], nodeos, 0, options.settings, has_rival=options.rival, savanna=is_spring(nodeos)) as group:
+    tally = Tally()
+    with tally.reported(), Workspace() as workspace:
+        trial = Trial(workspace, ['a', 'b', 'c'])
+        trial.begin_chain(options.settings, options.rival, savanna=is_spring(workspace.nodeos))
         results = {}
         for kind in options.only:
-            act, undo = KINDS[kind]
-            worst = None
-            for _ in range(options.rounds):
-                leader = group.leader()
-                result = group.round(kind, lambda: act(group, leader), lambda: undo(group, leader))
-                results.setdefault(kind, []).append(result)
-                if worst is None or result > worst[0]:
-                    worst = (result, group.story)
-            group.tell(*worst[1])
-        group.check()
-        for kind, rounds in results.items():
-            figures(kind, rounds)
+            results[kind] = [measure(trial, kind) for _ in range(options.rounds)]
+            trial.print_logs(max(results[kind]))
+        trial.check()
+        for kind, outages in results.items():
+            print_figures(kind, outages)
+            tally.passed += len(outages)
 
 
 main()

@@ -16,22 +16,22 @@ answered; 1 a row does not hold; 2 usage.
 import argparse
 import http.client
 import resource
-import signal
-import subprocess
 import sys
 import threading
 import time
 from collections.abc import Callable
 from pathlib import Path
 
+sys.path.append(str(Path(__file__).resolve().parents[1] / 'Tests/Support/Python'))
+from harness.group import Group
+from harness.machine import Machine
+from harness.nodeos import Nodeos
+from harness.results import say
+from harness.slots import slot_at, slot_in
+from harness.waiting import NO_ANSWER, until
+from harness.workspace import LOOPBACK, Address, Workspace, program
+from public_chain import guarded
 from public_chain.floods import FLOODS, Flood, Port, Sender
-from public_chain.genesis import GENESIS
-from public_chain.group import GuardedGroup
-from public_chain.nodeos import Nodeos
-from public_chain.runner import new_workspace
-from public_chain.schedule import slot_at, time_in
-from public_chain.waiting import NO_ANSWER, say, until
-from public_chain.workspace import LOOPBACK, SIGNER_OFFSET, Address, Programs, Workspace, program
 
 HEADING = (
     '| input | seconds | sent to the group | elections | missed slots | missed by a plain nodeos | operator: unanswered, slowest | holds |\n'
@@ -48,9 +48,9 @@ def empty_slots(node: Nodeos) -> int:
 
     def look() -> tuple[int] | None:
         info = node.info()
-        slot = slot_at(time_in(info['head_block_time']))
+        slot = slot_in(info['head_block_time'])
         return (slot - info['head_block_num'],) if slot >= present else None
-    return until(f'nodeos {node.title} has a new block', look)[0]
+    return until(f'{node.title} has a new block', look)[0]
 
 
 def missed_slots(node: Nodeos, during: Callable[[], None]) -> int:
@@ -63,10 +63,10 @@ def missed_slots(node: Nodeos, during: Callable[[], None]) -> int:
 class Operator(threading.Thread):
     """Opens a new connection for each request, as a command does."""
 
-    def __init__(self, group: GuardedGroup) -> None:
+    def __init__(self, group: Group) -> None:
         super().__init__(daemon=True)
-        self.ports = list(group.api.values())
-        self.token = group.file(group.ids[0]).with_name('operator.token').read_text().split()[-1]
+        self.ports = [peer.api for peer in group.peers]
+        self.token = group[1].token()
         self.done = threading.Event()
         self.unanswered = 0
         self.slowest = 0.0
@@ -89,38 +89,32 @@ class Operator(threading.Thread):
             connection.close()
 
 
-class Trial:
+class Comparison:
     def __init__(self, workspace: Workspace, is_sole: bool) -> None:
-        self.plain = Nodeos(workspace, 'plain')
-        self.plain.produce_as_eosio()
-        self.plain.start('--genesis-json', GENESIS)
-        until('the chain has begun', lambda: self.plain.head() > 3)
-        # Its blocks are those that the group has published.
-        self.outside = Nodeos(workspace, 'outside')
-        self.outside.produce_as_eosio()
-        self.outside.start('--genesis-json', GENESIS)
-        until('the chain of the group has begun', lambda: self.outside.head() > 3)
+        # The blocks of the one outside are those that the group has published.
+        self.plain, self.outside = (Nodeos(Machine(workspace, name=name)) for name in ('plain', 'outside'))
+        for node in (self.plain, self.outside):
+            node.produce_as_eosio()
+            node.start()
+            node.wait_for_blocks(3)
         snapshot = self.outside.snapshot()
         # A group begins only at a block that its nodeos can show, and they cannot show that of a snapshot.
-        goal = self.outside.head() + 3
-        until('the chain has blocks after the snapshot', lambda: self.outside.head() >= goal)
+        self.outside.wait_for_blocks(3)
         self.outside.call('producer/pause')
-        self.group = GuardedGroup(
-            workspace, self.outside, [f'p2p-peer-address = {LOOPBACK}:{self.outside.p2p[1]}'],
-            give_keys=lambda _, node: node.produce_as_eosio(), setup_options=['--sole-producer'] if is_sole else [])
-        self.group.begin(snapshot)
+        self.group = guarded.before_setup(workspace, [self.outside.p2p])
+        for peer in self.group.peers:
+            peer.nodeos.produce_as_eosio()
+        guarded.run_setup(self.group, *(['--sole-producer'] if is_sole else []))
+        guarded.begin(self.group, snapshot, self.outside)
 
     def ports_of_group(self, port: Port) -> list[Address]:
-        return {
-            Port.API: [(LOOPBACK, number) for number in self.group.api.values()],
-            Port.PEERS: list(self.group.raft.values()),
-            Port.SIGNER: [(LOOPBACK, number + SIGNER_OFFSET) for _, number in self.group.raft.values()],
-            Port.P2P: list(self.group.gates.values()),
-        }[port]
+        return [
+            {Port.API: (LOOPBACK, peer.api), Port.PEERS: peer.raft, Port.SIGNER: (LOOPBACK, peer.signer), Port.P2P: peer.gate}[port]
+            for peer in self.group.peers]
 
     def term(self) -> int:
         def terms() -> list[int] | None:
-            statuses = [self.group.get(peer, '/v1/prodha/status') or {} for peer in self.group.ids]
+            statuses = [peer.get('status') for peer in self.group.peers]
             return [status['raft']['term'] for status in statuses] if all('raft' in status for status in statuses) else None
         return max(until('every peer shows its status', terms))
 
@@ -134,7 +128,7 @@ class Trial:
 
     def run(self, name: str, floods: list[Flood], seconds: float) -> tuple[str, bool]:
         """The row of the table, and whether it holds."""
-        self.group.wait_until_well()
+        self.group.wait_until_well(self.outside)
         sender = Sender({flood: self.ports_of_group(flood.port) for flood in floods}, self.outside.info())
         operator, term = Operator(self.group), self.term()
         operator.start()
@@ -178,21 +172,15 @@ def main() -> int:
     rows = {flood.name: ([flood], options.seconds) for flood in FLOODS} | {MIXED: (FLOODS, options.mixed_seconds)}
     if unknown := set(options.names) - set(rows):
         parser.error(f'there is no input {", ".join(sorted(unknown))}; --help lists them')
-    has_savanna = b'--finalizers-dir' in subprocess.run([options.nodeos, '--help'], capture_output=True, check=False).stdout
-    # These signals end the processes as Ctrl-C does.
-    for number in (signal.SIGTERM, signal.SIGHUP):
-        signal.signal(number, lambda received, _: sys.exit(128 + received))
     most_files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))
-    # The chain has no contracts.
-    programs = Programs(options.prodha, options.nodeos, Path(), has_savanna)
     all_hold = True
-    with new_workspace(programs, options.keep) as workspace:
-        trial = Trial(workspace, options.sole_producer)
+    with Workspace(options.prodha, options.nodeos, options.keep) as workspace:
+        comparison = Comparison(workspace, options.sole_producer)
         print(HEADING, flush=True)
         for name in options.names or rows:
             say(name)
-            row, holds = trial.run(name, *rows[name])
+            row, holds = comparison.run(name, *rows[name])
             print(row, flush=True)
             all_hold &= holds
     return 0 if all_hold else 1

@@ -14,14 +14,14 @@ that its row names; 1 a row does not hold; 2 usage.
 """
 import argparse
 import os
-import signal
-import subprocess
 import sys
 from pathlib import Path
 
+sys.path.append(str(Path(__file__).resolve().parents[1] / 'Tests/Support/Python'))
+from harness.nodeos import is_spring
+from harness.workspace import Workspace, program
 from public_chain import genesis, report, runner
 from public_chain.scenarios import scenarios
-from public_chain.workspace import Programs, program
 
 ROUNDS, MINUTES = 3, 30
 
@@ -52,7 +52,7 @@ def main() -> int:
     for contract in (genesis.SYSTEM, genesis.TOKEN):
         if not (file := genesis.contract_file(contracts, contract)).is_file():
             parser.error(f"{file} is missing; set PRODHA_CONTRACTS to unittests/contracts of Spring's sources")
-    has_savanna = b'--finalizers-dir' in subprocess.run([options.nodeos, '--help'], capture_output=True, check=False).stdout
+    has_savanna = is_spring(options.nodeos)
     chosen = [s for s in known if not options.names or {s.name, s.family} & set(options.names)]
     for scenario in [s for s in chosen if s.needs_spring and not has_savanna]:
         if scenario.name in options.names:
@@ -60,12 +60,9 @@ def main() -> int:
         print(f'{scenario.name} is left out, because it needs Spring', file=sys.stderr)
         chosen.remove(scenario)
 
-    # These signals end the chain's processes as Ctrl-C does.
-    for number in (signal.SIGTERM, signal.SIGHUP):
-        signal.signal(number, lambda received, _: sys.exit(128 + received))
     # By default a relay's thread may wait 5 ms for the interpreter, which would count as the group's delay.
     sys.setswitchinterval(0.0005)
-    results = list(runner.run(chosen, Programs(options.prodha, options.nodeos, contracts, has_savanna), options.keep))
+    results = list(runner.run(chosen, lambda: Workspace(options.prodha, options.nodeos, options.keep), contracts))
     print(report.HEADING)
     for scenario, row in results:
         print(row.markdown(scenario.name))

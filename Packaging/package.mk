@@ -3,7 +3,7 @@
 # make package-test: checks the package with lintian, then installs, upgrades and removes both in a Debian of their own, as root.
 
 PACKAGE_PACKAGES := debhelper dpkg-dev fakeroot
-PACKAGE_TEST_PACKAGES := debootstrap lintian python3-seccomp systemd
+PACKAGE_TEST_PACKAGES := debootstrap iproute2 lintian procps systemd-container
 VERSION = $(shell sed -n 's/.*static let current = "\(.*\)"/\1/p' Sources/Node/Process/Settings.swift)
 # Behind the program's version, for another package of the same program.
 DEB_SUFFIX ?=

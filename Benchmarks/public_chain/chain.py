@@ -9,14 +9,18 @@
 """
 import bisect
 from dataclasses import dataclass
+from pathlib import Path
 
-from . import genesis
-from .group import GuardedGroup
-from .network import Network
-from .nodeos import Nodeos
-from .schedule import GUARDED, PLAIN, TURN, Schedule, sleep_until
-from .waiting import say, until
-from .workspace import Workspace, with_niceness, written
+from harness.machine import Machine
+from harness.nodeos import Nodeos
+from harness.results import say
+from harness.slots import sleep_until
+from harness.waiting import until
+from harness.workspace import Address, Workspace
+
+from . import genesis, guarded
+from .relays import Relays
+from .schedule import GUARDED, PLAIN, TURN, Schedule
 
 # A turn is counted when the next producer's turn is half over, so that a fork at the hand-over has been decided.
 SETTLING_SLOTS = TURN // 2
@@ -35,49 +39,55 @@ class Layout:
 
 
 class Chain:
-    def __init__(self, workspace: Workspace, layout: Layout) -> None:
+    def __init__(self, workspace: Workspace, contracts: Path, layout: Layout) -> None:
         self.layout = layout
-        self.network = Network(workspace)
+        self.relays = Relays(workspace)
         self.schedule = Schedule(layout.producers)
         others = [producer for producer in self.schedule.producers if producer not in (GUARDED, PLAIN)]
         self.producers_at = {'before': others[0::2], 'after': others[1::2], 'plain': [PLAIN]}
         # A node votes once, with the weight of all its producers: two cores cannot verify 21 votes at each of 7 nodes.
         finalizers = {GUARDED: 1} | {producers[0]: len(producers) for producers in self.producers_at.values()}
-        self.first_snapshot = genesis.first_snapshot(workspace, self.schedule.producers, finalizers)
+        self.first_snapshot = genesis.first_snapshot(workspace, contracts, self.schedule.producers, finalizers)
         self.outside, self.after, self.before, self.plain = (
-            Nodeos(workspace, title) for title in ('outside', 'after', 'before', 'plain'))
+            Nodeos(Machine(workspace, name=name)) for name in ('outside', 'after', 'before', 'plain'))
         # Delays are measured at this node, which would have its own machine. Otherwise they would mostly show how many of
         # the other nodeos check the same block at that moment: two more after a block of the group.
-        self.after.launcher = with_niceness(-20)
+        self.after.niceness = -20
         self.start_other_nodes()
         self.first_height = self.outside.head() + 1
         self.before.call('producer/resume')
-        self.group = GuardedGroup(workspace, self.outside, self.links(GUARDED, self.outside, self.after, self.before))
+        self.group = guarded.before_setup(workspace, self.links(GUARDED, self.outside, self.after, self.before))
+        for peer in self.group.peers:
+            peer.nodeos.produce_as(GUARDED)
+            # The first machine has the finalizer key that the chain counts.
+            peer.nodeos.vote_as(GUARDED if peer.id == 1 else peer.machine.name)
+        self.unguarded_config = self.group[1].nodeos.config
+        guarded.run_setup(self.group)
         if layout.relays_local_links:
-            self.group.relay_local_links(self.network)
+            guarded.relay_local_links(self.group, self.relays)
         if layout.peer_round_trip:
-            self.group.move_apart(self.network, layout.peer_round_trip)
-        self.group.begin(self.first_snapshot)
+            guarded.move_apart(self.group, self.relays, layout.peer_round_trip)
+        guarded.begin(self.group, self.first_snapshot, self.outside)
         self.elect()
         say(f'the group is one of {layout.producers} elected producers')
 
-    def links(self, sender: str, *nodes: Nodeos) -> list[str]:
-        """The lines of a config.ini with which `sender` dials these nodes."""
+    def links(self, sender: str, *nodes: Nodeos) -> list[Address]:
+        """The addresses at which `sender` dials these nodes."""
         distance = self.layout.distance
-        addresses = (self.network.route(sender, node.p2p, distance) if distance else node.p2p for node in nodes)
-        return [f'p2p-peer-address = {written(address)}' for address in addresses]
+        return [self.relays.route(sender, node.p2p, distance) if distance else node.p2p for node in nodes]
 
     def start_other_nodes(self) -> None:
         for node in (self.before, self.after, self.plain):
-            producers = self.producers_at[node.title]
+            producers = self.producers_at[node.machine.name]
             node.vote_as(producers[0])
             for producer in producers:
                 node.produce_as(producer)
         self.before.produce_as_eosio()
-        self.outside.lines.append('read-only-threads = 0')
-        self.after.lines += self.links('after', self.outside)
-        self.before.lines += ['pause-on-startup = true', *self.links('before', self.outside, self.after)]
-        self.plain.lines += self.links(PLAIN, self.outside, self.after, self.before)
+        self.before.add('pause-on-startup = true')
+        self.outside.vote_as()
+        self.after.dial(*self.links('after', self.outside))
+        self.before.dial(*self.links('before', self.outside, self.after))
+        self.plain.dial(*self.links(PLAIN, self.outside, self.after, self.before))
         for node in (self.outside, self.after, self.before, self.plain):
             node.start('--snapshot', self.first_snapshot)
 

@@ -9,10 +9,12 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
+from harness.p2p import Stranger, kept_alive
+from harness.slots import SLOT_SECONDS, slot_in, time_in
+
 from .chain import Chain
-from .p2p import Peer, kept_alive
 from .report import Row, blocks_row
-from .schedule import GUARDED, PLAIN, SLOT_SECONDS, TURN, slot_at, time_in
+from .schedule import GUARDED, PLAIN, TURN
 from .traffic import traffic
 
 # nodeos logs this line when it has applied a block.
@@ -60,12 +62,12 @@ class Arrivals:
 def arrivals(chain: Chain, producer: str, turns: list[int]) -> Arrivals:
     places = {turn + place: (number, place) for number, turn in enumerate(turns) for place in range(TURN)}
     delays, counts = {}, []
-    for logged, slot, signer, count in RECEIVED.findall(chain.after.log.read_text(errors='replace')):
-        if signer == producer and (place := places.get(slot_at(time_in(slot)))):
+    for logged, slot, signer, count in RECEIVED.findall(chain.after.log()):
+        if signer == producer and (place := places.get(slot_in(slot))):
             delays[place] = 1000 * (time_in(logged) - time_in(slot))
             counts.append(int(count))
     if not delays:
-        raise RuntimeError(f'{chain.after.log} has no block of {producer}')
+        raise RuntimeError(f'{chain.after.log_file} has no block of {producer}')
     return Arrivals(delays, statistics.mean(counts) / SLOT_SECONDS)
 
 
@@ -112,10 +114,10 @@ def crowd(chain: Chain, rounds: int) -> list[Row]:
     """The leader's gate and the plain nodeos get the same number of p2p peers."""
     chain.schedule.wait_for_slot(GUARDED, -2 * TURN)
     leader = chain.group.leader()
-    pids = chain.group.processes[leader].pid, chain.plain.process.pid
+    pids = leader.pid, chain.plain.pid
     crowds = [
-        [Peer(target, chain.outside.info(), number) for number in range(CROWD)]
-        for target in (chain.group.gates[leader], chain.plain.p2p)]
+        [Stranger(target, chain.outside.info(), number) for number in range(CROWD)]
+        for target in (leader.gate, chain.plain.p2p)]
     with kept_alive(crowds[0] + crowds[1]):
         with cpu_percentages(pids) as quiet_cpu:
             chain.kept_by_both(chain.next_turns(1))

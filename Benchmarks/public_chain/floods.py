@@ -15,11 +15,10 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
-from antelope import name, sized
-
-from . import p2p
-from .schedule import slot_at
-from .workspace import Address
+from harness import p2p
+from harness.antelope import name, sized
+from harness.slots import slot_at
+from harness.workspace import Address
 
 BLOCK = 7
 # Small messages are sent in batches, so that the sender is not the limit.

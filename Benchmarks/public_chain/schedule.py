@@ -1,29 +1,11 @@
 # Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
-"""Time slots and the producers' turns. A turn is named by its first slot."""
+"""The producers' turns. A turn is named by its first slot."""
 import time
-from datetime import UTC, datetime
 
-SLOT_SECONDS = 0.5
+from harness.slots import sleep_until, slot_at
+
 TURN = 12
-FIRST_SLOT_TIME = datetime(2000, 1, 1, tzinfo=UTC).timestamp()
 GUARDED, PLAIN = 'bpb', 'bpe'
-
-
-def time_in(text: str) -> float:
-    """A time as nodeos writes it, in seconds since 1970."""
-    return datetime.fromisoformat(text).replace(tzinfo=UTC).timestamp()
-
-
-def slot_at(moment: float) -> int:
-    return int((moment - FIRST_SLOT_TIME) / SLOT_SECONDS)
-
-
-def time_of(slot: int) -> float:
-    return FIRST_SLOT_TIME + slot * SLOT_SECONDS
-
-
-def sleep_until(slot: int) -> None:
-    time.sleep(max(0, time_of(slot) - time.time()))
 
 
 class Schedule:

@@ -6,11 +6,14 @@ import math
 import threading
 import time
 
+from harness.results import say
+from harness.slots import SLOT_SECONDS, sleep_until, time_of
+from harness.waiting import NO_ANSWER
+
 from .chain import Chain
-from .network import in_background
+from .relays import in_background
 from .report import Row, blocks_row
-from .schedule import SLOT_SECONDS, TURN, sleep_until, time_of
-from .waiting import NO_ANSWER, say
+from .schedule import TURN
 
 SNAPSHOT_PAUSE_SECONDS = 30
 # When the faults between two turns happen, in slots from the start of the first.
@@ -49,20 +52,20 @@ class Soak:
         """Returns when the group has recovered."""
         group, start = self.chain.group, time.monotonic()
         peer = group.leader() if at_leader else group.followers()[self.faults % 2]
-        say(f'{when}, {"leader" if at_leader else "follower"} {peer}: {fault.value}')
+        say(f'{when}, {"leader" if at_leader else "follower"} {peer.id}: {fault.value}')
         self.faults += 1
         if fault is Fault.SNAPSHOT:
-            group.nodeos[peer].restart_from(self.snapshot)
+            peer.nodeos.restart_from(self.snapshot)
         else:
             if fault is Fault.KILL:
-                group.kill(peer)
+                peer.kill()
                 self.killed_leaders += at_leader
             else:
-                group.stop(peer)
+                peer.stop()
             # The others must go on without it.
             group.leader()
-            group.start(peer)
-        group.wait_until_well()
+            peer.start()
+        group.wait_until_well(self.chain.outside)
         say(f'every peer is well after {time.monotonic() - start:.1f} s')
 
     def run(self, turns: list[int]) -> None:

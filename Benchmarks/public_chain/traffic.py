@@ -9,13 +9,13 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-import antelope
-from antelope import sized
+from harness import antelope
+from harness.antelope import sized
+from harness.keys import sha256
+from harness.nodeos import Nodeos
+from harness.p2p import TRANSACTION, Stranger, frame, kept_alive
 
 from .genesis import transfer
-from .keys import sha256
-from .nodeos import Nodeos
-from .p2p import TRANSACTION, Peer, frame, kept_alive
 
 EXPIRY_SECONDS = 30
 BATCH_SECONDS = 0.02
@@ -55,7 +55,7 @@ class Transfers:
 def traffic(node: Nodeos, rate: int, padding: int = 0) -> Iterator[None]:
     """`rate` transfers a second, each with `padding` more bytes. Raises afterwards if the link broke."""
     info = node.info()
-    transfers, peer, done = Transfers(info, padding), Peer(node.p2p, info, only_transactions=True), threading.Event()
+    transfers, peer, done = Transfers(info, padding), Stranger(node.p2p, info, only_transactions=True), threading.Event()
 
     def send() -> None:
         start, sent = time.monotonic(), 0

@@ -2,58 +2,30 @@
 """The machines of a chain, and a reader who types the commands of the pages on them."""
 import collections
 import contextlib
-import datetime
-import json
-import os
+import functools
 import re
 import shutil
 import subprocess
 import time
-from pathlib import Path
 
-import antelope
-import chain
 import pages
-from containers import Container, until
-from machines import PRODHA
+from harness import chain
+from harness.machine import COMMAND_SECONDS
+from harness.networks import Switch
+from harness.nodeos import DEVELOPMENT_KEY, EOSIO, GENESIS
+from harness.results import Failure
+from harness.slots import slot_in
+from harness.systemd import Container, find_nspawn, library_folders, make_package
+from harness.waiting import eventually
 
-PROJECT = Path(__file__).resolve().parents[3]
 PAGES = ('take-over.md', 'runbooks.md', 'members.md', 'survivor.md')
 # Seconds until a page's output must have appeared.
 OUTPUT_PATIENCE = 60
-UNIT = '''[Service]
-User=nodeos
-StateDirectory=nodeos
-ExecStart={nodeos} --config-dir /etc/nodeos --data-dir /var/lib/nodeos --genesis-json /etc/nodeos/genesis.json $REPLAY
-EnvironmentFile=-/etc/nodeos/replay
-[Install]
-WantedBy=multi-user.target
-'''
-FOLLOWER = '''plugin = eosio::chain_api_plugin
-plugin = eosio::producer_api_plugin
-p2p-listen-endpoint = 0.0.0.0:9876
-p2p-max-nodes-per-host = 8
-connection-cleanup-period = 2
-http-max-response-time-ms = 5000
-max-transaction-time = 450
-read-only-threads = 0
-chain-state-db-size-mb = 128
-chain-state-db-guard-size-mb = 16
-resource-monitor-not-shutdown-on-threshold-exceeded = true
-'''
-SIGNING = f'enable-stale-production = true\nsignature-provider = {antelope.PUBLIC}=KEY:{antelope.PRIVATE}\n'
-INSIDE = 'http-server-address = 127.0.0.1:8888\np2p-peer-address = 10.0.0.9:9876\n'
-PRODUCER = FOLLOWER + INSIDE + SIGNING + 'producer-name = eosio\n'
-OUTSIDE = FOLLOWER + SIGNING + (
-    f'producer-name = {chain.RIVAL}\nhttp-server-address = 0.0.0.0:8888\nhttp-validate-host = false\n')
-
-
-def make_package(folder):
-    subprocess.run(
-        ['make', '-s', '-C', PROJECT, 'deb', f'PROGRAM={PRODHA}', f'PACKAGE_PLACE={folder}',
-         'PACKAGE_PACKAGES=debhelper fakeroot'],
-        env={**os.environ, 'DPKG_DEB_COMPRESSOR_TYPE': 'none'}, check=True, capture_output=True)
-    return next(folder.glob('prodha_*.deb'))
+until = functools.partial(eventually, within=COMMAND_SECONDS, every=0.5)
+# What is added to the config.ini of each kind of machine.
+FOLLOWER = 'p2p-peer-address = 10.0.0.9:9876\n'
+PRODUCER = FOLLOWER + EOSIO + DEVELOPMENT_KEY
+OUTSIDE = f'producer-name = {chain.RIVAL}\nenable-stale-production = true\nhttp-validate-host = false\n' + DEVELOPMENT_KEY
 
 
 def make_nodeos_package(folder):
@@ -65,30 +37,22 @@ def make_nodeos_package(folder):
     return folder / 'next.deb'
 
 
-def library_folders(program):
-    """Those outside the system, which a build needs that is not static."""
-    listing = subprocess.run(['ldd', program], capture_output=True, text=True).stdout
-    return {os.path.dirname(os.path.normpath(path)) for path in re.findall(r'=> (/\S+)', listing) if not path.startswith(('/usr/', '/lib'))}
-
-
 class Reader:
     """Machine 9 is a node of the chain, and has the folder of `prodha setup`. `machines` are the living ones of the east."""
 
-    def __init__(self, folder, stack, nodeos, is_sole):
-        self.folder, self.stack, self.nodeos, self.is_sole = folder, stack, os.path.realpath(nodeos), is_sole
-        share = folder / 'share'
-        share.mkdir()
-        given = os.environ.get('PRODHA_PACKAGE')
-        self.package = shutil.copy(given, share) if given else make_package(share)
-        self.upgrade = make_nodeos_package(share)
-        self.shared = [str(share), os.path.dirname(self.nodeos), *library_folders(self.nodeos)]
-        self.shared += [] if given else library_folders(PRODHA)
+    def __init__(self, workspace, is_sole):
+        find_nspawn()
+        self.workspace, self.network, self.is_sole = workspace, Switch(workspace), is_sole
+        nodeos = workspace.nodeos.resolve()
+        self.package, self.shared = make_package(workspace)
+        self.upgrade = make_nodeos_package(self.package.parent)
+        self.shared += [nodeos.parent, *library_folders(nodeos)]
         self.blocks, self.looks = pages.read(*PAGES)
         self.unused = {('commands', heading, index) for heading, found in self.blocks.items() for index in range(len(found))}
         self.unused |= {('output', heading, index) for heading, found in self.looks.items() for index in range(len(found))}
         self.results, self.commands, self.waiting, self.outdated = [], 0, None, []
-        self.transcript = stack.enter_context(open(folder / 'transcript.txt', 'w', buffering=1))
-        self.genesis = (PROJECT / 'Sources/Lab/Local/Nodeos/genesis.json').read_text()
+        self.transcript = workspace.enter_context(open(workspace.folder / 'transcript.txt', 'w', buffering=1))
+        self.genesis = GENESIS.read_text()
         self.outside = self.machine(9, OUTSIDE)
         self.machines = [self.machine(1, PRODUCER), self.machine(2), self.machine(3)]
         self.west = []
@@ -96,26 +60,25 @@ class Reader:
 
     # MARK: Machines
 
-    def machine(self, number, config=FOLLOWER + INSIDE):
-        machine = Container(number, self.folder, self.shared)
+    def machine(self, number, lines=FOLLOWER):
+        machine = Container(self.workspace, number, self.network, self.shared)
         machine.identity = number
-        self.stack.callback(machine.remove)
-        self.install(machine, config)
+        machine.nodeos.add(lines)
+        if lines == OUTSIDE:
+            machine.nodeos.set('http-server-address', '0.0.0.0:8888')
+        self.install(machine)
         return machine
 
-    def install(self, machine, config=FOLLOWER + INSIDE):
+    def install(self, machine):
         """The package, and a plain nodeos."""
         machine.power_on()
-        machine.run(f'dpkg -i {self.package}; useradd -r nodeos; install -d -o nodeos /etc/nodeos')
-        machine.write('/etc/nodeos/genesis.json', self.genesis)
-        machine.write('/etc/nodeos/config.ini', config)
-        machine.write('/etc/systemd/system/nodeos.service', UNIT.format(nodeos=self.nodeos))
-        machine.run('systemctl daemon-reload; systemctl enable --now nodeos')
+        machine.run(f'dpkg -i {self.package}')
+        machine.install_nodeos(self.genesis)
 
     def copy_archives(self, machines, region='east', ending='.tar'):
         for machine in machines:
-            for archive in (self.outside.home / 'prodha-setup').glob(f'{region}-{machine.identity}{ending}'):
-                shutil.copy(archive, machine.home)
+            for archive in self.outside.path('prodha-setup').glob(f'{region}-{machine.identity}{ending}'):
+                shutil.copy(archive, machine.path('/root'))
 
     @staticmethod
     def lose(machines):
@@ -131,14 +94,9 @@ class Reader:
 
     # MARK: What must come about
 
-    until = staticmethod(until)
-
     @staticmethod
     def statuses(machine):
-        with contextlib.suppress(ValueError, StopIteration, KeyError):
-            regions = json.loads(machine.run('prodha status -o json 2> /dev/null', must=False))['regions']
-            return [peer.get('status') or {} for peer in next(r for r in regions if r['name'] == 'east')['peers']]
-        return []
+        return [peer.get('status') or {} for peer in machine.regions()[0].get('east', {}).get('peers', [])]
 
     def leader(self):
         identity = max(status['raft']['leader_id'] for status in self.statuses(self.machines[0]) if status)
@@ -155,24 +113,26 @@ class Reader:
             seen = [status for status in self.statuses(machines[0]) if status]
             well = [status for status in seen if status['raft']['leader_id'] >= 0 and not status['peer'].get('joining')
                     and (status.get('nodeos') or {}).get('condition') == 'well']
-            unit = 'systemctl show --value -p StatusText prodha@$N'
             holds = len(well) == len(machines) and all(
-                machine.run(unit, N=str(machine.identity)).startswith('ready') for machine in machines)
+                machine.unit_property(f'prodha@{machine.identity}', 'StatusText').startswith('ready') for machine in machines)
             return holds, holds or machines[0].run('prodha status', must=False)
         until('all peers vote, and their nodeos are well', look)
 
+    def head_outside(self):
+        return until('the node outside answers', lambda: (self.outside.nodeos.head(), ''))
+
     def chain_advances(self, machines=None):
         """The producer has made new blocks, and these machines have the same."""
-        first = self.outside.block()
+        first = self.head_outside()
 
         def look():
-            info = self.outside.ask('chain/get_info')
+            info = self.outside.nodeos.ask('chain/get_info')
             return info.get('head_block_num', 0) > first + 2 and info['head_block_producer'] == 'eosio', info
         until('the producer makes blocks', look)
-        last = self.outside.ask('chain/get_info')
+        last = self.outside.nodeos.ask('chain/get_info')
         for machine in machines or self.machines:
             def has_it(machine=machine):
-                found = machine.ask('chain/get_block_info', {'block_num': last['head_block_num']})
+                found = machine.nodeos.ask('chain/get_block_info', {'block_num': last['head_block_num']})
                 return found.get('id') == last['head_block_id'], found
             until(f'machine {machine.number} is on the same chain', has_it)
 
@@ -181,15 +141,15 @@ class Reader:
         self.chain_advances()
 
     def heights_signed_twice(self):
-        blocks = set(re.findall(r'Received block (\w+)\S* #(\d+) @ \S+ signed by eosio', self.outside.nodeos_log()))
+        blocks = set(re.findall(r'Received block (\w+)\S* #(\d+) @ \S+ signed by eosio', self.outside.unit_log('nodeos')))
         if not blocks:
-            raise SystemExit('FAIL the log of the node outside names no block')
+            raise Failure('the log of the node outside names no block')
         return {int(height) for height, count in collections.Counter(height for _, height in blocks).items() if count > 1}
 
     def blocks_become_final(self):
-        head = self.outside.block()
+        head = self.head_outside()
         until('new blocks become irreversible', lambda: (
-            (info := self.outside.ask('chain/get_info')).get('last_irreversible_block_num', 0) > head, info))
+            (info := self.outside.nodeos.ask('chain/get_info')).get('last_irreversible_block_num', 0) > head, info))
 
     # MARK: The pages
 
@@ -212,7 +172,7 @@ class Reader:
             for host in places[place]:
                 for command in commands:
                     self.commands += len(command.splitlines())
-                    process = host.start(command, N=str(host.identity), **variables)
+                    process = host.shell(command, N=str(host.identity), **variables)
                     if place.endswith('left running'):
                         self.waiting = host, process
                         return []
@@ -233,7 +193,10 @@ class Reader:
         self.unused.discard(('output', heading, index))
         look, machine = self.looks[heading][index], machine or self.machines[0]
         end = time.monotonic() + OUTPUT_PATIENCE
-        while not (is_shown := pages.shows(look.output, real := machine.screen(look.command))) and time.monotonic() < end:
+        while True:
+            real = machine.screen('bash', '-euc', look.command, TERM='dumb')
+            if (is_shown := pages.shows(look.output, real)) or time.monotonic() > end:
+                break
             time.sleep(0.5)
         self.note(machine, look.command, real)
         if not is_shown:
@@ -252,14 +215,13 @@ class Reader:
     def runbook(self, name, may_sign_twice=False):
         """Slots count from the chain's last block before it to the last one after it."""
         def head():
-            info = self.outside.ask('chain/get_info')
-            seconds = datetime.datetime.fromisoformat(info['head_block_time'] + '+00:00').timestamp()
-            return round(seconds * 2), info['head_block_num']
+            info = self.outside.nodeos.ask('chain/get_info')
+            return slot_in(info['head_block_time']), info['head_block_num']
         self.commands, (slot, number), before = 0, head(), self.heights_signed_twice()
         self.transcript.write(f'\n=== {name}\n')
         yield
         if (heights := self.heights_signed_twice() - before) and not may_sign_twice:
-            raise SystemExit(f'FAIL {name}: the node outside has seen two blocks at the heights {sorted(heights)}')
+            raise Failure(f'{name}: the node outside has seen two blocks at the heights {sorted(heights)}')
         last_slot, last_number = head()
         missed = last_slot - slot - (last_number - number) if last_number > number and 'reset' not in name else None
         self.results.append((name, self.commands, missed))

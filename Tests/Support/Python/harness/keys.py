@@ -1,9 +1,9 @@
 # Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
-"""Keys that are derived from a label. Anybody can compute them, so they are for benchmarks only."""
+"""Keys that are derived from a label. Anybody can compute them, so they are for tests only."""
 import base64
 import hashlib
 
-import antelope
+from . import antelope
 
 # The field and the generator of the group G1 of BLS12-381.
 BLS_PRIME = 0x1A0111EA397FE69A4B1BA7B6434BACD764774B84F38512BF6730D2A0F6B0F6241EABFFFEB153FFFFB9FEFFFFFFFFAAAB
@@ -33,8 +33,10 @@ class SigningKey:
         x, y = antelope.multiply(secret)
         self.public: bytes = bytes([2 + y % 2]) + x.to_bytes(32, 'big')
         private = b'\x80' + secret.to_bytes(32, 'big')
-        self.provider = (f'EOS{antelope.base58_encode(with_checksum(self.public))}'
-                         f'=KEY:{antelope.base58_encode(private + sha256(sha256(private))[:4])}')
+        self.secret = secret
+        self.public_text = f'EOS{antelope.base58_encode(with_checksum(self.public))}'
+        self.private_text: str = antelope.base58_encode(private + sha256(sha256(private))[:4])
+        self.provider = f'{self.public_text}=KEY:{self.private_text}'
 
 
 def bls_add(a: tuple[int, int], b: tuple[int, int]) -> tuple[int, int]:
@@ -58,4 +60,5 @@ class FinalizerKey:
             if bit == '1':
                 point = bls_add(point, BLS_GENERATOR)
         self.public = b''.join(coordinate.to_bytes(48, 'little') for coordinate in point)
-        self.provider = f'PUB_BLS_{bls_text(self.public)}=KEY:PVT_BLS_{bls_text(secret.to_bytes(32, "little"))}'
+        self.public_text = f'PUB_BLS_{bls_text(self.public)}'
+        self.provider = f'{self.public_text}=KEY:PVT_BLS_{bls_text(secret.to_bytes(32, "little"))}'

@@ -1,26 +1,36 @@
-"""Signed transactions for the benchmarks, with the standard library alone: EOSIO's well-known development key makes
+# Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+"""Signed transactions with the standard library alone: EOSIO's well-known development key makes
 accounts. Never use that key for anything of value."""
 import hashlib
 import hmac
 import struct
+from collections.abc import Sequence
+from typing import Any
+
+# The arguments of `pack_action`.
+Action = tuple[Any, ...]
+# Two affine or three Jacobian coordinates.
+Point = tuple[int, ...]
+INFINITY: Point = ()
 
 P = 2**256 - 2**32 - 977
 N = 0xFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFEBAAEDCE6AF48A03BBFD25E8CD0364141
-G = (0x79BE667EF9DCBBAC55A06295CE870B07029BFCDB2DCE28D959F2815B16F81798,
-     0x483ADA7726A3C4655DA4FBFC0E1108A8FD17B448A68554199C47D08FFB10D4B8)
+G: Point = (
+    0x79BE667EF9DCBBAC55A06295CE870B07029BFCDB2DCE28D959F2815B16F81798,
+    0x483ADA7726A3C4655DA4FBFC0E1108A8FD17B448A68554199C47D08FFB10D4B8)
 ALPHABET = '123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz'
 PUBLIC = 'EOS6MRyAjQq8ud7hVNYcfnVPJqcVpscN5So8BhtHuGYqET5GDW5CV'
 PRIVATE = '5KQwrPbwdL6PhXujxW37FSSQZ1JiwsST4cqQzDeyXtP79zkvFD3'
 
 
-def base58_decode(text):
+def base58_decode(text: str) -> bytes:
     number = 0
     for letter in text:
         number = number * 58 + ALPHABET.index(letter)
     return number.to_bytes((number.bit_length() + 7) // 8, 'big')
 
 
-def base58_encode(data):
+def base58_encode(data: bytes) -> str:
     number, text = int.from_bytes(data, 'big'), ''
     while number:
         number, digit = divmod(number, 58)
@@ -32,23 +42,23 @@ SECRET = int.from_bytes(base58_decode(PRIVATE)[1:33], 'big')
 PUBLIC_BYTES = base58_decode(PUBLIC[3:])[:33]
 
 
-def add(p, q):
+def add(p: Point, q: Point) -> Point:
     """Of two points in Jacobian coordinates; q has z = 1."""
-    if p is None:
+    if p == INFINITY:
         return (q[0], q[1], 1)
     x1, y1, z1 = p
     z2 = z1 * z1 % P
     u, s = q[0] * z2 % P, q[1] * z2 * z1 % P
     h, r = (u - x1) % P, (s - y1) % P
     if not h:
-        return double(p) if not r else None
+        return double(p) if not r else INFINITY
     h2 = h * h % P
     h3, v = h * h2 % P, x1 * h2 % P
     x = (r * r - h3 - 2 * v) % P
     return (x, (r * (v - x) - y1 * h3) % P, z1 * h % P)
 
 
-def double(p):
+def double(p: Point) -> Point:
     x, y, z = p
     s = 4 * x * y * y % P
     m = 3 * x * x % P
@@ -56,17 +66,17 @@ def double(p):
     return (nx, (m * (s - nx) - 8 * pow(y, 4, P)) % P, 2 * y * z % P)
 
 
-def affine(p):
+def affine(p: Point) -> Point:
     inverse = pow(p[2], -1, P)
     square = inverse * inverse % P
     return (p[0] * square % P, p[1] * square * inverse % P)
 
 
-def make_table():
+def make_table() -> list[list[Point]]:
     """Multiples 1 to 255 of the base point times 256 to the power of each position."""
     table, base = [], G
     for _ in range(32):
-        row, point = [None], None
+        row, point = [INFINITY], INFINITY
         for _ in range(255):
             point = add(point, base)
             row.append(affine(point))
@@ -78,8 +88,8 @@ def make_table():
 TABLE = make_table()
 
 
-def multiply(k):
-    point = None
+def multiply(k: int) -> Point:
+    point = INFINITY
     for position in range(32):
         digit = k >> 8 * position & 255
         if digit:
@@ -87,16 +97,16 @@ def multiply(k):
     return affine(point)
 
 
-def sign(digest):
+def sign(digest: bytes, secret: int = SECRET) -> str:
     """A canonical, recoverable signature as nodeos wants it."""
     attempt = 0
     while True:
-        seed = hmac.new(SECRET.to_bytes(32, 'big'), digest + bytes([attempt]), hashlib.sha256).digest()
+        seed = hmac.new(secret.to_bytes(32, 'big'), digest + bytes([attempt]), hashlib.sha256).digest()
         k = int.from_bytes(seed, 'big') % N
         attempt += 1
         x, y = multiply(k)
         r = x % N
-        s = pow(k, -1, N) * (int.from_bytes(digest, 'big') + r * SECRET) % N
+        s = pow(k, -1, N) * (int.from_bytes(digest, 'big') + r * secret) % N
         odd = y & 1
         if s > N // 2:
             s, odd = N - s, odd ^ 1
@@ -107,7 +117,7 @@ def sign(digest):
             return 'SIG_K1_' + base58_encode(data + hashlib.new('ripemd160', data + b'K1').digest()[:4])
 
 
-def name(text):
+def name(text: str) -> bytes:
     value = 0
     for i, c in enumerate(text.ljust(12, '.')):
         symbol = 0 if c == '.' else ord(c) - ord('a') + 6 if c.isalpha() else ord(c) - ord('0')
@@ -115,7 +125,7 @@ def name(text):
     return struct.pack('<Q', value)
 
 
-def account(number):
+def account(number: int) -> str:
     letters, text = 'abcdefghijklmnopqrstuvwxyz12345', ''
     for _ in range(10):
         number, digit = divmod(number, 31)
@@ -123,7 +133,7 @@ def account(number):
     return 'tx' + text
 
 
-def sized(data):
+def sized(data: bytes) -> bytes:
     """The bytes, after their length as LEB128."""
     length, head = len(data), b''
     while length > 127:
@@ -131,27 +141,27 @@ def sized(data):
     return head + bytes([length]) + data
 
 
-def account_action(text):
+def account_action(text: str) -> Action:
     authority = struct.pack('<I', 1) + b'\1\0' + PUBLIC_BYTES + struct.pack('<H', 1) + b'\0\0'
     return 'newaccount', name('eosio') + name(text) + authority + authority
 
 
-def new_account(chain_id, block_id, expiration, number):
+def new_account(chain_id: bytes, block_id: bytes, expiration: int, number: int) -> tuple[str, bytes]:
     """Id and body of push_transaction: `eosio` makes account number `number`."""
     return transaction(chain_id, block_id, expiration, [account_action(account(number))])
 
 
-def pack_action(action, data, contract='eosio', actor='eosio'):
+def pack_action(action: str, data: bytes, contract: str = 'eosio', actor: str = 'eosio') -> bytes:
     return name(contract) + name(action) + b'\1' + name(actor) + name('active') + sized(data)
 
 
-def pack_transaction(block_id, expiration, actions):
+def pack_transaction(block_id: bytes, expiration: int, actions: Sequence[Action]) -> bytes:
     """Each action is a tuple of the arguments of `pack_action`."""
     header = struct.pack('<IHI', expiration, int.from_bytes(block_id[2:4], 'big'), struct.unpack('<I', block_id[8:12])[0])
     return header + b'\0\0\0\0' + bytes([len(actions)]) + b''.join(pack_action(*action) for action in actions) + b'\0'
 
 
-def transaction(chain_id, block_id, expiration, actions):
+def transaction(chain_id: bytes, block_id: bytes, expiration: int, actions: Sequence[Action]) -> tuple[str, bytes]:
     """Id and body of push_transaction, for actions as `pack_transaction` takes them."""
     packed = pack_transaction(block_id, expiration, actions)
     signature = sign(hashlib.sha256(chain_id + packed + bytes(32)).digest())
@@ -160,7 +170,7 @@ def transaction(chain_id, block_id, expiration, actions):
     return hashlib.sha256(packed).hexdigest(), body.encode()
 
 
-def set_code(account, module):
+def set_code(account: str, module: bytes) -> Action:
     return 'setcode', name(account) + b'\0\0' + sized(module), 'eosio', account
 
 
@@ -169,9 +179,9 @@ I32, I64 = b'\x7f', b'\x7e'
 ADDRESS, SIZE, ZERO = (I32, b'\x41\x10'), (I32, b'\x10\0'), (I64, b'\x42\0')
 
 
-def contract(function, arguments, result=b'', account='eosio'):
+def contract(function: str, arguments: list[tuple[bytes, bytes]], result: bytes = b'', account: str = 'eosio') -> Action:
     """The action that gives `account` a contract which passes the data of its nameless action to a function of the host."""
-    def section(number, *items):
+    def section(number: int, *items: bytes) -> bytes:
         return bytes([number]) + sized(bytes([len(items)]) + b''.join(items))
     types = [(b'', I32), (I32 * 2, I32), (b''.join(kind for kind, _ in arguments), result), (I64 * 3, b'')]
     imports = [b'action_data_size', b'read_action_data', function.encode()]

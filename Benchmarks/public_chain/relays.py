@@ -7,7 +7,7 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 
-from .workspace import Address
+from harness.workspace import Address
 
 READ_BYTES = 1 << 18
 # Reads that may be under way in one direction of a link, before the sender has to wait.
@@ -24,7 +24,7 @@ def shut(link: socket.socket) -> None:
         link.shutdown(socket.SHUT_RDWR)
 
 
-class Network:
+class Relays:
     def __init__(self, cleanup: contextlib.ExitStack) -> None:
         self.cleanup = cleanup
         self.lateness: dict[str, float] = {}

@@ -10,8 +10,8 @@ import time
 from collections.abc import Iterator
 from typing import Any
 
-from antelope import sized
-
+from .antelope import base58_decode, sign, sized
+from .keys import SigningKey, sha256
 from .workspace import Address
 
 HANDSHAKE, TIME, TRANSACTION = 0, 3, 8
@@ -25,19 +25,22 @@ def frame(kind: int, message: bytes) -> bytes:
     return struct.pack('<IB', len(message) + 1, kind) + message
 
 
-def handshake(info: Any, address: str) -> bytes:
-    """Claims the blocks of `info`, an answer of get_info, so that the other side has nothing to catch up on."""
-    node_id = os.urandom(32)
+def handshake(info: Any, address: str, key: SigningKey | None = None, has_blocks: bool = True) -> bytes:
+    """`info` is an answer of get_info. With `has_blocks` it claims those blocks, so that nobody has to catch up."""
+    node_id, now = os.urandom(32), struct.pack('<q', time.time_ns())
+    identity, proof = EMPTY_KEY, EMPTY_TOKEN + EMPTY_SIGNATURE
+    if key:
+        signature = base58_decode(sign(sha256(now), key.secret).removeprefix('SIG_K1_'))[:65]
+        identity, proof = b'\0' + key.public, sha256(now) + b'\0' + signature
     blocks = b''.join(
-        struct.pack('<I', info[f'{block}_block_num']) + bytes.fromhex(info[f'{block}_block_id'])
+        struct.pack('<I', info[f'{block}_block_num']) + bytes.fromhex(info[f'{block}_block_id']) if has_blocks else bytes(36)
         for block in ('last_irreversible', 'head'))
     return frame(HANDSHAKE, b''.join([
-        struct.pack('<H', NETWORK_VERSION), bytes.fromhex(info['chain_id']), node_id, EMPTY_KEY,
-        struct.pack('<q', time.time_ns()), EMPTY_TOKEN, EMPTY_SIGNATURE, sized(f'{address} - {node_id.hex()[:7]}'.encode()),
-        blocks, sized(b'linux'), sized(b'benchmark'), struct.pack('<h', 1)]))
+        struct.pack('<H', NETWORK_VERSION), bytes.fromhex(info['chain_id']), node_id, identity, now, proof,
+        sized(f'{address} - {node_id.hex()[:7]}'.encode()), blocks, sized(b'linux'), sized(b'test'), struct.pack('<h', 1)]))
 
 
-class Peer:
+class Stranger:
     def __init__(self, target: Address, info: Any, number: int = 0, only_transactions: bool = False) -> None:
         # Each has an address of its own, because nodeos and the gate limit the links from one address.
         host = f'127.0.{1 + number // 250}.{1 + number % 250}'
@@ -63,7 +66,7 @@ class Peer:
 
 
 @contextlib.contextmanager
-def kept_alive(peers: list[Peer]) -> Iterator[None]:
+def kept_alive(peers: list[Stranger]) -> Iterator[None]:
     """Serves the peers' links, and closes them afterwards."""
     done = threading.Event()
     thread = threading.Thread(target=serve, args=(peers, done), daemon=True)
@@ -77,7 +80,7 @@ def kept_alive(peers: list[Peer]) -> Iterator[None]:
             peer.link.close()
 
 
-def serve(peers: list[Peer], done: threading.Event) -> None:
+def serve(peers: list[Stranger], done: threading.Event) -> None:
     with selectors.DefaultSelector() as selector:
         for peer in peers:
             selector.register(peer.link, selectors.EVENT_READ, peer)
