@@ -35,7 +35,8 @@ let layers: [Target] = [
     .target(
         name: "Guard",
         dependencies: [
-            "Antelope", "Keys", "ProducerHA", "Raft", "Vocabulary", product("DequeModule", "swift-collections"),
+            "Antelope", "Keys", "Leadership", "ProducerHA", "Raft", "Vocabulary",
+            product("DequeModule", "swift-collections"),
         ]),
     .systemLibrary(name: "CSQLite", providers: [.apt(["libsqlite3-dev"])]),
     .target(

@@ -59,7 +59,8 @@ let package = Package(
                 "Accepting.swift", "RemotePeer.swift",
             ]),
         layer("HTTP", ["Names", "POSIX", "Pacing", "Vocabulary"]),
-        layer("Guard", ["Antelope", "Keys", "ProducerHA", "Raft", "Vocabulary"]),
+        layer("Leadership", ["ProducerHA", "Raft", "Vocabulary"]),
+        layer("Guard", ["Antelope", "Keys", "Leadership", "ProducerHA", "Raft", "Vocabulary"]),
         layer(
             "Gate",
             [

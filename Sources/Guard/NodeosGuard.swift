@@ -1,143 +1,183 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-// The decisions of the gates and of the control of nodeos, without I/O, clock or threads. `Gate` and `Node` carry them
-// out beside a real nodeos, and the simulator beside a model.
+// The decisions about the local nodeos and its gates, without I/O, clock or threads. `NodeosAttachment` carries them out
+// beside a real nodeos, and the simulator beside a model.
 //
-// Read in this order: NodeosGuard, Signing/SignaturePermit, P2P/P2PGateRule, P2P/P2PVerdicts, P2P/ProofQueue,
-// Control/NodeosControl.
+// Read in this order: NodeosGuard, GuardEvents, GuardActions, Signing/SignaturePermit, Signing/SignatureGate,
+// P2P/P2PGateRule, P2P/P2PVerdicts, P2P/ProofQueue, Control/NodeosControl.
 
 import Antelope
+import DequeModule
+import Keys
+import Leadership
 import ProducerHA
 import Raft
 
-/// A peer that guards a nodeos. It supplies facts and keeps some values. The decisions that combine them are extensions
-/// of this protocol, so that the daemon and the simulator make them with the same code.
-package protocol NodeosGuard: AnyObject {
-    var producers: GuardedProducers { get }
-    /// The clock of leases.
-    var now: Instant { get }
-    /// In milliseconds since 1970.
-    var wallClock: Int64 { get }
+/// All that a peer knows and has decided about its nodeos. Like `Replica` it is a value: an event and the facts of the
+/// moment go in, and actions come out. Other modules can read it, but change it only by `step` and `judgeIncoming`.
+///
+/// Its driver carries out the actions in their order, and sends `tick` at `nextWake`. If an action causes another event,
+/// the actions of that event come after those that still wait.
+package struct NodeosGuard {
+    package struct Settings {
+        package var producers: GuardedProducers
+        /// Nil without a signature gate.
+        package var signingKeys: [PublicKey]?
+        /// Nil unless `nodeos.finalizer` is configured.
+        package var finalizer: FinalizerActivation.Settings?
+
+        package init(producers: GuardedProducers, signingKeys: [PublicKey]?, finalizer: FinalizerActivation.Settings?) {
+            (self.producers, self.signingKeys, self.finalizer) = (producers, signingKeys, finalizer)
+        }
+    }
+
+    /// How often the conditions are checked that no event announces.
+    private static let routineInterval = Duration.seconds(1)
+    private static let firstRoutine = Duration.milliseconds(200)
+    /// How long a peer that stops waits for nodeos to confirm its pause.
+    private static let longestStop = Duration.seconds(1)
+
+    private enum Phase: Equatable {
+        case running
+        case stopping(until: Instant)
+        case stopped
+    }
+
+    package internal(set) var producers: GuardedProducers
+
+    // nodeos.
+    var control: NodeosControl
+    /// The first one is being processed.
+    var controlEvents: Deque<NodeosControl.Event> = []
+    var orders = NodeosOrders()
+    var overdue: OverdueBlockWatch
+    /// The latest blocks that nodeos reported as its head or as irreversible.
+    package internal(set) var recentBlocks = RecentIDs<BlockID>(limit: GuardReport.Nodeos.mostBlocks)
+
+    // Signatures and proposals.
+    package internal(set) var signer: SignatureGate?
+    package internal(set) var drain = Drain()
+    /// When the gate last signed, or else when this process started, in milliseconds since 1970.
+    var lastSignedAt: Int64
+    /// nodeos's block that was not proposed because of its time stamp.
+    package internal(set) var stampedAhead: BlockID?
+    /// The block that the group refused last. It is reported only once, however often it is proposed.
+    var lastRefused: BlockID?
+
+    // The p2p gate.
+    /// Ids of committed blocks by height, as far as the log has them.
+    var committedIDs = CommittedIDs()
+    var proofs = ProofQueue()
+    package internal(set) var publicBlocks = PublicBlockSearch()
+
+    // The chain.
+    var agreedClock = AgreedClock()
+    var soleCheck: SoleProducerCheck
+    var votes = VoteWatch()
+    package internal(set) var signedElsewhere = SignedElsewhereWatch()
+    package internal(set) var turns = OwnTurns()
+    package internal(set) var finalizer: FinalizerActivation?
 
     // The group.
-    var groupState: GroupState { get }
-    /// `Replica.obstacle` at this moment.
-    var groupObstacle: CanProduceReason? { get }
-    /// A new group waits for nodeos to report the chain's head.
-    var groupNeedsChain: Bool { get }
-    /// This peer's log has entries that are not committed yet.
-    var isCommitting: Bool { get }
-    var isDraining: Bool { get }
-    /// The group looks for the blocks of a survivor, so the paused nodeos gets blocks that the log lacks.
-    var admitsUncommittedBlocks: Bool { get }
+    /// What the linked peers reported last.
+    package internal(set) var peers: [PeerID: GuardReport] = [:]
+    var reported = ReportedState()
+    package internal(set) var baseSearch = BaseSearch()
+    var survivorSearch = SurvivorSearch()
 
-    // The linked peers.
-    var peersWithHealthyNodeos: Set<PeerID> { get }
-    var peerClockOffsets: [Duration] { get }
-    /// The `chainHead` that the peer reported last.
-    func reportedHead(of peer: PeerID) -> ChainHead?
+    /// No event announces the end of a lease.
+    var leaseEndsAt: Instant?
+    /// When `tick` is needed, if no other event comes before. Nil once the guard has stopped.
+    package private(set) var nextWake: Instant?
+    private var routineDue: Instant
+    private var phase = Phase.running
+    var actions: [Action] = []
 
-    // `NodeosControl` and the gates.
-    var nodeosStatus: NodeosStatus { get }
-    var isNodeosKnownPaused: Bool { get }
-    var isNodeosSteady: Bool { get }
-    var latestVotes: LatestVotes { get }
-    var hasSignatureGate: Bool { get }
-    var isSignerFailing: Bool { get }
-    /// The digest that the gate has signed for a block that is not committed yet.
-    var outstandingDigest: Checksum256? { get }
-    /// Whether the gate made this signature, which is that of a block, and the block is not committed yet.
-    func isOutstanding(_ signature: Signature) -> Bool
+    package init(_ settings: Settings, _ facts: Facts) {
+        producers = settings.producers
+        control = NodeosControl(producers: producers, at: facts.now)
+        overdue = OverdueBlockWatch(producers: producers)
+        signer = settings.signingKeys.map { SignatureGate(keys: $0) }
+        soleCheck = SoleProducerCheck(ownKeys: Self.spellings(of: settings.signingKeys ?? []))
+        finalizer = settings.finalizer.map(FinalizerActivation.init)
+        lastSignedAt = facts.wallClock
+        routineDue = facts.now + Self.firstRoutine
+        nextWake = facts.now
+        noteHeadOfState(facts)
+    }
 
-    // What the decisions remember.
-    var agreedClock: AgreedClock { get }
-    /// Ids of committed blocks by height, as far as the log has them.
-    var committedIDs: CommittedIDs { get set }
-    var overdue: OverdueBlockWatch { get set }
-    var proofs: ProofQueue { get set }
-    var publicBlocks: PublicBlockSearch { get set }
-    var signedElsewhere: SignedElsewhereWatch { get set }
-    var soleCheck: SoleProducerCheck { get }
-    /// nodeos's block that was not proposed because of its time stamp.
-    var stampedAhead: BlockID? { get set }
-    var turns: OwnTurns { get set }
-    var votes: VoteWatch { get set }
+    package var status: NodeosStatus { control.status }
+    /// False as soon as a resume has been sent.
+    package var isKnownPaused: Bool { control.isKnownPaused }
+    package var hasStopped: Bool { phase == .stopped }
+
+    /// See `NodeosControl.isHealthy`.
+    package func isSteady(at now: Instant) -> Bool { control.isHealthy(at: now) }
+
+    private var earliestTask: Instant? {
+        var wake = earlier(min(control.nextWake, routineDue), leaseEndsAt)
+        wake = earlier(wake, earlier(signer?.nextWake, drain.nextWake))
+        wake = earlier(wake, earlier(proofs.nextWake, survivorSearch.secondRequestAt))
+        wake = earlier(wake, baseSearch.activation?.deadline)
+        switch phase {
+        case .running: return wake
+        case .stopping(let until): return earlier(wake, until)
+        case .stopped: return nil
+        }
+    }
+
+    package mutating func step(_ event: Event, _ facts: Facts) -> [Action] {
+        guard phase != .stopped else { return [] }
+        switch event {
+        case .tick: runDueTasks(facts)
+        case .stop: (phase, finalizer) = (.stopping(until: facts.now + Self.longestStop), nil)
+        case .group(let event): handle(event, facts)
+        case .nodeos(let event): handle(event, facts)
+        case .signing(let event): handle(event, facts)
+        case .p2p(let event): handle(event, facts)
+        case .request(let request): handle(request, facts)
+        }
+        if case .stopping(let until) = phase, isKnownPaused || !status.isReachable || facts.now >= until {
+            endActivation(.refused(.notLeader))
+            phase = .stopped
+            actions.append(.stopped)
+        }
+        nextWake = earliestTask
+        defer { actions = [] }
+        return actions
+    }
+
+    mutating func tell(_ notice: Notice) { actions.append(.notice(notice)) }
+
+    private mutating func runDueTasks(_ facts: Facts) {
+        let isDue = { [now = facts.now] (time: Instant?) in time.map { $0 <= now } ?? false }
+        if isDue(leaseEndsAt) {
+            leaseEndsAt = nil
+            followGroup(facts)
+        }
+        if isDue(signer?.nextWake) { driveSigner(.tick, facts) }
+        if isDue(drain.nextWake) { advanceDrain(facts) }
+        if isDue(control.nextWake) { driveControl(.tick, facts) }
+        if isDue(proofs.nextWake) { advanceProofs(facts) }
+        if isDue(survivorSearch.secondRequestAt) { repeatRequestForLostBlocks(facts) }
+        if isDue(baseSearch.activation?.deadline) { endActivation(.refused(.busy)) }
+        if isDue(routineDue) { runRoutine(facts) }
+    }
+
+    private mutating func runRoutine(_ facts: Facts) {
+        routineDue = facts.now + Self.routineInterval
+        searchForSurvivor(facts)
+        agreedClock.update(wall: facts.wallClock, isOff: facts.isClockOff, at: facts.now)
+        searchForBase(facts)
+        readSchedule(at: facts.now)
+        widenLogIfAllAgree(facts)
+        if let id = findBlockSignedElsewhere(facts) { tell(.signedElsewhere(id)) }
+        checkFinalizer(facts)
+    }
 }
 
-// MARK: - Events
-
-extension NodeosGuard {
-    /// Must be called after anything that may have changed what the group wants.
-    /// - Returns: what `NodeosControl` is to do from now on.
-    package func reviseOrders(_ old: NodeosOrders) -> NodeosOrders {
-        let state = groupState
-        var new = NodeosOrders()
-        switch isDraining ? .draining : groupObstacle {
-        case nil: new.mayProduce = !isClockOff && unexpectedProducers.isEmpty
-        // The lease is some milliseconds late: refusing signatures is enough. If it does not return, another reason
-        // takes its place.
-        case .leaseExpired: new.mayProduce = old.mayProduce
-        default: break
-        }
-        // The last blocks of a superseded region are not part of the chain.
-        if state.region.superseded == nil, let head = state.head?.block {
-            (new.committed, new.committedSlot) = (head.id, head.slot)
-        }
-        new.chainID = state.chainID
-        // A nodeos that has a provisional block is ahead of the group's head, and has not diverged.
-        new.isStandby = state.region.epoch > 0 && state.region.activity == .standby || state.provisional != nil
-        new.lacksVotes = lacksVotes
-        new.lacksOnlyOwnVotes = lacksOnlyOwnVotes
-        if !new.mayProduce || new.lacksVotes { overdue.stop() }
-        followPublicBlocks()
-        return new
-    }
-
-    /// A block was committed and applied. Must be called in the order of the log.
-    package func noteCommitted(_ id: BlockID) {
-        committedIDs.insert(id)
-        votes.sawBlock(votes: latestVotes, now: now)
-    }
-
-    /// The state was restored from a snapshot.
-    package func noteRestored() {
-        committedIDs.removeAll()
-        signedElsewhere.logJumped(to: groupState.head?.block.number ?? 0)
-        prepareCommittedIDs()
-    }
-
-    /// Records the committed ids that the state shows without the log.
-    package func prepareCommittedIDs() {
-        let state = groupState
-        committedIDs.branch.lostFrom = state.region.superseded?.lostFrom
-        if let head = state.head { committedIDs.insert(head.block.id) }
-    }
-
-    /// `NodeosControl` has reported a new status.
-    package func noteStatus(_ status: NodeosStatus) {
-        // The block was replaced, or the clock was set.
-        if let head = status.head, head != stampedAhead { stampedAhead = nil }
-        if let irreversible = status.irreversible { votes.sawIrreversible(irreversible.blockNumber, now: now) }
-        publicBlocks.nodeosChanged()
-        proofs.nodeosChanged()
-        followPublicBlocks()
-        if status.isReadyToProduce { overdue.start(at: now) }
-    }
-
-    func followPublicBlocks() {
-        let (state, status, ids) = (groupState, nodeosStatus, committedIDs)
-        publicBlocks.follow(state, nodeos: status, ids: ids)
-        let isOthers = status.hasHead(ofOtherThan: producers)
-        signedElsewhere.suspect(publicBlocks.followHead(of: status, isOfOtherProducer: isOthers, ids: ids))
-    }
-
-    /// See `SignaturePermit.confirmedPaused`.
-    package func confirmsPause(_ status: NodeosStatus) -> Bool {
-        status.pausedAt != nil && status.pausedAt == groupState.head?.block.id
-    }
-
-    /// nodeos is ready and waits for its turn, so it can confirm its head before a signing request needs that.
-    package func isIdle(_ status: NodeosStatus) -> Bool {
-        status.isReadyToProduce && status.hasHead(ofOtherThan: producers)
-    }
+/// Nil stands for never.
+func earlier(_ one: Instant?, _ other: Instant?) -> Instant? {
+    guard let one, let other else { return one ?? other }
+    return min(one, other)
 }

@@ -8,21 +8,20 @@ import Raft
 
 extension NodeosGuard {
     /// Why this peer may not produce now, or nil if it may. Never cache the result: the lease can end at any time.
-    package var obstacleToProducing: CanProduceReason? {
-        if let groupObstacle {
-            if groupObstacle == .termNotApplied, groupNeedsChain { return obstacle ?? .nodeosBehind }
+    package func obstacleToProducing(_ facts: Facts) -> CanProduceReason? {
+        if let ofGroup = facts.groupObstacle {
+            if ofGroup == .termNotApplied, facts.needsChain { return obstacle(facts) ?? .nodeosBehind }
             // The check of the chain waits for nodeos.
-            if groupObstacle == .askingMembers, obstacle == .nodeosUnreachable { return .nodeosUnreachable }
-            return groupObstacle
+            if ofGroup == .askingMembers, !status.isReachable { return .nodeosUnreachable }
+            return ofGroup
         }
-        if groupState.head == nil { return obstacle ?? .nodeosBehind }
-        return isDraining ? .draining : obstacle
+        if facts.state.head == nil { return obstacle(facts) ?? .nodeosBehind }
+        return drain.isDraining ? .draining : obstacle(facts)
     }
 
     /// Why this peer may not produce although the group would let it.
-    package var obstacle: CanProduceReason? {
-        let status = nodeosStatus
-        if status.isReachable, !unexpectedProducers.isEmpty { return .nodeosOtherProducers }
+    package func obstacle(_ facts: Facts) -> CanProduceReason? {
+        if status.isReachable, !unexpectedProducers(facts).isEmpty { return .nodeosOtherProducers }
         switch status.condition {
         case .unreachable: return .nodeosUnreachable
         case .wrongChain: return .nodeosWrongChain
@@ -30,46 +29,59 @@ extension NodeosGuard {
         case .behind: return .nodeosBehind
         case .diverged: return .nodeosDiverged
         case .well:
-            if hasClockTrouble || status.clockOffset != nil { return .nodeosClockOff }
+            if hasClockTrouble(facts) || status.clockOffset != nil { return .nodeosClockOff }
             return status.isWithoutVotes ? .nodeosWithoutVotes : nil
         }
     }
 
+    /// The same as `obstacleToProducing`, but nil only once nodeos is resumed and gets its signatures.
+    package func visibleObstacle(_ facts: Facts) -> CanProduceReason? {
+        if let obstacle = obstacleToProducing(facts) { return obstacle }
+        if isSignerFailing(at: facts.now) { return .nodeosSignerFailed }
+        return status.isReadyToProduce ? nil : .nodeosPaused
+    }
+
     /// A wrong clock, this machine's or nodeos's, would give blocks a wrong time.
-    private var hasClockTrouble: Bool { isClockOff || stampedAhead != nil }
+    private func hasClockTrouble(_ facts: Facts) -> Bool { facts.isClockOff || stampedAhead != nil }
 
     /// nodeos could produce or follow at once.
-    package var isHealthy: Bool {
-        !hasClockTrouble && !isSignerFailing && !isOrphaned && !lacksVotes && lag == nil && isNodeosSteady
-            && !cannotBeResumed
+    package func isHealthy(_ facts: Facts) -> Bool {
+        !hasClockTrouble(facts) && !isSignerFailing(at: facts.now) && !isOrphaned(facts) && !lacksVotes(facts)
+            && lag(facts) == nil && isSteady(at: facts.now)
+            && !cannotBeResumed(facts)
     }
 
     /// A new leader's nodeos has missed a call. It owes no block yet, and a hand-over interrupts nothing.
-    private var cannotBeResumed: Bool { !nodeosStatus.isReachable && !overdue.hasStarted && groupObstacle == nil }
+    private func cannotBeResumed(_ facts: Facts) -> Bool {
+        !status.isReachable && !overdue.hasStarted && facts.groupObstacle == nil
+    }
 
     /// What the other peers are told. A short outage is no reason to hand over, but no successor should have one.
-    package var couldTakeOver: Bool { isHealthy && nodeosStatus.isReachable && !owesPause && !isFarBehind }
+    func couldTakeOver(_ facts: Facts) -> Bool {
+        isHealthy(facts) && status.isReachable && !owesPause(facts) && !isFarBehind
+    }
 
     /// More than a backlog of early blocks explains, for example after a start from a snapshot.
     private var isFarBehind: Bool {
-        if case .behind(let blocks) = nodeosStatus.condition { blocks > ProducerSchedule.turn } else { false }
+        if case .behind(let blocks) = status.condition { blocks > ProducerSchedule.turn } else { false }
     }
 
     /// This peer follows, and its nodeos has not confirmed the pause. It may be the one whose hang moved leadership.
-    private var owesPause: Bool {
-        [.resumed, .unknown].contains(nodeosStatus.production) && [.notLeader, .noLeader].contains(groupObstacle)
+    private func owesPause(_ facts: Facts) -> Bool {
+        [.resumed, .unknown].contains(status.production) && [.notLeader, .noLeader].contains(facts.groupObstacle)
     }
 
     /// nodeos may produce, and has not made the block that is due.
-    package var isBlockOverdue: Bool {
-        guard !isCommitting, groupObstacle == nil, let own = groupState.head?.block.slot else { return false }
-        let head = producers == .all ? own : max(own, nodeosStatus.headTime ?? own)
-        let (now, wallClock) = (now, wallClock)
-        let isOverdue = { [self] (schedule: ProducerSchedule?) in
-            overdue.isOverdue(
-                after: head, schedule: schedule, isSignatureOutstanding: outstandingDigest != nil, at: now,
-                wallClock: wallClock)
+    func isBlockOverdue(_ facts: Facts) -> Bool {
+        guard !facts.isCommitting, facts.groupObstacle == nil, let own = facts.state.head?.block.slot else {
+            return false
         }
-        return isOverdue(turns.schedule) || turns.schedulesThatMayHaveBegun(at: now).contains(where: isOverdue)
+        let head = producers == .all ? own : max(own, status.headTime ?? own)
+        let isOverdue = { (schedule: ProducerSchedule?) in
+            overdue.isOverdue(
+                after: head, schedule: schedule, isSignatureOutstanding: outstandingDigest != nil, at: facts.now,
+                wallClock: facts.wallClock)
+        }
+        return isOverdue(turns.schedule) || turns.schedulesThatMayHaveBegun(at: facts.now).contains(where: isOverdue)
     }
 }

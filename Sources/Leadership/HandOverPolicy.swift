@@ -38,7 +38,7 @@ public struct HandOverPolicy: Sendable {
 
     /// What the leader knows besides its replica.
     public struct Facts: Sendable {
-        /// A drain or a transfer is in progress.
+        /// A transfer or a drain is being prepared.
         public var isHandingOver = false
         public var hasNodeos = false
         /// The local nodeos is unhealthy, or its block is overdue.
@@ -65,12 +65,16 @@ public struct HandOverPolicy: Sendable {
     public private(set) var preferredSite: PreferredSite?
     private var settledInPreferredSite: Set<PeerID> = []
     private var lastAttempt: Attempt?
+    private var lastBlock: LogIndex?
 
     public init(preferredSite: PreferredSite? = nil) { self.preferredSite = preferredSite }
 
     /// Call this after anything that may have changed the replica or the facts, and carry out the decision.
     public mutating func decide(_ replica: Replica, _ facts: Facts, at now: Instant) -> Decision? {
-        guard replica.raft.role == .leader, !replica.isShuttingDown, !facts.isHandingOver else { return nil }
+        guard replica.raft.role == .leader, !replica.isShuttingDown, !facts.isHandingOver, replica.raft.transfer == nil
+        else { return nil }
+        if replica.state.head?.index != lastBlock { sawBlock() }
+        lastBlock = replica.state.head?.index
         return choose(among: Reason.allCases.compactMap { option(for: $0, replica, facts, at: now) }, at: now)
     }
 
@@ -122,7 +126,7 @@ public struct HandOverPolicy: Sendable {
     }
 
     /// The group has committed a block, so some nodeos works.
-    public mutating func sawBlock() {
+    mutating func sawBlock() {
         if lastAttempt?.reason == .nodeos { lastAttempt = nil }
     }
 

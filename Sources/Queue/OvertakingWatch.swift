@@ -35,6 +35,12 @@ public struct OvertakingWatch: Sendable {
         doubtful.remove(id)
     }
 
+    /// What `maySign` would answer now.
+    public var allowsNewBlock: Bool {
+        var copy = self
+        return copy.maySign()
+    }
+
     /// Decides about a new block. The block that was signed before is either committed or gone by now.
     public mutating func maySign() -> Bool {
         if !signed.isEmpty { doubtful = Set(open.keys) }

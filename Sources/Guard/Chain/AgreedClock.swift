@@ -35,19 +35,23 @@ package struct AgreedClock {
     func time(at now: Instant) -> Int64? { base.map { $0 + now.nanoseconds / 1_000_000 } }
 }
 
-extension NodeosGuard {
+extension NodeosGuard.Facts {
     /// Most peers' clocks differ from this machine's, whose time nodeos writes into blocks.
     package var isClockOff: Bool {
-        let (bound, offsets) = (Duration.milliseconds(NodeosTiming.maxClockOffset), peerClockOffsets)
+        let (bound, offsets) = (
+            Duration.milliseconds(NodeosTiming.maxClockOffset), links.lazy.compactMap(\.clockOffset)
+        )
         let agreeing = offsets.count { $0 <= bound && $0 >= .zero - bound } + 1
         return agreeing * 2 < offsets.count + 1
     }
+}
 
+extension NodeosGuard {
     /// By how many seconds a slot is ahead of this machine's clock, if that is too much. No other nodeos could build on
     /// such a block before that time.
-    package func secondsAhead(_ slot: BlockTimestamp) -> Int64? {
+    package func secondsAhead(_ slot: BlockTimestamp, _ facts: Facts) -> Int64? {
         // This machine's clock may just have jumped.
-        let wall = min(wallClock, agreedClock.time(at: now) ?? .max)
+        let wall = min(facts.wallClock, agreedClock.time(at: facts.now) ?? .max)
         let ahead = slot.unixMilliseconds - wall
         return ahead >= NodeosTiming.maxBlockLead ? ahead / 1000 : nil
     }

@@ -77,39 +77,39 @@ package enum HeadLag {
 
 extension NodeosGuard {
     /// The local nodeos's head, unless the group could not build on it.
-    package var chainHead: ChainHead? {
-        let status = nodeosStatus
+    package func chainHead(_ facts: Facts) -> ChainHead? {
         guard status.condition == .well, let head = status.head, let slot = status.headTime else { return nil }
         // A nodeos that is busy producing may report its head late.
-        if status.production == .resumed, let own = groupState.head?.block, own.number > head.blockNumber {
+        if status.production == .resumed, let own = facts.state.head?.block, own.number > head.blockNumber {
             return ChainHead(number: own.number, slot: own.slot)
         }
         return ChainHead(number: head.blockNumber, slot: slot)
     }
 
     /// See `HeadLag`. Where the group makes all blocks, the log shows whether a nodeos is behind.
-    package var lag: UInt32? {
-        guard producers != .all, groupState.region.activity == .active, let own = chainHead,
-            let clock = BlockTimestamp(containingUnixMilliseconds: wallClock)
+    package func lag(_ facts: Facts) -> UInt32? {
+        guard producers != .all, facts.state.region.activity == .active, let own = chainHead(facts),
+            let clock = BlockTimestamp(containingUnixMilliseconds: facts.wallClock)
         else { return nil }
-        let able = peersWithHealthyNodeos.subtracting(groupState.maintenance.keys)
-        let heads = able.compactMap(reportedHead)
-        if let missing = HeadLag.blocks(own: own, peers: heads, clock: clock, isTurnNear: isHeadUrgent) {
+        let able = facts.replica.peersWithHealthyNodeos.subtracting(facts.state.maintenance.keys)
+        let heads = able.compactMap { peers[$0]?.chain?.head }
+        if let missing = HeadLag.blocks(own: own, peers: heads, clock: clock, isTurnNear: isHeadUrgent(facts)) {
             return missing
         }
         // Before Savanna the longer branch wins, and that is soon the group's.
-        guard let lastVote = latestVotes.ofOthers else { return nil }
-        if isHeadUrgent,
-            let missing = HeadLag.blocksMissed(by: own, peers: heads, wallClock: wallClock, voteAge: now - lastVote)
+        guard let lastVote = facts.latestVotes.ofOthers else { return nil }
+        if isHeadUrgent(facts),
+            let missing = HeadLag.blocksMissed(
+                by: own, peers: heads, wallClock: facts.wallClock, voteAge: facts.now - lastVote)
         {
             return missing
         }
-        let isProducing = nodeosStatus.production == .resumed && own.slot == groupState.head?.block.slot
+        let isProducing = status.production == .resumed && own.slot == facts.state.head?.block.slot
         return isProducing ? HeadLag.blocksLeftOut(by: own, peers: heads) : nil
     }
 
     /// The leader needs this peer's head at once, not with the next second's report: its turn is about to begin.
-    package var isHeadUrgent: Bool {
-        isScheduled == true && !isBetweenTurns && nodeosStatus.hasHead(ofOtherThan: producers)
+    func isHeadUrgent(_ facts: Facts) -> Bool {
+        isScheduled == true && !isBetweenTurns(facts) && status.hasHead(ofOtherThan: producers)
     }
 }

@@ -40,34 +40,36 @@ extension NodeosGuard {
     package var isAmongOthers: Bool { turns.active?.keys.keys.contains { !producers.contains($0) } ?? false }
 
     /// In milliseconds, until the first moment that is outside the guarded producers' turns and their margin.
-    private var timeUntilGap: Int64? {
-        turns.schedule?.wait(of: producers.contains, at: wallClock, room: OwnTurns.margin)
+    private func timeUntilGap(_ facts: Facts) -> Int64? {
+        turns.schedule?.wait(of: producers.contains, at: facts.wallClock, room: OwnTurns.margin)
     }
 
     /// The producer is in the schedule, and its next turn is further away than `OwnTurns.margin`.
-    package var isBetweenTurns: Bool { isScheduled == true && timeUntilGap == 0 }
+    package func isBetweenTurns(_ facts: Facts) -> Bool { isScheduled == true && timeUntilGap(facts) == 0 }
 
     /// How long it takes until leadership can be handed over without an empty slot. Nil: there is nothing to wait for.
-    package var turnEndsIn: Duration? {
-        guard producers != .all, obstacleToProducing == nil, isHealthy else { return nil }
-        return timeUntilGap.map { .milliseconds($0) }
+    package func turnEndsIn(_ facts: Facts) -> Duration? {
+        guard producers != .all, obstacleToProducing(facts) == nil, isHealthy(facts) else { return nil }
+        return timeUntilGap(facts).map { .milliseconds($0) }
     }
 
-    /// Whether the cached schedule is so old that nodeos is asked now. Report each answer with `scheduleWasRead`.
-    package func asksForSchedule() -> Bool {
-        let now = now
+    /// Asks nodeos for the schedule, unless the cached one is recent.
+    mutating func readSchedule(at now: Instant) {
         let validity = turns.active?.isAboutToChange == true ? OwnTurns.validityBeforeChange : OwnTurns.validity
-        guard nodeosStatus.isReachable, turns.askedAt.map({ now - $0 > validity }) ?? true else { return false }
+        guard status.isReachable, turns.askedAt.map({ now - $0 > validity }) ?? true else { return }
         turns.askedAt = now
-        return true
+        actions.append(.readSchedule)
     }
 
-    /// - Returns: whether the producer has entered or left the schedule.
-    package func scheduleWasRead(_ schedule: ActiveSchedule) -> Bool {
-        let wasScheduled = isScheduled
+    /// - Returns: whether it differs from the last one.
+    mutating func scheduleWasRead(_ schedule: ActiveSchedule, at now: Instant) -> Bool {
+        let (wasScheduled, isNew) = (isScheduled, schedule != turns.active)
         (turns.active, turns.answeredAt) = (schedule, now)
-        guard let isScheduled, isScheduled != wasScheduled ?? true else { return false }
-        turns.enteredAt = isScheduled ? now : nil
-        return true
+        if isNew { tell(.scheduleChanged(schedule)) }
+        if let isScheduled, isScheduled != wasScheduled ?? true {
+            turns.enteredAt = isScheduled ? now : nil
+            tell(.scheduled(isScheduled))
+        }
+        return isNew
     }
 }

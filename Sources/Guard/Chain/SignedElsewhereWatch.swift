@@ -45,11 +45,11 @@ package struct SignedElsewhereWatch {
 
 extension NodeosGuard {
     /// A block that proves that another nodeos has the key, unless the alarm is raised already. Call this regularly.
-    package func findBlockSignedElsewhere() -> BlockID? {
-        let (state, ids) = (groupState, committedIDs)
+    mutating func findBlockSignedElsewhere(_ facts: Facts) -> BlockID? {
+        let (state, ids) = (facts.state, committedIDs)
         guard let head = state.head?.block, state.region.activity == .active else { return nil }
         // A leader with a lease has applied everything that was ever committed.
-        let completeUpTo = [nil, .askingMembers].contains(groupObstacle) ? .max : head.number
-        return signedElsewhere.judge(completeUpTo: completeUpTo, committed: { ids[$0] }, at: now)
+        let completeUpTo = [nil, .askingMembers].contains(facts.groupObstacle) ? .max : head.number
+        return signedElsewhere.judge(completeUpTo: completeUpTo, committed: { ids[$0] }, at: facts.now)
     }
 }

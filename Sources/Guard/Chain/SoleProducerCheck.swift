@@ -56,13 +56,13 @@ package struct SoleProducerCheck {
 
 extension NodeosGuard {
     /// The log takes only blocks that follow each other. That can still be so after this peer's file has changed.
-    private var expectsAllBlocks: Bool {
-        let state = groupState
+    private func expectsAllBlocks(_ facts: Facts) -> Bool {
+        let state = facts.state
         return state.groupID == nil ? producers == .all : state.producers == .sole
     }
 
-    private var foreignHead: Name? {
-        let (status, state) = (nodeosStatus, groupState)
+    private func foreignHead(_ facts: Facts) -> Name? {
+        let state = facts.state
         guard state.region.activity == .active, let head = status.head, let committed = state.head?.block,
             head.blockNumber > committed.number
         else { return nil }
@@ -72,41 +72,50 @@ extension NodeosGuard {
     }
 
     /// The chain's other producers, if the group expects to make all blocks. It must not produce then.
-    package var unexpectedProducers: [Name] {
-        guard expectsAllBlocks, let schedule = turns.active else { return [] }
+    package func unexpectedProducers(_ facts: Facts) -> [Name] {
+        guard expectsAllBlocks(facts), let schedule = turns.active else { return [] }
         let others =
             producers == .all
-            ? soleCheck.others(in: schedule, foreignHead: foreignHead)
+            ? soleCheck.others(in: schedule, foreignHead: foreignHead(facts))
             : schedule.turns.producers.filter { !producers.contains($0) }
-        return others.isEmpty || mustActivate(schedule) ? [] : others
+        return others.isEmpty || mustActivate(schedule, facts) ? [] : others
     }
 
     /// Before Savanna, nodeos reports a new schedule while it still makes the block that activates it. Only the old
     /// schedule's producer can sign that block, so the whole chain would stand still if the group stopped now.
     /// That block's header still has the old version, so the group may also make the next one, in a slot of its own.
-    private func mustActivate(_ schedule: ActiveSchedule) -> Bool {
-        guard foreignHead == nil, let bytes = groupState.head?.bytes,
+    private func mustActivate(_ schedule: ActiveSchedule, _ facts: Facts) -> Bool {
+        guard foreignHead(facts) == nil, let bytes = facts.state.head?.bytes,
             let head = try? BlockHeader(parsingPrefixOf: bytes)
         else { return false }
         return !head.isSavanna && head.scheduleVersion < schedule.version
     }
 
     /// Cause and remedy for the operator; nil if there are no unexpected producers.
-    package var unexpectedProducersText: String? {
-        guard let other = unexpectedProducers.first, let schedule = turns.active else { return nil }
+    package func unexpectedProducersText(_ facts: Facts) -> String? {
+        guard let other = unexpectedProducers(facts).first, let schedule = turns.active else { return nil }
         let cause = "the group expects to make all blocks, but the chain has other producers, such as \(other)"
         guard producers == .all else {
             return "\(cause): it goes on when every peer runs with nodeos.producers in its file"
         }
-        let own = soleCheck.own(in: schedule, foreignHead: foreignHead).map { "\($0)" }
+        let own = soleCheck.own(in: schedule, foreignHead: foreignHead(facts)).map { "\($0)" }
         let names = own.isEmpty ? "YOUR_PRODUCER" : own.joined(separator: ", ")
         return "\(cause): write \"producers: [\(names)]\" under nodeos in every peer's file, and restart the peers"
     }
 
-    func admitsAsOtherProducer(_ producer: Name) -> Bool {
-        guard producers == .all, let schedule = turns.active, let head = groupState.head?.block
+    /// Lets the log take blocks with gaps once every member reports that its file has `nodeos.producers`. Versions that
+    /// would ignore the entry never send that report, so they keep it from being proposed.
+    mutating func widenLogIfAllAgree(_ facts: Facts) {
+        let isLogNarrowerThanFile = producers != .all && facts.state.producers == .sole
+        guard facts.isLeader, isLogNarrowerThanFile else { return }
+        guard facts.others.allSatisfy({ peers[$0]?.chain?.acceptsOtherProducers == true }) else { return }
+        actions.append(.perform(.admitOtherProducers))
+    }
+
+    func admitsAsOtherProducer(_ producer: Name, _ facts: Facts) -> Bool {
+        guard producers == .all, let schedule = turns.active, let head = facts.state.head?.block
         else { return false }
         return soleCheck.admits(
-            producer, schedule: schedule, silentFor: wallClock - head.slot.unixMilliseconds)
+            producer, schedule: schedule, silentFor: facts.wallClock - head.slot.unixMilliseconds)
     }
 }

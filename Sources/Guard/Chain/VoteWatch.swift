@@ -53,8 +53,12 @@ package struct VoteWatch {
 extension NodeosGuard {
     /// See `NodeosOrders.lacksVotes`. The sole producer continues without votes: it is not cut off from the chain, and
     /// without its blocks there would be nothing to vote for.
-    package var lacksVotes: Bool { producers != .all && votes.isSilent(votes: latestVotes, now: now) }
+    package func lacksVotes(_ facts: Facts) -> Bool {
+        producers != .all && votes.isSilent(votes: facts.latestVotes, now: facts.now)
+    }
 
     /// See `NodeosOrders.lacksOnlyOwnVotes`.
-    var lacksOnlyOwnVotes: Bool { isScheduled == true && VoteWatch.lacksOnlyOwn(latestVotes, now: now) }
+    func lacksOnlyOwnVotes(_ facts: Facts) -> Bool {
+        isScheduled == true && VoteWatch.lacksOnlyOwn(facts.latestVotes, now: facts.now)
+    }
 }

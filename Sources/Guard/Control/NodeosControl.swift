@@ -76,7 +76,7 @@ public struct NodeosControl: Sendable {
     }
 
     let producers: GuardedProducers
-    package private(set) var status = NodeosStatus(condition: .unreachable("not asked yet"))
+    package internal(set) var status = NodeosStatus(condition: .unreachable("not asked yet"))
     /// When `step(.tick)` must be called, if no other event comes before.
     package var nextWake: Instant
 
@@ -147,7 +147,7 @@ public struct NodeosControl: Sendable {
     var confirmDue: Instant
 
     var nextCall: CallID = 1
-    private var unhealthySince: Instant?
+    var unhealthySince: Instant?
     var actions: [Action] = []
 
     package init(producers: GuardedProducers = .all, at now: Instant) {

@@ -101,7 +101,7 @@ extension NodeosControl {
                 return
             }
             infoDue = now + max(NodeosTiming.backoff(infoFailures), infoInterval(now))
-            unreachable = failure.description + restartHint(failure)
+            unreachable = failure.description
             lostContact()
             return
         }
@@ -115,15 +115,6 @@ extension NodeosControl {
     private func isShortStall(_ failure: NodeosFailure, _ now: Instant) -> Bool {
         guard case .late = failure, production == .resumed, orders.mayProduce, let silentSince else { return false }
         return now - silentSince.at < NodeosTiming.unhealthyTime
-    }
-
-    /// A nodeos that was killed refuses to start again, and only its log says why.
-    private func restartHint(_ failure: NodeosFailure) -> String {
-        guard case .unreachable = failure, info != nil else { return "" }
-        return """
-            . It ran before: if it does not start and its log says "database dirty flag set", it was killed; start it \
-            once with --replay-blockchain, or from a snapshot
-            """
     }
 
     private mutating func callFailed(

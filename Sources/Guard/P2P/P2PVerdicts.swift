@@ -9,98 +9,87 @@ extension NodeosGuard {
     /// nodeos is known to be paused or to produce, so the gate would not have to drop blocks for it.
     package var takesBlocksFromOutside: Bool {
         // The headers that are still wanted may prove blocks that would be held back now.
-        (isNodeosKnownPaused || nodeosStatus.production == .resumed) && publicBlocks.wanted == nil
+        (isKnownPaused || status.production == .resumed) && publicBlocks.wanted == nil
     }
 
     /// Whether nodeos's head, a block of a guarded producer, cannot be the group's. Blocks that were committed since a
     /// peer returned are above its height at the return, but are no sign of a survivor.
-    package func isMadeElsewhere(_ head: BlockID) -> Bool {
-        guard height(of: head) != .committed(head) else { return false }
+    func isMadeElsewhere(_ head: BlockID, _ facts: Facts) -> Bool {
+        guard height(of: head, facts) != .committed(head) else { return false }
         // The signature gate keeps a sole producer's nodeos within one block of the group's head.
-        let isFarAhead = producers == .all && head.blockNumber > (groupState.lastBlock?.block.number ?? 0) + 1
+        let isFarAhead = producers == .all && head.blockNumber > (facts.state.lastBlock?.block.number ?? 0) + 1
         return isFarAhead || publicBlocks.cameFromOutside(head)
     }
 
-    private func height(of id: BlockID) -> P2PHeight {
-        committedIDs.height(of: id, in: groupState, ofAllProducers: producers == .all)
+    func height(of id: BlockID, _ facts: Facts) -> P2PHeight {
+        committedIDs.height(of: id, in: facts.state, ofAllProducers: producers == .all)
     }
 
     /// Another region continued without a block that is irreversible for nodeos, so nodeos cannot return to the chain
     /// by itself.
-    package var isOrphaned: Bool { nodeosStatus.irreversible.map { height(of: $0) == .orphaned } ?? false }
+    package func isOrphaned(_ facts: Facts) -> Bool {
+        status.irreversible.map { height(of: $0, facts) == .orphaned } ?? false
+    }
 
     /// The standing of a block that the local nodeos has sent.
-    func standing(of block: NodeosHeader) -> P2PStanding {
+    func standing(of block: NodeosHeader, _ facts: Facts) -> P2PStanding {
         // Most blocks of a public chain are other producers', and each passes here once for every link.
         guard producers.contains(block.producer) else { return .proved }
         let isJustSigned = block.signature.map(isOutstanding) ?? false
-        return standing(block.id, isJustSigned: isJustSigned, isPublic: publicBlocks.proves(block))
+        return standing(block.id, isJustSigned: isJustSigned, isPublic: publicBlocks.proves(block), facts)
     }
 
     /// The standing of a block that a vote or a notice of the local nodeos names.
-    func standing(ofNamed id: BlockID) -> P2PStanding {
+    func standing(ofNamed id: BlockID, _ facts: Facts) -> P2PStanding {
         guard !publicBlocks.isOfOtherProducer(id) else { return .proved }
         // With Savanna, the signed digest is the block's id.
-        return standing(id, isJustSigned: id.checksum == outstandingDigest, isPublic: publicBlocks.proves(id))
+        return standing(id, isJustSigned: id.checksum == outstandingDigest, isPublic: publicBlocks.proves(id), facts)
     }
 
-    private func standing(_ id: BlockID, isJustSigned: Bool, isPublic: Bool) -> P2PStanding {
-        let height = height(of: id)
+    private func standing(_ id: BlockID, isJustSigned: Bool, isPublic: Bool, _ facts: Facts) -> P2PStanding {
+        let height = height(of: id, facts)
         // Only its commit releases a block that was just signed, even if somebody has made the same one or built on it.
         if isJustSigned, height != .committed(id) { return .barred }
         return P2PGateRule.standing(
-            id, height: height, isAmongOthers: isAmongOthers, isLogComplete: producers == .all && isActive,
-            isNodeosInDoubt: isNodeosInDoubt, isPublic: isPublic)
+            id, height: height, isAmongOthers: isAmongOthers, isLogComplete: producers == .all && facts.isActive,
+            isNodeosInDoubt: isNodeosInDoubt(facts), isPublic: isPublic)
     }
 
     /// nodeos may have made blocks irreversible that the chain lacks. After a change of the region, the log may lack the
     /// heights at which that would show, and nodeos would only seem to be behind. A superseded region compares nothing.
-    private var isNodeosInDoubt: Bool {
-        let region = groupState.region
+    private func isNodeosInDoubt(_ facts: Facts) -> Bool {
+        let region = facts.state.region
         let mayHaveLostBlocks = producers == .all && region.activatedEpoch > 1
-        let isCompared = nodeosStatus.condition == .well && region.superseded == nil
-        return nodeosStatus.isDiverged || !hasSignatureGate || mayHaveLostBlocks && !isCompared
+        let isCompared = status.condition == .well && region.superseded == nil
+        return status.isDiverged || !hasSignatureGate || mayHaveLostBlocks && !isCompared
     }
 
-    var irreversibleChain: OutgoingRun.Irreversible {
-        guard let last = nodeosStatus.irreversible else { return .init(height: 0, isProved: false) }
-        return .init(height: last.blockNumber, isProved: standing(ofNamed: last) == .proved)
+    func irreversibleChain(_ facts: Facts) -> OutgoingRun.Irreversible {
+        guard let last = status.irreversible else { return .init(height: 0, isProved: false) }
+        return .init(height: last.blockNumber, isProved: standing(ofNamed: last, facts) == .proved)
     }
 
-    /// Whether a block that was read from nodeos may be proposed. Its signature may show that another producer made it.
-    package func mayPropose(_ block: NodeosHeader) -> Bool {
-        publicBlocks.nodeosHas(block, isGuarded: producers.contains(block.producer))
-        return unexpectedProducers.isEmpty
-    }
-
-    /// This group makes the guarded blocks, or is changing to or from that state.
-    private var isActive: Bool {
-        let state = groupState
-        return state.head != nil && state.region.activity != .standby
-    }
-
-    /// A block of this height from outside would show that a survivor has gone on, if it were genuine.
-    package func mayBeOfSurvivor(height: UInt32) -> Bool {
-        !isAmongOthers && isActive && height > groupState.head?.block.number ?? 0
-    }
-
-    /// Decides about a block from outside, and remembers it if it passes.
-    package func judgeIncoming(_ block: BlockHeader, signature: @autoclosure () -> Signature?, isFromStranger: Bool)
+    /// Decides about a block from outside, and remembers it if it passes. This causes no action, so it is no `Event`.
+    package mutating func judgeIncoming(
+        _ block: BlockHeader, signature: @autoclosure () -> Signature?, isFromStranger: Bool, _ facts: Facts
+    )
         -> P2PIncomingVerdict
     {
-        let (isActive, isAmongOthers, status) = (isActive, isAmongOthers, nodeosStatus)
+        let (isActive, isAmongOthers) = (facts.isActive, isAmongOthers)
+        noteOffer(of: block.number, facts)
         let isGuarded = producers.contains(block.producer)
         var arrival = ArrivedBlocks.Arrival(id: block.id, previous: block.previous, isGuarded: isGuarded)
         arrival.isFromStranger = isFromStranger
-        if !isAmongOthers, admitsUncommittedBlocks, production == .paused {
+        if !isAmongOthers, admitsUncommittedBlocks(facts), production == .paused {
             publicBlocks.received(arrival, signature: signature())
             return .pass
         }
-        let height = height(of: block.id)
+        let height = height(of: block.id, facts)
         let nodeosHasIt =
             status.condition == .well && committedIDs[block.number] == block.id
             && status.head.map { block.number <= $0.blockNumber } ?? false
-        let isForNodeosToJudge = isGuarded && isActive && (isAmongOthers || admitsAsOtherProducer(block.producer))
+        let isForNodeosToJudge =
+            isGuarded && isActive && (isAmongOthers || admitsAsOtherProducer(block.producer, facts))
         let verdict =
             isForNodeosToJudge
             ? P2PGateRule.incomingAmongOthers(production: production, nodeosHasIt: nodeosHasIt)
@@ -115,8 +104,7 @@ extension NodeosGuard {
     }
 
     private var production: P2PProduction {
-        if isNodeosKnownPaused { return .paused }
-        let status = nodeosStatus
+        if isKnownPaused { return .paused }
         if status.head == nil { return .unknown }
         return status.isReadyToProduce ? .leading : .possible
     }

@@ -24,9 +24,7 @@ package struct ProofQueue {
     static let runBurst = Duration.milliseconds(100)
     static let pauseAfterFailure = Duration.milliseconds(200)
 
-    package enum Action: Equatable {
-        /// Make this call, and report its result with `proofAnswered`.
-        case ask(NodeosRequest)
+    package enum Verdict: Equatable {
         case judged(Ticket, [P2POutgoingVerdict])
         /// The run's link must end, because it would have a gap.
         case failed(Ticket, reason: String)
@@ -51,111 +49,98 @@ package struct ProofQueue {
         case irreversible(UInt32, Run)
     }
 
-    private var lastTicket: Ticket = 0
     fileprivate var runs: Deque<Run> = []
     fileprivate var names: [Naming] = []
     fileprivate var question: Question?
     fileprivate var nextRunAt: Instant?
-    fileprivate var actions: [Action] = []
 
     package init() {}
 
     /// When `advanceProofs` must be called at the latest.
     package var nextWake: Instant? {
-        [names.first?.deadline, runs.isEmpty || question != nil ? nil : nextRunAt].compactMap { $0 }.min()
+        earlier(names.first?.deadline, runs.isEmpty || question != nil ? nil : nextRunAt)
     }
 
     /// Spring votes for a block just before it can report its header.
     mutating func nodeosChanged() { for index in names.indices { names[index].wasAsked = false } }
-
-    fileprivate mutating func newTicket() -> Ticket {
-        lastTicket += 1
-        return lastTicket
-    }
 }
 
 extension NodeosGuard {
-    /// Takes blocks that nodeos has sent over one link. `advanceProofs` gives the verdicts.
-    package func submit(outgoing blocks: [NodeosHeader]) -> ProofQueue.Ticket {
-        let run = ProofQueue.Run(ticket: proofs.newTicket(), since: now, blocks: OutgoingRun(blocks))
-        enqueue(run)
-        return run.ticket
+    /// Takes blocks that nodeos has sent over one link.
+    mutating func submit(outgoing blocks: [NodeosHeader], _ ticket: ProofQueue.Ticket, _ facts: Facts) {
+        for block in blocks { if let signature = block.signature { signer?.sawInBlock(signature) } }
+        enqueue(ProofQueue.Run(ticket: ticket, since: facts.now, blocks: OutgoingRun(blocks)), facts)
     }
 
-    /// Takes the id that a vote or a block notice of nodeos names. `advanceProofs` says whether the message may leave.
-    package func submit(naming id: BlockID) -> ProofQueue.Ticket {
-        let ticket = proofs.newTicket()
+    /// Takes the id that a vote or a block notice of nodeos names.
+    mutating func submit(naming id: BlockID, _ ticket: ProofQueue.Ticket, _ facts: Facts) {
         // nodeos names only blocks that it has, so the oldest ids are those of abandoned blocks.
         if proofs.names.count == ProofQueue.maxNames {
             let oldest = proofs.names.removeFirst()
-            proofs.actions.append(.named(oldest.ticket, mayLeave: false))
+            actions.append(.verdict(.named(oldest.ticket, mayLeave: false)))
         }
-        let naming = ProofQueue.Naming(ticket: ticket, id: id, deadline: now + ProofQueue.nameWait)
+        let naming = ProofQueue.Naming(ticket: ticket, id: id, deadline: facts.now + ProofQueue.nameWait)
         proofs.names.append(naming)
-        return ticket
     }
 
     /// Must be called after a submission, an answer, a commit or a new status of nodeos, and at `nextWake`.
-    package func advanceProofs() -> [ProofQueue.Action] {
-        let now = now
-        settleNames(at: now)
-        if proofs.question == nil, let request = nextHeaderQuestion() ?? nextRunQuestion(at: now) {
-            proofs.actions.append(.ask(request))
+    mutating func advanceProofs(_ facts: Facts) {
+        settleNames(facts)
+        if proofs.question == nil, let request = nextHeaderQuestion() ?? nextRunQuestion(facts) {
+            actions.append(.call(.proof, request))
         }
-        defer { proofs.actions = [] }
-        return proofs.actions
     }
 
     /// The result of the call that `advanceProofs` asked for.
-    package func proofAnswered(_ result: Result<NodeosAnswer, NodeosFailure>) {
+    mutating func proofAnswered(_ result: Result<NodeosAnswer, NodeosFailure>, _ facts: Facts) {
         let question = proofs.question
         proofs.question = nil
         switch (question, result) {
         case (.header, .success(.header(let header?))):
-            let (floor, ids) = (nodeosStatus.irreversible?.blockNumber ?? 0, committedIDs)
+            let (floor, ids) = (status.irreversible?.blockNumber ?? 0, committedIDs)
             publicBlocks.answered(header, isGuarded: producers.contains(header.producer), above: floor, ids: ids)
-            followPublicBlocks()
+            followPublicBlocks(facts)
         case (.header(let id), _): publicBlocks.failed(id)
         case (.irreversible(let height, var run), .success(.header(let header))):
             run.blocks.answered(header?.id, at: height)
-            enqueue(run)
+            enqueue(run, facts)
         case (.irreversible(let height, let run), _):
-            let now = now
-            proofs.nextRunAt = now + ProofQueue.pauseAfterFailure
-            guard now - run.since >= ProofQueue.runWait else { return enqueue(run) }
-            proofs.actions.append(.failed(run.ticket, reason: "the local nodeos does not confirm its block \(height)"))
+            proofs.nextRunAt = facts.now + ProofQueue.pauseAfterFailure
+            guard facts.now - run.since >= ProofQueue.runWait else { return enqueue(run, facts) }
+            actions.append(
+                .verdict(.failed(run.ticket, reason: "the local nodeos does not confirm its block \(height)")))
         case (nil, _): break
         }
     }
 
     /// Returns the height about which nodeos must be asked, or nil after it has settled the run.
-    private func decide(_ run: ProofQueue.Run) -> UInt32? {
-        switch run.blocks.judge(standing: standing(of:), last: irreversibleChain) {
+    private mutating func decide(_ run: ProofQueue.Run, _ facts: Facts) -> UInt32? {
+        switch run.blocks.judge(standing: { standing(of: $0, facts) }, last: irreversibleChain(facts)) {
         case .ask(let height): return height
         case .undecidable(let height):
             let reason = "the local nodeos may have its block \(height) from a branch that the group has left"
-            proofs.actions.append(.failed(run.ticket, reason: reason))
+            actions.append(.verdict(.failed(run.ticket, reason: reason)))
             return nil
         case .decided(let verdicts):
-            proofs.actions.append(.judged(run.ticket, verdicts))
+            actions.append(.verdict(.judged(run.ticket, verdicts)))
             return nil
         }
     }
 
-    private func enqueue(_ run: ProofQueue.Run) {
-        guard decide(run) != nil else { return }
+    private mutating func enqueue(_ run: ProofQueue.Run, _ facts: Facts) {
+        guard decide(run, facts) != nil else { return }
         guard proofs.runs.count < ProofQueue.maxRuns else {
-            return proofs.actions.append(.failed(run.ticket, reason: "too many links wait for old blocks"))
+            return actions.append(.verdict(.failed(run.ticket, reason: "too many links wait for old blocks")))
         }
         proofs.runs.append(run)
     }
 
-    private func settleNames(at now: Instant) {
+    private mutating func settleNames(_ facts: Facts) {
         var waiting: [ProofQueue.Naming] = []
         for naming in proofs.names {
-            let isProved = standing(ofNamed: naming.id) == .proved
-            if isProved || now >= naming.deadline {
-                proofs.actions.append(.named(naming.ticket, mayLeave: isProved))
+            let isProved = standing(ofNamed: naming.id, facts) == .proved
+            if isProved || facts.now >= naming.deadline {
+                actions.append(.verdict(.named(naming.ticket, mayLeave: isProved)))
             } else {
                 waiting.append(naming)
             }
@@ -164,7 +149,7 @@ extension NodeosGuard {
     }
 
     /// Votes come first, because finality waits for them.
-    private func nextHeaderQuestion() -> NodeosRequest? {
+    private mutating func nextHeaderQuestion() -> NodeosRequest? {
         // Only the log can prove a block that was just signed.
         let place = proofs.names.firstIndex {
             !$0.wasAsked && $0.id.checksum != outstandingDigest && !publicBlocks.hasCopy(of: $0.id)
@@ -175,11 +160,11 @@ extension NodeosGuard {
         return .header(id)
     }
 
-    private func nextRunQuestion(at now: Instant) -> NodeosRequest? {
-        if let next = proofs.nextRunAt, now < next { return nil }
+    private mutating func nextRunQuestion(_ facts: Facts) -> NodeosRequest? {
+        if let next = proofs.nextRunAt, facts.now < next { return nil }
         while let run = proofs.runs.popFirst() {
-            guard let height = decide(run) else { continue }
-            let earliest = now + (.zero - ProofQueue.runBurst)
+            guard let height = decide(run, facts) else { continue }
+            let earliest = facts.now + (.zero - ProofQueue.runBurst)
             let pace = max(ProofQueue.runPace, ProofQueue.blockPace * run.blocks.count)
             let next = max(proofs.nextRunAt ?? earliest, earliest) + pace
             (proofs.question, proofs.nextRunAt) = (.irreversible(height, run), next)

@@ -3,44 +3,43 @@
 import Raft
 
 /// Decides how long a signing request waits for the permit before it is refused.
-package struct SigningWait: Sendable {
+struct SigningWait: Sendable {
     /// nodeos waits for `keosd-provider-timeout`, which should be at least 300 ms.
-    package static let usualLimit = Duration.milliseconds(200)
+    static let usualLimit = Duration.milliseconds(200)
     /// The limit during a commit: less than the timeout that `setup` writes, and than that of the calls to nodeos, which
     /// answers none meanwhile.
-    package static let usualCommitLimit = Duration.milliseconds(800)
+    static let usualCommitLimit = Duration.milliseconds(800)
     /// If a request waits and is then refused, later requests do not wait until this long after its start. Some
     /// versions of nodeos repeat a refused request at once and answer other calls only in between, and the gate may be
     /// waiting for such an answer. Shorter than a slot, because Spring asks once in a slot.
-    package static let usualCooldown = Duration.milliseconds(400)
+    static let usualCooldown = Duration.milliseconds(400)
     /// How often a waiting request is checked again, apart from known changes. No event reports that a lease is valid
     /// again.
     static let recheckInterval = Duration.milliseconds(10)
 
-    package struct Request: Sendable {
-        package let startedAt: Instant
+    struct Request: Sendable {
+        let startedAt: Instant
         /// The end of its waiting time, unless a commit is in progress.
         fileprivate let until: Instant
     }
 
-    /// Nil: every request waits for `limit` at most.
-    package var commitWait: CommitWait?
+    var commitWait = CommitWait(longest: usualCommitLimit)
     private let limit: Duration
     private let cooldown: Duration
     private var waitsAgainAt: Instant?
 
-    package init(limit: Duration = usualLimit, cooldown: Duration = usualCooldown) {
+    init(limit: Duration = usualLimit, cooldown: Duration = usualCooldown) {
         self.limit = limit
         self.cooldown = cooldown
     }
 
-    package func begin(at now: Instant) -> Request {
+    func begin(at now: Instant) -> Request {
         Request(startedAt: now, until: now < waitsAgainAt ?? now ? now : now + limit)
     }
 
     /// When a request that the permit has refused is decided again; nil if the refusal is final.
     /// - Parameter isCommitting: the group is committing a block of this peer.
-    package func nextCheck(
+    func nextCheck(
         of request: Request, after refusal: SignaturePermit.Refusal, isCommitting: Bool, at now: Instant
     ) -> Instant? {
         let until = end(of: request, after: refusal, isCommitting: isCommitting)
@@ -49,9 +48,9 @@ package struct SigningWait: Sendable {
 
     private func end(of request: Request, after refusal: SignaturePermit.Refusal, isCommitting: Bool) -> Instant {
         // Leap cannot confirm its head while it waits.
-        guard let commitWait, refusal != .unconfirmedHead, isCommitting else { return request.until }
+        guard refusal != .unconfirmedHead, isCommitting else { return request.until }
         return max(request.until, request.startedAt + commitWait.limit)
     }
 
-    package mutating func refusedAfterWaiting(_ request: Request) { waitsAgainAt = request.startedAt + cooldown }
+    mutating func refusedAfterWaiting(_ request: Request) { waitsAgainAt = request.startedAt + cooldown }
 }

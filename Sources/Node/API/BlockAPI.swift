@@ -28,10 +28,10 @@ struct BlockAPI: APISection {
     private func commitBlock(_ request: Request) throws -> Answer<CommitBlockDocument> {
         let (block, bytes) = try parseBlock(request)
         let isNew = block.number > group.replica.state.head?.block.number ?? 0
-        if isNew, group.isLeader, let attachment, !attachment.gave(bytes) {
+        if isNew, group.isLeader, let attachment, !attachment.nodeosGuard.hasPassedSignatureGate(bytes) {
             throw rejection(CommitBlockReason.notSignedHere.error)
         }
-        if let ahead = attachment?.secondsAhead(block.slot) {
+        if let attachment, let ahead = attachment.nodeosGuard.secondsAhead(block.slot, attachment.facts) {
             throw Rejection(.malformedBlock, "the block is stamped \(ahead) s ahead of this machine's clock")
         }
         return group.commit(block, bytes: bytes).assumeIsolated().flatMap { result in

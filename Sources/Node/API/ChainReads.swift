@@ -66,6 +66,11 @@ enum ChainReads {
     }
 }
 
+/// The reads that are at the local nodeos now.
+final class OpenChainReads {
+    var count = 0
+}
+
 extension Forwarding {
     /// A follower asks its own nodeos. If that may show an uncommitted block, or this peer leads or is a witness, the
     /// request goes to another follower.
@@ -79,12 +84,12 @@ extension Forwarding {
         guard subject != .unreadable else {
             return answer(.error(.malformedRequest, message: "name one block, by its number or by 64 hex digits"))
         }
-        guard attachment.pendingChainReads < ChainReads.most else {
+        guard chainReads.count < ChainReads.most else {
             return answer(.error(.overloaded, message: "\(ChainReads.most) reading calls are at nodeos already"))
         }
-        attachment.pendingChainReads += 1
+        chainReads.count += 1
         return attachment.read(request, about: subject, with: chainClient).assumeIsolated()
-            .always { _ in attachment.pendingChainReads -= 1 }.map { answer($0) }
+            .always { _ in chainReads.count -= 1 }.map { answer($0) }
             .recover { readElsewhere(request, because: "this peer's nodeos: \($0)") }.flatMap { $0 }.nonisolated()
     }
 
@@ -115,14 +120,14 @@ extension Forwarding {
 
 extension NodeosAttachment {
     /// nodeos makes no block, so only the feed and the p2p gate can change its head.
-    fileprivate var isAtRest: Bool { !group.isLeader && driver.isKnownPaused }
+    fileprivate var isAtRest: Bool { !group.isLeader && nodeosGuard.isKnownPaused }
 
     /// Fails if the answer could show an uncommitted block. The head is read anew, because the status may be older than
     /// nodeos's last block.
     fileprivate func read(_ request: Request, about subject: ChainReads.Subject, with http: HTTPClient)
         -> EventLoopFuture<Response>
     {
-        let signed = signatures?.counters.signed
+        let signed = signing?.port.counters.signed
         return client.call(.info).assumeIsolated().flatMapThrowing { [self] answer in
             guard case .info(let info) = answer, group.replica.state.chainID.map({ $0 == info.chainID }) ?? true,
                 mayShow(info.head, madeBy: info.headProducer, at: info.headTime)
@@ -134,7 +139,7 @@ extension NodeosAttachment {
                     ? proxy(request, with: http) : group.eventLoop.makeSucceededFuture(ChainReads.unknownBlock(id))
             }.nonisolated()
         }.flatMapThrowing { [self] (response: Response) in
-            guard isAtRest, signatures?.counters.signed == signed else {
+            guard isAtRest, signing?.port.counters.signed == signed else {
                 throw PlainError("it may have begun to produce")
             }
             return response

@@ -40,6 +40,7 @@ struct Forwarding {
     let lanes: RequestLanes
     /// Receives nodeos's responses to chain reads, on the API's loop.
     let chainClient: HTTPClient
+    let chainReads = OpenChainReads()
 
     func answer(_ response: Response) -> EventLoopFuture<Response> { group.eventLoop.makeSucceededFuture(response) }
 

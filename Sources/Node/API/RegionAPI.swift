@@ -239,7 +239,7 @@ struct RegionAPI: APISection {
                 "\(block), is not on top of the log's block \(last.number), which may have been published: "
                     + "only a forced switch or a rebase goes back")
         }
-        if let attachment, !attachment.recentBlocks.contains(base.id) {
+        if let attachment, !attachment.nodeosGuard.recentBlocks.contains(base.id) {
             throw rejection(.baseRefused, "the nodeos of peer \(group.id) has not come to \(block)")
         }
     }

@@ -27,7 +27,7 @@ struct SurvivorAPI: APISection {
         }
         // The survivor keeps only the last block of its log.
         if let attachment, let head = group.replica.state.head?.block,
-            attachment.driver.status.head?.blockNumber ?? 0 < head.number || !attachment.driver.status.isReachable
+            attachment.status.head?.blockNumber ?? 0 < head.number || !attachment.status.isReachable
         {
             throw memberRefused("the nodeos of peer \(group.id) must run and have block \(head.number) first")
         }

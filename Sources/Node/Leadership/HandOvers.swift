@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Configuration
+import Gate
 import Leadership
 import ProducerHA
 import Raft
@@ -11,45 +12,35 @@ final class HandOvers {
     private let group: any Group
     private let attachment: NodeosAttachment?
     private let transfers: Transfers
-    private let survivors: SurvivorWatch
     private let leaders: LeaderHistory
     private var policy: HandOverPolicy
 
     init(
-        _ group: any Group, attachment: NodeosAttachment?, transfers: Transfers, survivors: SurvivorWatch,
-        leaders: LeaderHistory
+        _ group: any Group, attachment: NodeosAttachment?, transfers: Transfers, leaders: LeaderHistory
     ) {
         self.group = group
         self.attachment = attachment
         self.transfers = transfers
-        self.survivors = survivors
         self.leaders = leaders
         policy = HandOverPolicy(preferredSite: PreferredSite(group.settings.atStart))
     }
-
-    func sawBlock() { policy.sawBlock() }
 
     func sawOperatorChange() { policy.sawOperatorChange() }
 
     /// Must be called after anything that may have given a leader a reason to hand over.
     func consider(at now: Instant) {
         guard group.isLeader else { return }
-        let isOverdue = attachment?.isBlockOverdue ?? false
-        var facts = HandOverPolicy.Facts(wallClock: Clock.unixMilliseconds())
-        facts.isHandingOver = transfers.isHandingOver
-        facts.hasNodeos = attachment != nil
-        facts.hasNodeosFault = (isOverdue || attachment?.isHealthy == false) && !survivors.holdsProof
-        facts.isInTurn = policy.preferredSite != nil && attachment?.turnEndsIn ?? .zero != .zero
+        let facts = transfers.facts
         switch policy.decide(group.replica, facts, at: now) {
         case nil: break
         case .stayInMaintenance:
             group.logger.warning("is in maintenance and leads nevertheless: no other peer could take over")
         case .handOver(let successor, .nodeos):
             guard let attachment else { return }
-            let fault = attachment.faultText(isOverdue: isOverdue)
+            let fault = (attachment.nodeosGuard.fault(attachment.facts) ?? .unhealthy).text
             group.logger.warning("hands leadership to peer \(successor), whose nodeos is healthy: \(fault)")
             leaders.intendHandOver(because: fault, at: now)
-            transfers.handOver(to: successor, after: attachment.drain(hangs: isOverdue))
+            attachment.handle(.request(.handOver(to: successor, .nodeos)))
         case .handOver(let successor, .file):
             group.logger.notice("may not produce, since its file says false: hands leadership to peer \(successor)")
             leaders.intendHandOver(because: "its file says is_active_raft_cluster: false", at: now)
@@ -86,11 +77,14 @@ extension PreferredSite {
     }
 }
 
-extension NodeosAttachment {
-    fileprivate func faultText(isOverdue: Bool) -> String {
-        if let obstacle { return obstacle.rawValue }
-        if let lag { return "the local nodeos lacks \(counted(Int(lag), "block")) of the chain" }
-        if isOverdue { return "the local nodeos makes no block" }
-        return lacksVotes ? "the local nodeos gets no finalizers' votes" : "the local nodeos is unhealthy"
+extension NodeosFault {
+    fileprivate var text: String {
+        switch self {
+        case .obstacle(let obstacle): obstacle.rawValue
+        case .lag(let blocks): "the local nodeos lacks \(counted(Int(blocks), "block")) of the chain"
+        case .overdueBlock: "the local nodeos makes no block"
+        case .noVotes: "the local nodeos gets no finalizers' votes"
+        case .unhealthy: "the local nodeos is unhealthy"
+        }
     }
 }

@@ -46,16 +46,18 @@ final class Transfers {
 
     // MARK: - Handing over
 
-    var isHandingOver: Bool {
-        group.replica.raft.transfer != nil || attachment.map { $0.isDraining || !$0.nextBlockWaiters.isEmpty } ?? false
+    var isHandingOver: Bool { group.replica.raft.transfer != nil || attachment?.nodeosGuard.drain.isBusy == true }
+
+    var facts: HandOverPolicy.Facts {
+        attachment.map { $0.nodeosGuard.handOverFacts($0.facts) } ?? .init(wallClock: Clock.unixMilliseconds())
     }
 
     /// Transfers leadership after all signed blocks are committed.
-    /// - Parameter drained: a drain that has already begun. Without it, draining begins after the next block.
-    func handOver(to peer: PeerID, after drained: EventLoopFuture<Void>? = nil) {
-        guard let attachment, group.isLeader else { return group.handle(.transfer(to: peer)) }
-        let drained = drained ?? attachment.drainAfterNextBlock()
-        drained.assumeIsolated().whenComplete { _ in self.group.handle(.transfer(to: peer)) }
+    func handOver(to peer: PeerID) {
+        guard let attachment, group.isLeader, !attachment.nodeosGuard.hasStopped else {
+            return group.handle(.transfer(to: peer))
+        }
+        attachment.handle(.request(.drain(.transfer(to: peer))))
     }
 
     /// Records the request in the log, and then transfers leadership. The outcome is nil if recording failed.
@@ -138,9 +140,6 @@ final class Transfers {
         if case .busy = outcome { return }
         recordFailedTransfer(outcome)
         transferWaiters.resume(with: outcome)
-        if let attachment, attachment.isDraining, group.replica.raft.transfer == nil, !group.replica.isShuttingDown {
-            attachment.undrain()
-        }
     }
 
     // MARK: - Stepping down
@@ -148,7 +147,7 @@ final class Transfers {
     /// Stops this peer's part in the group. A leader hands over first, within the deadlines of a transfer.
     func shutDown() -> EventLoopFuture<Void> {
         let done = group.eventLoop.makeSucceededVoidFuture()
-        let drained = group.isLeader ? attachment?.drainAfterNextBlock() ?? done : done
+        let drained = group.isLeader ? attachment?.drain(for: .shutDown) ?? done : done
         return drained.assumeIsolated().flatMap { [self] in
             group.perform { $0.shutDown(at: $1) }
             return group.replica.raft.transfer == nil ? done : transferWaiters.wait(on: group.eventLoop).map { _ in }

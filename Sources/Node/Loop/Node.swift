@@ -12,11 +12,12 @@ import Transport
 
 /// What `Node` tells the rest of the peer.
 protocol NodeObserver: AnyObject {
+    /// Called first for each action that `concernsGuard`, so that a committed block leaves before anything else is done.
+    func willHear(of action: Action)
     /// Called in the order of the log. The replica's state may already include later entries.
     func applied(_ entry: Entry, outcome: Applied, block: BlockRef?)
-    /// See `Action.released` and `Action.passedOver`.
+    /// See `Action.released`.
     func released(_ head: Head)
-    func passedOver(_ id: BlockID)
     /// See `Action.restored`.
     func restored()
     func noticed(_ notice: Notice)
@@ -116,11 +117,12 @@ final class Node: Group {
     }
 
     /// A fact for the replica's next step. It causes no step by itself.
-    func setPeersWithHealthyNodeos(_ peers: Set<PeerID>) { replicaBox.replica.peersWithHealthyNodeos = peers }
+    func keep(_ report: GuardReport?, of peer: PeerID) { replicaBox.replica.keep(report, of: peer) }
 
     private func carryOut(_ actions: [Action]) {
         for action in actions {
             counters.count(action)
+            if action.concernsGuard { observer?.willHear(of: action) }
             switch action {
             case .write(let write): writes.append(write)
             case .send(let message, let peer): links?.send(message, to: peer)
@@ -128,7 +130,7 @@ final class Node: Group {
             case .answer(let answer): answer()
             case .applied(let entry, let outcome, let block): observer?.applied(entry, outcome: outcome, block: block)
             case .released(let head): observer?.released(head)
-            case .passedOver(let id): observer?.passedOver(id)
+            case .passedOver: break
             case .restored: observer?.restored()
             case .notice(let notice): observer?.noticed(notice)
             }

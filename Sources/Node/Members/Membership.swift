@@ -3,6 +3,7 @@
 import Configuration
 import Gate
 import Glibc
+import Leadership
 import NIOCore
 import ProducerHA
 import Raft
@@ -10,8 +11,6 @@ import Vocabulary
 
 /// Looks after the members of a running group: gives newcomers their vote, and lets the p2p gate follow them.
 final class Membership {
-    /// A peer that starts links with the others within this time.
-    private static let linkingTime = Duration.seconds(2)
     private static let joiningPatience = Duration.seconds(10)
 
     private let group: any Group
@@ -23,8 +22,7 @@ final class Membership {
     private(set) var wasRemoved = false
     private var news: [PeerID: MemberNews] = [:]
     private var gates = MemberGates()
-    /// Since when a member has been waiting for the next term.
-    private var awaitsTermSince: Instant?
+    private var renewal = TermRenewal()
     /// The last term that a standby leader ended for a member's vote.
     private var endedTerm: Term?
     private var joinWarnings = OnceAMinute()
@@ -151,18 +149,11 @@ final class Membership {
         group.handle(.renewTerm)
     }
 
-    /// A peer that came without data votes from the next term on. The leader begins it between two blocks or turns.
     private func renewTermIfAwaited(_ now: Instant) {
-        awaitsTermSince = group.replica.voterAwaitsNextTerm ? awaitsTermSince ?? now : nil
-        guard let since = awaitsTermSince, now - since >= Self.linkingTime else { return }
-        let isInTurn = attachment?.turnEndsIn ?? .zero != .zero
-        guard !isTransferring, !isInTurn else { return }
-        awaitsTermSince = nil
-        guard let attachment else { return group.handle(.renewTerm) }
-        attachment.drainAfterNextBlock().assumeIsolated().whenComplete { [group] _ in
-            group.handle(.renewTerm)
-            attachment.undrain()
-        }
+        var facts = transfers.facts
+        facts.isHandingOver = isTransferring
+        guard renewal.isDue(group.replica, facts, at: now) else { return }
+        if let attachment { attachment.handle(.request(.drain(.renewTerm))) } else { group.handle(.renewTerm) }
     }
 
     // MARK: - The p2p gate

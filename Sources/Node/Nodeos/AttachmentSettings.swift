@@ -21,6 +21,12 @@ struct AttachmentSettings {
     /// The p2p address at which nodeos receives the group's blocks. 9876 is the default of its `p2p-listen-endpoint`.
     var p2pAddress: HostPort { p2p?.node ?? HostPort(host: http.host, port: 9876) }
 
+    var ofGuard: NodeosGuard.Settings {
+        NodeosGuard.Settings(
+            producers: producers, signingKeys: signer?.keys.map(\.publicKey),
+            finalizer: finalizer.map { .init(key: $0.finalizerKey, delay: $0.delay) })
+    }
+
     /// Nil if no nodeos is configured.
     init?(_ configuration: Configuration) throws {
         let nodeos = configuration.nodeos

@@ -42,15 +42,17 @@ extension NodeosStatus {
 }
 
 extension NodeosAttachment {
-    /// - Parameter isBootstrapping: see `GroupBootstrap`.
-    func document(isBootstrapping: Bool) -> StatusDocument.Nodeos {
-        let status = driver.status
+    var document: StatusDocument.Nodeos {
+        let (status, facts) = (status, facts)
         // If there are several problems, the last one below is reported.
         var document = StatusDocument.Nodeos(
             http: "\(settings.http.scheme.rawValue)://\(settings.http.endpoint)", reachable: status.isReachable,
             condition: status.condition.name, production: status.production.rawValue)
         document.chainID = status.chainID.map { "\($0)" }
-        document.head = status.head.map { BlockReference(blockNum: $0.blockNumber, blockID: shownID(ofHead: $0)) }
+        document.head = status.head.map { head in
+            let isShown = mayShow(head, madeBy: status.headProducer, at: status.headTime)
+            return BlockReference(blockNum: head.blockNumber, blockID: isShown ? head.hex : "")
+        }
         document.lastIrreversibleBlockNum = status.irreversible?.blockNumber
         document.distance = status.distance
         let clockOffset = status.clockOffset ?? p2p?.nodeosClockOffset
@@ -63,7 +65,7 @@ extension NodeosAttachment {
             document.problem =
                 "no finalizers' votes have come in for seconds: this machine may be cut off from the chain; see its p2p links"
         }
-        document.finalizerActivation = finalizerActivation?.document
+        document.finalizerActivation = nodeosGuard.finalizer.map { .init($0) }
         document.finalizers = p2p?.finalizers ?? []
         if let shared = document.finalizers?.first(where: \.shared) {
             document.problem =
@@ -76,17 +78,17 @@ extension NodeosAttachment {
                 "\(superseder.name) went on without what is irreversible here, and nodeos never undoes that: stop it, remove "
                 + "its data, and start it from a snapshot of the chain or from the genesis"
         }
-        if stampedAhead != nil {
+        if nodeosGuard.stampedAhead != nil {
             document.problem =
                 "its last block is stamped ahead of this machine's clock by 7 s or more: set nodeos's clock"
-        } else if isClockOff {
+        } else if facts.isClockOff {
             document.problem = "this machine's clock differs from those of the other peers by more than 5 s: set it"
         } else if let clockOffset, abs(clockOffset) > NodeosTiming.maxClockOffset, status.condition != .well {
             let direction = clockOffset > 0 ? "ahead of" : "behind"
             document.problem =
                 "nodeos's clock is \(abs(clockOffset) / 1000) s \(direction) this machine's: set it, or restart nodeos"
         }
-        switch signatures?.trouble {
+        switch nodeosGuard.signer?.trouble {
         case .wrongKey:
             document.problem =
                 "nodeos asks for signatures of a key that nodeos.signer does not have: compare that with "
@@ -94,12 +96,12 @@ extension NodeosAttachment {
         case .signer(let why): document.problem = "no signature can be made: \(why)"
         case nil: break
         }
-        if isBootstrapping {
+        if nodeosGuard.isSearchingForBase(facts) {
             document.problem = "waits until a quorum's nodeos hold one block and all heads stand still, to begin there"
         }
         describeChain(in: &document)
-        document.signer = signatures?.counters
-        document.signer?.outstanding = signatures?.permit.outstanding != nil
+        document.signer = signing?.port.counters
+        document.signer?.outstanding = nodeosGuard.outstandingDigest != nil
         document.p2p = p2p?.status
         return document
     }

@@ -9,16 +9,15 @@ extension NodeosAttachment {
     /// If there are several problems, the last one below is reported.
     func describeChain(in document: inout StatusDocument.Nodeos) {
         let now = Clock.now()
-        document.scheduled = isScheduled
+        document.scheduled = nodeosGuard.isScheduled
         document.scheduledForMS = turns.enteredAt.map { Milliseconds(now - $0) }
-        document.problem = document.problem ?? droppedBlockText
-        if let id = signedElsewhere.finding(at: now) {
+        if let id = nodeosGuard.signedElsewhere.finding(at: now) {
             document.signedElsewhere = BlockReference(blockNum: id.blockNumber, blockID: id.hex)
         }
-        if let lag {
+        if let lag = nodeosGuard.lag(facts) {
             document.condition = .behind
             document.problem = "it lacks \(lag) blocks that another peer's nodeos has: see its p2p links and its load"
         }
-        if let unexpectedProducersText { document.problem = unexpectedProducersText }
+        if let text = nodeosGuard.unexpectedProducersText(facts) { document.problem = text }
     }
 }

@@ -2,61 +2,51 @@
 
 import Antelope
 import Gate
-import ProducerHA
+import NIOCore
 
-// Supplies the facts on which the signature gate and the p2p gate decide. All of them come from memory.
-// ProofWaiters.swift has the answers that can take time.
-
-extension NodeosAttachment: SignatureGateOwner {
-    func obstacleToSigning() -> SigningObstacle? { obstacleToProducing.map(SigningObstacle.init) }
-
-    func keepsQueueOrder() -> Bool { observer?.queue?.overtaking.maySign() ?? true }
-
-    func askForHead(_ question: SignaturePermit.Question) { driver.handle(.confirm(question)) }
-
-    func sawRequest(isRefused: Bool) {
-        driver.handle(.signing(isRefused ? .refused : .signed))
-        let now = Clock.now()
-        overdue.sawSigningRequest(wasSigned: !isRefused, at: now)
-        if !isRefused { lastSignedAt = Clock.unixMilliseconds() }
-        if signatures?.trouble == nil { troubleSeen = nil } else { troubleSeen = (troubleSeen?.first ?? now, now) }
-        if isRefused { observer?.queue?.signatureRefused() } else { halt?.at(.signed) }
-    }
-}
+// Passes the p2p gate's questions to the guard.
 
 extension NodeosAttachment: P2PGateOwner {
-    var chainID: Checksum256? { driver.status.chainID }
+    var chainID: Checksum256? { status.chainID }
 
-    var isNodeosReady: Bool { takesBlocksFromOutside }
+    var isNodeosReady: Bool { nodeosGuard.takesBlocksFromOutside }
 
-    var nodeosHeight: UInt32? { driver.status.head?.blockNumber }
+    var nodeosHeight: UInt32? { status.head?.blockNumber }
 
     func incoming(block: SignedBlockView) -> P2PIncomingVerdict {
-        if mayBeOfSurvivor(height: block.number) { observer?.wasOffered(height: block.number, at: now) }
         // The group's own blocks come from its log.
-        let isNew = !producers.contains(block.header.producer) && !publicBlocks.hasArrived(block.id)
-        let verdict = judgeIncoming(block.header, signature: block.signature, isFromStranger: block.isFromStranger)
+        let isNew =
+            !settings.producers.contains(block.header.producer) && !nodeosGuard.publicBlocks.hasArrived(block.id)
+        let verdict = judge(incoming: block)
         if verdict == .pass, isNew { observer?.arrived(block) }
         return verdict
+    }
+
+    func outgoing(blocks: [SignedBlockView]) -> EventLoopFuture<[P2POutgoingVerdict]> {
+        guard !nodeosGuard.hasStopped else { return group.eventLoop.makeSucceededFuture(blocks.map { _ in .hold }) }
+        let headers = blocks.map {
+            NodeosHeader($0.header, signature: settings.producers.contains($0.header.producer) ? $0.signature : nil)
+        }
+        let promise = group.eventLoop.makePromise(of: [P2POutgoingVerdict].self)
+        handle(.p2p(.outgoing(headers, proofWaiters.add(run: promise))))
+        return promise.futureResult
+    }
+
+    func mayName(_ id: BlockID) -> EventLoopFuture<Bool> {
+        guard !nodeosGuard.hasStopped else { return group.eventLoop.makeSucceededFuture(false) }
+        let promise = group.eventLoop.makePromise(of: Bool.self)
+        handle(.p2p(.naming(id, proofWaiters.add(name: promise))))
+        return promise.futureResult
     }
 
     var mayWithholdTransactions: Bool { observer?.queue != nil }
 
     func withholds(_ id: TransactionID) -> Bool { observer?.queue?.given.contains(id) ?? false }
 
-    func nodeosLeft() { driver.handle(.linksLost) }
+    func nodeosLeft() { handle(.p2p(.linksLost)) }
 
     func held(block: SignedBlockView) {
         halt?.at(.held)
-        // Blocks signed before this process started, or elsewhere, are proposed by the driver if they fit.
-        guard group.isLeader, let signature = block.signature, signatures?.gave(signature) ?? true
-        else { return }
-        let bytes = block.packed
-        guard (try? SignedBlock(parsing: bytes)) != nil else {
-            return group.logger.error("nodeos made an unreadable block, number \(block.number)")
-        }
-        // Only a block that was signed here shows the driver that it need not read that block over HTTP.
-        if signatures != nil { driver.handle(.proposed(block.id)) }
-        propose(BlockRef(block.header), bytes)
+        handle(.p2p(.held(block.packed)))
     }
 }

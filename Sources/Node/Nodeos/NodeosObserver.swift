@@ -3,6 +3,7 @@
 import Antelope
 import Gate
 import NIOCore
+import ProducerHA
 import Raft
 import Transactions
 
@@ -10,17 +11,15 @@ import Transactions
 protocol NodeosObserver: AnyObject {
     /// nil if no message queue is configured. The gates keep the order of its transactions.
     var queue: QueueService? { get }
-    /// The p2p gate is to let blocks of the group's producers in that the log lacks, for the paused nodeos to verify.
-    var admitsUncommittedBlocks: Bool { get }
 
-    /// Called after the attachment has taken the new status into account.
+    // The actions and notices of `NodeosGuard` with these names.
+    func standBy(_ change: RegionChange)
+    func sendReport(to peer: PeerID?)
+    func reviewLeadership()
+    func activationEnded(_ id: Activation.ID, _ outcome: Activation.Outcome)
     func nodeosChanged(to status: NodeosStatus)
-    /// - Parameter ownTurns: for each turn of the new schedule, whether it is the group's.
-    func scheduleChanged(ownTurns: [Bool])
-    /// nodeos may now be able to tell which of the group's blocks the chain has kept.
-    func verifyOwnBlocks()
-    /// Somebody has sent a block above the group's head.
-    func wasOffered(height: UInt32, at now: Instant)
+    func scheduleChanged(_ schedule: ActiveSchedule)
+
     /// Another producer's block came through the p2p gate for the first time. Nobody has verified it yet.
     func arrived(_ block: SignedBlockView)
     /// Sends a transaction of prodha's own, and completes when it is committed or has failed.

@@ -30,27 +30,36 @@ struct SigningAccess {
     }
 }
 
-extension NodeosAttachment {
-    /// Fails if the port is not available.
-    func startSigningServer(_ signer: SignerSettings, signatures: SignatureGate) -> EventLoopFuture<Void> {
-        let access = SigningAccess(names: HostNames([signer.listen.host]), secret: signer.secret)
-        let server = makeSigningServer(signatures, access: access)
-        signatures.onUnusedSignature = { [logger = group.logger] digest in
-            logger.warning(
-                """
-                a signature appeared in no block of the local nodeos: either nodeos stopped waiting for it (see its log and \
-                keosd-provider-timeout), or another program on this machine asked for it
-                """, metadata: ["digest": "\(digest)"])
-        }
-        signingServer = server
-        return server.start(host: signer.listen.host, port: signer.listen.port)
+final class SigningServer {
+    let port: SigningPort
+    private(set) var signingTime = Histogram(bounds: [
+        0.00005, 0.0001, 0.0002, 0.0005, 0.001, 0.002, 0.005, 0.01, 0.05, 0.25,
+    ])
+    private let settings: SignerSettings
+    private let group: any Group
+    private var server: RemoteServer?
+
+    init(_ settings: SignerSettings, port: SigningPort, group: any Group) {
+        (self.settings, self.port, self.group) = (settings, port, group)
     }
 
-    private func makeSigningServer(_ signatures: SignatureGate, access: SigningAccess) -> RemoteServer {
-        let handler = signingHandler(signatures, access: access)
-        let ofNodeos = RemoteHandler(
-            on: group.eventLoop, onAbandonedRequest: { [weak self] in self?.observer?.queue?.signatureRefused() },
-            handler: handler)
+    /// Fails if the port is not available.
+    /// - Parameter onAbandonedRequest: nodeos has stopped waiting for a request.
+    func start(onAbandonedRequest: @escaping () -> Void) -> EventLoopFuture<Void> {
+        let access = SigningAccess(names: HostNames([settings.listen.host]), secret: settings.secret)
+        let server = makeServer(access: access, onAbandonedRequest: onAbandonedRequest)
+        self.server = server
+        return server.start(host: settings.listen.host, port: settings.listen.port)
+    }
+
+    func stop() -> EventLoopFuture<Void> {
+        port.stop()
+        return server?.stop() ?? group.eventLoop.makeSucceededVoidFuture()
+    }
+
+    private func makeServer(access: SigningAccess, onAbandonedRequest: @escaping () -> Void) -> RemoteServer {
+        let handler = makeHandler(access: access)
+        let ofNodeos = RemoteHandler(on: group.eventLoop, onAbandonedRequest: onAbandonedRequest, handler: handler)
         let ofStrangers = RemoteHandler(on: group.eventLoop, handler: handler)
         // Strangers' requests reach the node's loop only to be counted.
         let lane = group.workers.queue.lane(Lane.Limits(jobs: 16, share: TimeShare(oneIn: 50, burst: .milliseconds(5))))
@@ -76,10 +85,10 @@ extension NodeosAttachment {
         }
     }
 
-    private func signingHandler(_ signatures: SignatureGate, access: SigningAccess) -> HTTPServer.Handler {
+    private func makeHandler(access: SigningAccess) -> HTTPServer.Handler {
         let errorDocument: (HTTPRefusal) -> Response = { Response.plainError($0) }
         var router = Router(eventLoop: group.eventLoop, errorDocument: errorDocument)
-        router.on([.POST], SigningSecret.route) { [unowned self] in sign($0, with: signatures) }
+        router.on([.POST], SigningSecret.route) { [unowned self] in sign($0) }
         var warnings = WarningLimiter(interval: .seconds(60))
         return { [unowned self] request in
             guard let refusal = access.refusal(of: request) else {
@@ -88,7 +97,7 @@ extension NodeosAttachment {
                 if request.path.hasPrefix("\(SigningSecret.route)/") { request.path = SigningSecret.route }
                 return router.handle(request)
             }
-            signatures.countRefusal(refusal.rawValue)
+            port.countRefusal(refusal.rawValue)
             if refusal == .wrongSecret, let suppressed = warnings.pass(refusal.rawValue, at: .now) {
                 group.logger.warning(
                     """
@@ -102,13 +111,9 @@ extension NodeosAttachment {
         }
     }
 
-    private func sign(_ request: Request, with signatures: SignatureGate) -> EventLoopFuture<Response> {
-        if request.connection != lastSigningConnection {
-            lastSigningConnection = request.connection
-            if !signatures.permit.expectsNewConnection { driver.handle(.signing(.newConnection)) }
-        }
+    private func sign(_ request: Request) -> EventLoopFuture<Response> {
         let started = Clock.now()
-        let answer = signatures.answer(request)
+        let answer = port.answer(request)
         answer.assumeIsolated().whenComplete { [unowned self] _ in
             signingTime.note((Clock.now() - started).inSeconds)
         }

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import API
+import Gate
 import NIOCore
 import ProducerHA
 import Raft
@@ -30,8 +31,7 @@ extension RunningPeer: PeerLinksOwner {
     func linkDown(_ peer: PeerID, reason: String) {
         node.events.emit(
             .peer, "the link to peer \(peer) is down: \(reason)", ["peer": JSONValue(peer), "connected": false])
-        keepNodeos(nil, of: peer)
-        attachment?.peerChains[peer] = nil
+        keep(nil, of: peer)
         node.handle(.linkDown(peer))
     }
 
@@ -47,10 +47,8 @@ extension RunningPeer: PeerLinksOwner {
     func received(report: [UInt8], from peer: PeerID) {
         if let news = MemberNews(encoded: report) { return membership.heard(news, from: peer) }
         guard let report = PeerReport(encoded: report) else { return }
-        keepNodeos(report.nodeos, of: peer)
-        attachment?.peerChains[peer] = report.chain
+        keep(GuardReport(nodeos: report.nodeos, chain: report.chain), of: peer)
         for departure in report.departures { leaders.add(departure) }
-        // The end of this step considers a hand-over, with the facts above.
         node.perform { replica, _ in
             replica.hear(report.edit, from: peer)
             return []
@@ -58,7 +56,6 @@ extension RunningPeer: PeerLinksOwner {
         for heard in report.regions {
             regions.hear(heard.report, from: heard.sourcePeer, age: .milliseconds(heard.ageMS))
         }
-        bootstrap?.follow(Clock.now())
     }
 
     func statusForInquiry() -> [UInt8]? { readiness.admitsInquiry() ? snapshot().status.json() : nil }
@@ -88,8 +85,8 @@ extension RunningPeer: PeerLinksOwner {
 
     func failedToReach(_ peer: PeerID, after length: Duration) { survivors.failedToReach(peer, after: length) }
 
-    private func keepNodeos(_ report: PeerReport.Nodeos?, of peer: PeerID) {
-        reports.keep(report, of: peer)
-        node.setPeersWithHealthyNodeos(reports.peersWithHealthyNodeos)
+    private func keep(_ report: GuardReport?, of peer: PeerID) {
+        node.keep(report, of: peer)
+        attachment?.handle(.group(.heard(report, from: peer)))
     }
 }

@@ -14,7 +14,6 @@ struct LogScan {
     let slots: SlotCounter
 
     func start() {
-        attachment?.prepareCommittedIDs()
         let missed = MissedSlotList(group.replica.options.producers)
         scan(from: group.replica.raft.baseIndex + 1, through: group.replica.state.index, missed)
     }
@@ -24,6 +23,7 @@ struct LogScan {
         let end = min(last, first + 499)
         group.outlines(from: first, through: end, prefix: LogEntryDocument.prefixBytes).assumeIsolated().map {
             outlines in
+            self.attachment?.handle(.group(.logScanned(outlines.map(\.entry))))
             var missed = missed
             for outline in outlines { self.scan(outline.entry, &missed) }
             self.scan(from: outlines.isEmpty ? last + 1 : end + 1, through: last, missed)
@@ -37,10 +37,7 @@ struct LogScan {
         let id = entry.blockID.flatMap {
             group.replica.blocks.index(ofHeight: $0.blockNumber) == entry.index ? $0 : nil
         }
-        // A provisional block is added when it is released.
-        if let id, entry.index <= group.replica.state.lastShownIndex { attachment?.committedIDs.insert(id) }
         let header = entry.kind == .block && id != nil ? try? BlockHeader(parsingPrefixOf: entry.payload) : nil
-        if let header { attachment?.soleCheck.ownNames.insert(header.producer) }
         missed.saw(entry, header.map { BlockRef($0) })
     }
 }

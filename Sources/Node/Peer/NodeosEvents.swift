@@ -3,6 +3,7 @@
 import Antelope
 import Gate
 import NIOCore
+import ProducerHA
 import Raft
 import Transactions
 
@@ -11,22 +12,27 @@ import Transactions
 extension RunningPeer: NodeosObserver {
     var queue: QueueService? { transactions.queue }
 
-    var admitsUncommittedBlocks: Bool { survivors.admitsUncommittedBlocks }
-
-    func nodeosChanged(to status: NodeosStatus) {
-        transactions.follow()
-        reports.reportChangeOfHealth()
-        reports.reportNewHeadIfUrgent()
-        bootstrap?.follow(Clock.now())
-        problems.nodeosChanged(to: status)
-        handOvers.consider(at: Clock.now())
+    func standBy(_ change: RegionChange) {
+        node.logger.critical("the region becomes standby: \(change.act?.reason ?? "")")
+        regions.change(change)
     }
 
-    func scheduleChanged(ownTurns: [Bool]) { slots.scheduleChanged(ownTurns: ownTurns) }
+    func sendReport(to peer: PeerID?) { reports.sendReport(to: peer) }
 
-    func verifyOwnBlocks() { slots.verifyBlocks() }
+    func reviewLeadership() { handOvers.consider(at: Clock.now()) }
 
-    func wasOffered(height: UInt32, at now: Instant) { survivors.listening.wasOffered(height: height, at: now) }
+    func activationEnded(_ id: Activation.ID, _ outcome: Activation.Outcome) { bootstrap?.ended(id, outcome) }
+
+    func nodeosChanged(to status: NodeosStatus) {
+        slots.verifyBlocks()
+        transactions.follow()
+        problems.nodeosChanged(to: status)
+    }
+
+    func scheduleChanged(_ schedule: ActiveSchedule) {
+        guard let producers = attachment?.settings.producers, producers != .all else { return }
+        slots.scheduleChanged(ownTurns: schedule.turns.producers.map(producers.contains))
+    }
 
     func arrived(_ block: SignedBlockView) { transactions.arrived(block) }
 

@@ -19,27 +19,8 @@ struct PeerReport {
     /// They follow `chain`.
     var departures: [Departures.Departure] = []
 
-    /// What the other peers need among other producers.
-    struct Chain: Hashable, Sendable {
-        static let mostKeys = 16
-
-        /// The peer would follow a log that takes the blocks of some producers only.
-        var acceptsOtherProducers: Bool
-        /// nil unless nodeos could produce on its head.
-        var head: ChainHead?
-        /// The finalizer keys of nodeos, as long as it answers.
-        var finalizerKeys: [FinalizerKey.Fingerprint] = []
-    }
-
-    struct Nodeos: Hashable, Sendable {
-        /// The nodeos could take over at once.
-        var isHealthy: Bool
-        var chainID: Checksum256
-        /// The number of its last irreversible block.
-        var irreversible: UInt32
-        /// Its recent heads and irreversible blocks, latest first.
-        var recentBlocks: [BlockID]
-    }
+    typealias Chain = GuardReport.Chain
+    typealias Nodeos = GuardReport.Nodeos
 
     /// A second-hand report of another region. It carries its age, so that passing it on does not make it fresh again.
     struct SecondHandReport: Hashable, Sendable {
@@ -57,7 +38,6 @@ struct PeerReport {
 
     /// Version 1 had no source and age of second-hand reports.
     private static let version: UInt8 = 2
-    static let mostBlocks = 16
     static let mostRegions = 16
 
     func encoded() -> [UInt8] {
@@ -97,7 +77,7 @@ extension PeerReport {
         }
         if let health = input.readInteger(as: UInt8.self), health != Marker.absent.rawValue {
             guard let chain = checksum(), let irreversible = input.readInteger(endianness: .little, as: UInt32.self),
-                let count = input.readInteger(as: UInt8.self), count <= PeerReport.mostBlocks
+                let count = input.readInteger(as: UInt8.self), count <= Nodeos.mostBlocks
             else { return nil }
             let recentBlocks = (0..<count).compactMap { _ in checksum().map { BlockID($0) } }
             guard recentBlocks.count == count else { return nil }
@@ -118,16 +98,6 @@ extension PeerReport {
 }
 
 extension PeerReport.Chain {
-    init(_ group: any Group, attachment: NodeosAttachment?) {
-        self.init(
-            acceptsOtherProducers: group.replica.options.producers == .several
-                || group.replica.groupMembers.isWitness(group.id))
-        guard let attachment, attachment.driver.status.isReachable else { return }
-        head = attachment.chainHead
-        let configured = attachment.settings.finalizer.map { [$0.finalizerKey] } ?? []
-        finalizerKeys = (configured + (attachment.p2p?.ownFinalizerKeys ?? [])).map(\.fingerprint)
-    }
-
     /// No block has the number 0, so that stands for no head.
     fileprivate func write(to out: inout ByteBuffer) {
         let keys = finalizerKeys.prefix(Self.mostKeys)
@@ -147,19 +117,6 @@ extension PeerReport.Chain {
             head: number == 0 ? nil : ChainHead(number: number, slot: BlockTimestamp(slot: slot)),
             finalizerKeys: (0..<count).compactMap { _ in input.readInteger(endianness: .little) })
         guard finalizerKeys.count == count else { return nil }
-    }
-}
-
-extension PeerReport.Nodeos {
-    /// nil before nodeos has answered.
-    init?(_ attachment: NodeosAttachment) {
-        let status = attachment.driver.status
-        guard let chainID = status.chainID else { return nil }
-        self.init(
-            // A peer with `is_active_raft_cluster: false` must not be chosen as a successor.
-            isHealthy: attachment.couldTakeOver && !attachment.group.replica.isForbidden(),
-            chainID: chainID,
-            irreversible: status.irreversible?.blockNumber ?? 0, recentBlocks: attachment.recentBlocks.latestFirst)
     }
 }
 

@@ -11,10 +11,11 @@ extension RunningPeer: NodeObserver {
     func stepEnded() {
         survivors.follow()
         membership.follow(Clock.now())
-        attachment?.follow(Clock.now())
+        if let attachment { attachment.handle(.group(.stepEnded)) } else { reviewLeadership() }
         transactions.follow()
-        handOvers.consider(at: Clock.now())
     }
+
+    func willHear(of action: Action) { attachment?.handle(.group(.replica(action))) }
 
     func noticed(_ notice: Notice) {
         // The reason of a change of leader is known before anybody hears of the change.
@@ -37,7 +38,6 @@ extension RunningPeer: NodeObserver {
         slots.restored()
         headChanged(appliedAt: nil)
         membership.followMembers()
-        attachment?.restored(node.replica.state.head)
         transactions.restored()
         node.logger.notice("took over the leader's snapshot", metadata: ["index": "\(node.replica.state.index)"])
     }
@@ -45,7 +45,7 @@ extension RunningPeer: NodeObserver {
     func applied(_ entry: Entry, outcome: Applied, block: BlockRef?) {
         if case .refused(let refusal) = outcome { return node.announce(.of(refused: entry, because: "\(refusal)")) }
         // Use the entry's own content, because the state may already include later entries.
-        if let turn = entry.turn { applied(turn) }
+        if let turn = entry.turn { transactions.applied(turn) }
         switch entry.kind {
         case .block: if let block { committed(block, entry.payload, index: entry.index, term: entry.term) }
         case .region:
@@ -81,22 +81,8 @@ extension RunningPeer: NodeObserver {
 
     func released(_ head: Head) { committed(head.block, head.bytes, index: head.index, term: head.term) }
 
-    func passedOver(_ id: BlockID) { attachment?.committedIDs.insert(id) }
-
-    private func applied(_ turn: ChainTurn) {
-        attachment?.committedIDs.follow(turn)
-        if let base = turn.base, let attachment, let header = try? BlockHeader(parsingPrefixOf: base) {
-            handOvers.sawBlock()
-            attachment.appliedBase(base, BlockRef(header))
-        }
-        transactions.applied(turn)
-    }
-
     private func committed(_ block: BlockRef, _ bytes: [UInt8], index: LogIndex, term: Term) {
         headChanged(appliedAt: Clock.unixMilliseconds())
-        attachment?.soleCheck.ownNames.insert(block.producer)
-        handOvers.sawBlock()
-        attachment?.applied(bytes, block)
         let details: [String: JSONValue] = [
             "index": JSONValue(index), "term": JSONValue(term),
             "block_num": .integer(Int64(block.number)), "block_id": .string(block.id.hex),

@@ -51,14 +51,14 @@ final class RunningPeer {
         transfers = Transfers(node, attachment: attachment)
         regions = RegionService(node, attachment: attachment, transfers: transfers, beacon: beacon)
         reports = PeerReports(node, attachment: attachment, beacon: beacon, leaders: leaders)
-        survivors = SurvivorWatch(node, attachment: attachment, regions: regions)
+        survivors = SurvivorWatch(node, attachment: attachment)
         if let attachment {
-            bootstrap = GroupBootstrap(attachment, regions: regions, reports: reports, survivors: survivors)
+            bootstrap = GroupBootstrap(attachment, regions: regions)
         } else {
             bootstrap = nil
         }
         handOvers = HandOvers(
-            node, attachment: attachment, transfers: transfers, survivors: survivors, leaders: leaders)
+            node, attachment: attachment, transfers: transfers, leaders: leaders)
         flags = FlagFollower(node, regions: regions, bootstrap: bootstrap, handOvers: handOvers)
         membership = Membership(node, live: live, attachment: attachment, transfers: transfers, bootstrap: bootstrap)
         transactions = TransactionService(node, attachment: attachment, queue: configuration.amqp)
@@ -125,9 +125,7 @@ final class RunningPeer {
         slots.countIdleSlots(at: now)
         readiness.runPeriodicTasks(now)
         handOvers.watchPreferredSite(among: membership.peers, at: now)
-        attachment?.updateAgreedClock(now)
-        bootstrap?.follow(now)
-        attachment?.runPeriodicTasks(now)
+        problems.logHindrancesOfGuard(at: now)
         problems.logUnhealthyNodeos()
         transactions.follow()
     }

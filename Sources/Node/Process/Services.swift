@@ -81,9 +81,8 @@ final class Services {
 
     /// Applies the reloaded signing keys. Turning the signature gate on or off needs a restart.
     func renew(_ keys: [SigningKey], _ configuration: Configuration) {
-        guard let attachment = peer.attachment, let gate = attachment.signatures else { return }
-        gate.setSigners(keys.map { KeySigner($0, client: attachment.http) })
-        attachment.soleCheck.ownKeys = Set(keys.flatMap { [$0.publicKey.text, "\($0.publicKey)"] })
+        guard let attachment = peer.attachment, let port = attachment.signing?.port else { return }
+        port.setSigners(keys.map { KeySigner($0, client: attachment.http) })
         live.configuration.nodeos.signer = live.configuration.reloaded(from: configuration).nodeos.signer
         node.logger.notice("the signature gate signs for \(keys.map(\.publicKey.description).joined(separator: ", "))")
         peer.readiness.signs(with: keys)

@@ -65,7 +65,7 @@ final class Readiness {
     func runPeriodicTasks(_ now: Instant) {
         inquiries = 0
         if let attachment {
-            let status = attachment.driver.status
+            let status = attachment.status
             progress.saw(
                 head: status.isReachable ? status.head?.blockNumber : nil,
                 irreversible: status.irreversible?.blockNumber,
@@ -103,7 +103,7 @@ final class Readiness {
         (isProbing, probedAt) = (true, now)
         let files = fileInput
         let nodeos = attachment.map { attachment in
-            let status = attachment.driver.status
+            let status = attachment.status
             return NodeosProbe.Input(
                 keys: keys, isReachable: status.isReachable, head: status.head?.blockNumber ?? 0,
                 node: attachment.p2p?.localNode,

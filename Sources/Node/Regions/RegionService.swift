@@ -35,8 +35,8 @@ final class RegionService {
         let stops = produces && (change.activity != .active || change.isPaused)
         guard stops, let attachment, group.isLeader else { return group.change(.region(change)) }
         guard !transfers.isHandingOver else { return group.eventLoop.makeSucceededFuture(.refused(.busy)) }
-        return attachment.drain().assumeIsolated().flatMap { self.group.change(.region(change)) }
-            .always { _ in attachment.undrain() }.nonisolated()
+        return attachment.drain(for: .regionChange).assumeIsolated().flatMap { self.group.change(.region(change)) }
+            .always { _ in attachment.handle(.request(.endDrain)) }.nonisolated()
     }
 
     /// The base of an activation without nodeos: the last block of the region that was active since, or nil for this

@@ -56,16 +56,16 @@ enum ClockLead {
 
 extension NodeosAttachment {
     func chainEvidence(_ readiness: Readiness, turns lastTurns: [StatusDocument.Turn]) -> StatusDocument.Chain {
-        let (status, now, wall) = (driver.status, Clock.now(), Clock.unixMilliseconds())
+        let (status, now, wall) = (status, Clock.now(), Clock.unixMilliseconds())
         let probe = readiness.probes.nodeos
         var chain = probe?.chain ?? StatusDocument.Chain()
-        chain.steady = driver.isHealthy && !isOrphaned
-        chain.obstacle = obstacle ?? (lacksVotes ? .nodeosWithoutVotes : nil)
+        chain.steady = nodeosGuard.isSteady(at: now) && !isOrphaned
+        chain.obstacle = nodeosGuard.obstacle(facts) ?? (nodeosGuard.lacksVotes(facts) ? .nodeosWithoutVotes : nil)
         chain.headAgeMS = status.headTime.map { Milliseconds(Double(max(0, wall - $0.unixMilliseconds))) }
         chain.irreversibleAgeMS = readiness.progress.irreversibleAge(at: now).map { Milliseconds($0) }
         chain.amongOthers = isAmongOthers
         chain.turns = lastTurns
-        if hasSignerTrouble(now) {
+        if nodeosGuard.isSignerFailing(at: now) {
             chain.signerTest = .init(problem: chain.signerTest?.problem ?? "nodeos's last requests got no signature")
         }
         if let clock = BlockTimestamp(containingUnixMilliseconds: wall) {
@@ -73,7 +73,9 @@ extension NodeosAttachment {
             let isStandby = group.replica.state.region.activity != .active
             let heads = peerChains.values.compactMap(\.head)
             chain.lagBlocks =
-                isStandby ? chainHead.flatMap { HeadLag.blocks(own: $0, peers: heads, clock: clock) } : lag
+                isStandby
+                ? nodeosGuard.chainHead(facts).flatMap { HeadLag.blocks(own: $0, peers: heads, clock: clock) }
+                : nodeosGuard.lag(facts)
             if isAmongOthers, let slot = turns.schedule?.nextSlot(of: settings.producers.contains, after: clock) {
                 let isOn = slot.slot == clock.slot + 1
                 chain.nextTurnInMS = Milliseconds(isOn ? 0 : Double(slot.unixMilliseconds - wall))

@@ -7,7 +7,7 @@ import Vocabulary
 extension Group {
     /// Why this peer may not produce now, or nil if it may. Never cache the result: the lease can end at any time.
     func obstacle(with attachment: NodeosAttachment?, at now: Instant) -> CanProduceReason? {
-        if let attachment { return attachment.obstacleToProducing }
+        if let attachment { return attachment.nodeosGuard.obstacleToProducing(attachment.facts) }
         let obstacle = replica.obstacle(at: now)
         // A new group is waiting for a nodeos to report the chain's head.
         return obstacle == .termNotApplied && replica.need != nil ? .nodeosBehind : obstacle
@@ -15,10 +15,7 @@ extension Group {
 
     /// The obstacle that the API and the log show. It also covers a nodeos that may produce but has not resumed yet.
     func visibleObstacle(with attachment: NodeosAttachment?, at now: Instant) -> CanProduceReason? {
-        if let obstacle = obstacle(with: attachment, at: now) { return obstacle }
-        guard let attachment else { return nil }
-        let status = attachment.driver.status
-        if attachment.hasSignerTrouble(now) { return .nodeosSignerFailed }
-        return status.isReadyToProduce ? nil : .nodeosPaused
+        guard let attachment else { return obstacle(with: nil, at: now) }
+        return attachment.nodeosGuard.visibleObstacle(attachment.facts)
     }
 }

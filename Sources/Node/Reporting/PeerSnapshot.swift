@@ -89,12 +89,12 @@ extension RunningPeer {
 
     private func snapshot(of attachment: NodeosAttachment) -> PeerSnapshot.Nodeos {
         PeerSnapshot.Nodeos(
-            status: attachment.driver.status,
-            document: attachment.document(isBootstrapping: bootstrap?.isBootstrapping == true),
+            status: attachment.status,
+            document: attachment.document,
             evidence: attachment.chainEvidence(readiness, turns: slots.list.ledger.lastTurns),
             isHealthy: attachment.isHealthy, turnEndsIn: attachment.turnEndsIn,
-            blocksSignedElsewhere: attachment.signedElsewhere.count,
-            signingTime: attachment.signatures == nil ? nil : attachment.signingTime,
+            blocksSignedElsewhere: attachment.nodeosGuard.signedElsewhere.count,
+            signingTime: attachment.signing?.signingTime,
             withheldTransactions: attachment.p2p?.withheldTransactions, turnedAway: attachment.p2p?.turnedAway)
     }
 }

@@ -10,6 +10,7 @@ import Vocabulary
 final class ProblemLog {
     private let group: any Group
     private let attachment: NodeosAttachment?
+    private var (producerErrors, startWarnings) = (OnceAMinute(), OnceAMinute())
     private(set) var lastingProblems: LastingProblems
     private var standstill = StandstillWatch()
     private var distanceWarnings = OnceAMinute()
@@ -38,8 +39,18 @@ final class ProblemLog {
         group.announce(.nodeos, "nodeos \(lastNodeosText)")
     }
 
+    func logHindrancesOfGuard(at now: Instant) {
+        guard let attachment else { return }
+        if let text = attachment.nodeosGuard.unexpectedProducersText(attachment.facts), producerErrors.isDue(now) {
+            group.announce(.nodeos, text, level: .error)
+        }
+        if let hindrance = attachment.nodeosGuard.baseSearch.hindrance, startWarnings.isDue(now) {
+            group.logger.warning("\(hindrance.text)")
+        }
+    }
+
     func logUnhealthyNodeos() {
-        if let attachment, !attachment.isHealthy { announceNodeos(attachment.driver.status) }
+        if let attachment, !attachment.isHealthy { announceNodeos(attachment.status) }
     }
 
     // MARK: - The file and the disk

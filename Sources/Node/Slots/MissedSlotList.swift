@@ -157,7 +157,7 @@ final class SlotCounter {
         guard now - since > .seconds(2), abs(group.clockLead?.inSeconds ?? 0) < 1 else { return }
         list.ledger.expect(from: present)
         // Among others, the schedule is only as recent as nodeos's head.
-        let head = attachment.isAmongOthers ? attachment.driver.status.headTime?.slot ?? 0 : present
+        let head = attachment.isAmongOthers ? attachment.status.headTime?.slot ?? 0 : present
         let end = min(head, present)
         list.ledger.pass(
             end - min(end, MissedSlotList.patience), cause: causeOfGap(before: group.replica.raft.term).rawValue)
@@ -172,7 +172,7 @@ final class SlotCounter {
     /// and one more for each dropped block.
     func verifyBlocks() {
         guard let attachment else { return }
-        let status = attachment.driver.status
+        let status = attachment.status
         guard !isVerifying, status.hasHead(ofOtherThan: attachment.settings.producers),
             let own = list.ledger.unverified, status.head?.blockNumber ?? 0 > own.blockNumber + 1
         else { return }

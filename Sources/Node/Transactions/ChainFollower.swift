@@ -66,7 +66,7 @@ final class ChainFollower {
 
     /// Must be called after anything that may have changed nodeos's status, and at least once a second.
     func follow() {
-        let status = attachment.driver.status
+        let status = attachment.status
         guard isOnTheChain(status), let head = status.head, let irreversible = status.irreversible else {
             isFetchStale = true
             return blocks.nodeosLost()

@@ -264,7 +264,7 @@ final class QueueService {
         case .execute(let body, let id):
             given.insert(id)
             // In the other modes, a lost transaction is not delivered again.
-            let isWatched = queue.mode == .inBlock && attachment?.signatures != nil
+            let isWatched = queue.mode == .inBlock && attachment?.signing != nil
             if isWatched { overtaking.gave(id) }
             let outcome = transactions.execute(.sendTransaction, body, revealsTrace: false)
             outcome.assumeIsolated().whenSuccess { [weak self] outcome in

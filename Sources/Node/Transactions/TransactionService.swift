@@ -327,7 +327,7 @@ final class TransactionService {
         let isExecuted = if case .executed = NodeosVerdict(reply) { true } else { false }
         let followsHead = reply.slot.map { $0.slot &- 1 == group.replica.state.head?.block.slot.slot } ?? false
         if isExecuted, !revealsTrace || followsHead { return loop.makeSucceededFuture(.answered(reply)) }
-        let isBlockOpen = attachment?.signatures?.permit.outstanding != nil
+        let isBlockOpen = attachment?.nodeosGuard.outstandingDigest != nil
         let commit =
             isBlockOpen
             ? commitWaiters.wait(on: loop, atMost: Self.commitWait, fallback: false) : loop.makeSucceededFuture(true)

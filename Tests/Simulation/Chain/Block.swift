@@ -136,6 +136,10 @@ final class Transaction {
     let reference: Block
     /// Its client has sent it a second time.
     var isRepeated = false
+    /// nodeos has answered it with an error that says nothing about it.
+    var metError = false
+    /// Only for a transaction of a peer's own.
+    var onAnswer: ((Peer, TransactionTracker.Answer) -> Void)?
     /// The blocks that contain it, by their serial numbers.
     var blocks: [Int] = []
 

@@ -21,6 +21,9 @@ final class Chain {
     private var others: [Name: Port] = [:]
     private var blocks: [Block]
     private var blocksByID: [BlockID: Block]
+    var finalizerActions: [(transaction: Transaction, key: UInt8)] = []
+    /// The own producer's latest block that no gate has signed.
+    var lastBlockOfPlainNodeos: Block?
     private(set) var absentTurns: Set<Turn> = []
     private(set) var backlogTurns: Set<Turn> = []
 

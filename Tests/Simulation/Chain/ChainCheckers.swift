@@ -36,6 +36,14 @@ final class ChainCheckers {
 
     // MARK: - Blocks
 
+    /// A signature leaves a gate.
+    func signs(_ peer: Peer) {
+        let obstacle = peer.process.replica?.obstacle(at: peer.now)
+        check(
+            obstacle == nil, "signatures need the lease",
+            "peer \(peer.host + 1) signs despite \(obstacle?.rawValue ?? "")")
+    }
+
     /// A message leaves a gate.
     func leaves(_ message: P2PMessage, from host: Int) {
         switch message {
@@ -67,11 +75,47 @@ final class ChainCheckers {
         count("others voted in")
         let forked = chain.committedBlocks.first { !chain.network.head.descends(from: $0) }
         check(forked == nil, "no fork of other producers", "the chain has left \(forked?.description ?? "")")
-        let silent = peers.filter { $0.unexpectedProducersText == nil }.map { $0.host + 1 }
+        let silent = peers.filter { $0.nodeosGuard.unexpectedProducersText($0.facts) == nil }.map { $0.host + 1 }
         check(silent.isEmpty, "other producers are reported", "peers \(silent) do not say which line to write")
     }
 
+    func stoodBy(hasOtherNodeosProduced: Bool) {
+        count("regions that stood by")
+        check(hasOtherNodeosProduced, "no false alarm", "the region gives way to a survivor that does not exist")
+    }
+
+    /// Call this at the end of the run.
+    func checkInterlude(in chain: Chain) {
+        guard plan.interlude != nil, let last = chain.lastBlockOfPlainNodeos else { return }
+        let rival = chain.committedBlocks.first { !$0.descends(from: last) && !last.descends(from: $0) }
+        check(rival == nil, "one chain", "the group's \(rival ?? last) competes with another nodeos's \(last)")
+    }
+
+    // MARK: - Finalizer keys
+
+    /// Each change of the key changes the chain's finalizer policy.
+    func activatesFinalizer(on host: Int, disturbed: Range<Time>?, faults: [PlannedFault]) {
+        count("finalizer actions")
+        let hasReason =
+            timeline.time >= plan.finalizerDelay ?? .max || disturbed != nil
+            || faults.contains(where: \.mayMoveLeadership)
+        check(hasReason, "no needless change of finalizer", "peer \(host + 1) replaces a key that votes")
+    }
+
+    func expectVotes(from machine: Machine?) {
+        check(machine?.peer != nil, "the producer votes", "the active finalizer key is still that of a lost machine")
+    }
+
     // MARK: - Transactions
+
+    func isConfirmed(_ transaction: Transaction) -> Bool { answers.contains { $0 === transaction && $1 } }
+
+    func demands(_ holds: Bool, _ state: String, of transaction: Transaction) {
+        count("transactions that had to be \(state)")
+        check(
+            holds, "transactions make progress",
+            "transaction \(transaction.number) is not \(state) at \(timeline.time.inSeconds) s")
+    }
 
     func answered(_ transaction: Transaction, _ answer: TransactionTracker.Answer) {
         let name: String
@@ -112,6 +156,8 @@ final class ChainCheckers {
         count("elections")
         elections.append(timeline.time)
     }
+
+    var lastElection: Time { elections.last ?? 0 }
 
     func noteRenewal(by host: Int) { renewingHost = host }
 

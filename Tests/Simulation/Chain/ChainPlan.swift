@@ -4,12 +4,13 @@
 // beside models of nodeos and of other producers. Each seed runs twice: once with the group, and once with a plain nodeos
 // in its place, under the same faults of the chain.
 //
-// Read in this order: ChainPlan and FaultPlan (what a seed decides), Block, Nodeos and Port (the models), Peer (the
-// wiring of the product's decisions), Chain and GuardedRun (the runs), ChainCheckers (what must hold),
+// Read in this order: ChainPlan and FaultPlan (what a seed decides), Block, Nodeos and Port (the models), Peer (what
+// carries out the guard's actions), Chain and GuardedRun (the runs), ChainCheckers (what must hold),
 // Moments (plans that are written, not drawn).
 
 import Antelope
 import Guard
+import Keys
 import Raft
 import Simulation
 
@@ -23,6 +24,11 @@ public struct ChainPlan: Sendable {
     enum Software: Sendable { case leap, spring }
 
     static let ownProducer = Name(rawValue: 1 << 59)
+    static let signingKeys = [
+        "EOS6MRyAjQq8ud7hVNYcfnVPJqcVpscN5So8BhtHuGYqET5GDW5CV",
+        "EOS7s7hn59GKtNjiQ2t9CHwB9RWsdNDNecnqm9ZthD1TYrpQTFPp4",
+    ].compactMap { try? PublicKey(text: $0) }
+    private static let ownKeyName = signingKeys[0].text
     /// The slot in which the run begins.
     static let firstSlot: UInt32 = 1000
 
@@ -55,6 +61,9 @@ public struct ChainPlan: Sendable {
     var othersAreVotedIn: Turn?
     /// The other producers have the same key, so only their blocks show that they are others.
     var othersShareKey = false
+    /// `nodeos.finalizer.delay`. Nil: only one nodeos has a finalizer key.
+    var finalizerDelay: Time?
+    var interlude: Interlude?
     var faults: [PlannedFault] = []
     /// All faults of a `World` hit the group during this time.
     var badTimes: Range<Time>?
@@ -92,7 +101,12 @@ public struct ChainPlan: Sendable {
         group.snapshotDistance = random.pick([15, 50, 7200])
         group.blockInterval = .milliseconds(250)
         group.faultInterval = .milliseconds(random.pick([400, 1000, 2500]))
+        group.checksReturn = true
         drawFaults(&random)
+        if hasSavanna, !expectsAllBlocks {
+            finalizerDelay = random.pick([nil, milliseconds(10_000), milliseconds(600_000)])
+        }
+        if isSole, hasBlockLog, random.chance(1, in: 3) { drawInterlude(&random) }
     }
 
     static func names(ofOthers count: UInt64) -> [Name] { (0..<count).map { Name(rawValue: ($0 + 7) << 59) } }
@@ -109,7 +123,9 @@ public struct ChainPlan: Sendable {
     }
 
     /// As the schedule shows it.
-    func keyName(of producer: Name) -> String { othersShareKey ? "shared key" : "key of \(producer.rawValue)" }
+    func keyName(of producer: Name) -> String {
+        othersShareKey || producer == Self.ownProducer ? Self.ownKeyName : "key of \(producer.rawValue)"
+    }
 
     /// The numbers of the keys that sign a block of the own producer.
     func keys(in turn: Turn) -> [Int] {

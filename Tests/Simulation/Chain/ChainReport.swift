@@ -26,7 +26,12 @@ public struct ChainReport: Sendable {
     private static let minima: [(names: [String], perRun: Double)] = [
         (["blocks of the group", "blocks of the plain producer"], 20),
         (["turns compared", "transactions committed", "transactions refused"], 1.5),
-        (["changes of leader in turns", "crashes", "partitions"], 0.3),
+        (
+            [
+                "transactions that had to be in a block", "transactions that had to be confirmed",
+                "changes of leader in turns", "crashes", "partitions",
+            ], 0.3
+        ),
         (
             ["schedule changes", "key changes", "altered copies", "errors after the effect", "transactions repeated"],
             0.1
@@ -36,8 +41,10 @@ public struct ChainReport: Sendable {
                 "lateBlocks", "absentProducer", "backlog", "cutOff", "allLag", "allNodeosRestart", "strangers",
                 "nodeosLags", "nodeosHangs", "nodeosRestarts", "peerKilled", "peerRestarts", "peerCutOff", "transfer",
                 "rollingRestart", "slowCommit", "turnByHand", "alarms", "others voted in", "transactions expired",
+                "finalizer actions",
             ], 0.02
         ),
+        (["former producers", "survivors", "regions that stood by"], 0.005),
     ]
 
     /// The counts that are below their minimum.
@@ -78,6 +85,7 @@ extension ChainPlan {
         if run.broken == nil {
             run.checkers.checkAnswers(against: run.chain)
             run.checkers.checkUnexpectedProducers(in: run.chain, peers: run.machines.compactMap { $0?.peer })
+            run.checkers.checkInterlude(in: run.chain)
             run.checkers.compare(
                 run.chain, plain: runPlainProducer(isPrinted: isPrinted),
                 disturbed: run.disturbed, faults: run.injected)

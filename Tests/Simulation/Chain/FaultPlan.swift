@@ -31,6 +31,8 @@ enum MachineFault: Sendable {
     case peerRestarts(after: Time)
     case peerCutOff(length: Time)
     case transfer
+    /// Each signature takes this long from now on.
+    case slowSigner(Time)
 }
 
 /// A fault of all the group's machines, which the plain producer is spared.
@@ -41,6 +43,8 @@ enum GroupFault: Sendable {
     case slowCommit(length: Time)
     /// All peers are down, and a plain nodeos with the key makes the turn.
     case turnByHand(Turn)
+    /// The machine with the active finalizer key dies for good.
+    case finalizerIsLost
 }
 
 struct PlannedFault: Sendable, CustomStringConvertible {

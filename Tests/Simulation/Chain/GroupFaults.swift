@@ -66,7 +66,9 @@ extension GuardedRun {
         case .peerCutOff(let length): group.cutOff(machine.host, for: length)
         case .transfer:
             guard let leader = group.leader, let successor = successors.first(where: { $0 != leader }) else { return }
-            machines[leader]?.peer?.handOver(to: PeerID(successor + 1))
+            guard let peer = machines[leader]?.peer, !peer.nodeosGuard.drain.isBusy else { return }
+            peer.handle(.request(.drain(.transfer(to: PeerID(successor + 1)))))
+        case .slowSigner(let time): machine.signingTime = time
         }
     }
 
@@ -74,6 +76,9 @@ extension GuardedRun {
         switch fault {
         case .rollingRestart(let withSnapshots): restartOneByOne(peers[...], withSnapshots: withSnapshots)
         case .slowCommit(let length): for host in machines.indices { group.stallDisk(of: host, for: length) }
+        case .finalizerIsLost:
+            if let machine = machineWithActiveFinalizer { group.kill(machine.host) }
+            timeline.after(milliseconds(10_000)) { [self] in checkers.expectVotes(from: machineWithActiveFinalizer) }
         case .turnByHand(let turn):
             spare?.start(.fromSnapshot)
             for host in machines.indices {
@@ -156,7 +161,7 @@ extension GuardedRun {
                 let head = chain.network.head
                 machine.strangerPort.arrive(.block(head.ancestor(at: head.number - chain.random.pick([1, 5, 40]))))
             // The gate takes a closed link for a sign that nodeos may have ended.
-            default: machine.peer?.whenRunning { $0.handle(.linksLost) }
+            default: machine.peer?.whenRunning { $0.handle(.p2p(.linksLost)) }
             }
         }
     }

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
+import Guard
 import ProducerHA
 import Raft
 import Simulation
@@ -15,7 +16,7 @@ final class GuardedRun: PeerProgram {
     private(set) lazy var group = SimulatedGroup(plan.group, program: self, on: timeline, isPrinted: isPrinted)
     /// By host; nil for a witness.
     private(set) var machines: [Machine?] = []
-    /// A plain nodeos with the producer's key, which runs only for a turn by hand.
+    /// A plain nodeos with the producer's key, for a turn by hand, a former producer or a survivor.
     private(set) var spare: Nodeos?
     /// By number.
     private(set) var transactions: [Transaction] = []
@@ -24,6 +25,10 @@ final class GuardedRun: PeerProgram {
     var disturbed: Range<Time>?
     /// The faults of the plan that were injected.
     var injected: [PlannedFault] = []
+    /// When a machine, a link or the chain was last seen out of order.
+    var lastTrouble: Time = 0
+    /// The region has given way to a survivor, and stays standby until the operator has stopped that.
+    var keepsRegionStandby = false
 
     init(_ plan: ChainPlan, isPrinted: Bool) {
         self.plan = plan
@@ -45,14 +50,17 @@ final class GuardedRun: PeerProgram {
         spare = chain.addOwnNodeos("spare nodeos")
         // The active finalizer key is behind a gate that is down.
         spare?.pausesForVotes = false
+        giveOutFinalizerKeys()
     }
 
     var broken: (checker: String, facts: String)? { group.broken ?? checkers.broken }
 
     func run() {
         chain.begin()
-        spare?.stop()
         group.begin()
+        beginPlainNodeos()
+        chain.repeatedly(every: milliseconds(1000)) { [unowned self] in sendReportsOfWitnesses() }
+        chain.repeatedly(every: milliseconds(250)) { [unowned self] in noteTrouble() }
         scheduleFaults()
         for case let machine? in machines { watch(machine) }
         // The group must stop when nodeos announces the other producers, or has their blocks.
@@ -71,21 +79,28 @@ final class GuardedRun: PeerProgram {
         let isBad = plan.badTimes?.contains(timeline.time) == true
         timeline.after(chain.random.milliseconds(0...(isBad ? 500 : 5000))) { [self] in nextClient() }
         let lifetime = Int64.random(in: 1...12, using: &chain.random)
-        let transaction = Transaction(
-            number: transactions.count, expiration: UInt32(timeline.time.unixMilliseconds / 1000 + lifetime),
+        let transaction = makeTransaction(
+            expiration: UInt32(timeline.time.unixMilliseconds / 1000 + lifetime),
             isMarginal: chain.random.chance(1, in: 2), reference: chain.referenceBlock())
-        transactions.append(transaction)
-        transactionsByBody[transaction.body] = transaction
-        chain.random.pick(machines)?.peer?.whenRunning { $0.handIn(transaction) }
+        guard let peer = chain.random.pick(machines)?.peer else { return }
+        peer.whenRunning { $0.handIn(transaction) }
+        demandProgress(of: transaction, at: peer)
     }
 
-    func send(_ report: Peer.Report, from host: Int) {
-        for other in machines.indices where other != host {
+    func makeTransaction(expiration: UInt32, isMarginal: Bool, reference: Block) -> Transaction {
+        let transaction = Transaction(
+            number: transactions.count, expiration: expiration, isMarginal: isMarginal, reference: reference)
+        transactions.append(transaction)
+        transactionsByBody[transaction.body] = transaction
+        return transaction
+    }
+
+    /// - Parameter peer: nil for all.
+    func send(_ report: GuardReport, from host: Int, to peer: PeerID?) {
+        for other in machines.indices where other != host && (peer == nil || peer?.value == other + 1) {
             guard let delay = group.delay(from: host, to: other) else { continue }
             let hear = { [self] in
-                guard group.isLinked(other, to: host) else { return }
-                machines[other]?.peer?.heard(report, from: PeerID(host + 1))
-                if machines[other] == nil { tellWitness(other, isHealthy: report.isHealthy, of: PeerID(host + 1)) }
+                if group.isLinked(other, to: host) { deliver(report, of: PeerID(host + 1), to: other) }
             }
             if let peer = machines[other]?.peer {
                 peer.after(delay) { _ in hear() }
@@ -95,9 +110,17 @@ final class GuardedRun: PeerProgram {
         }
     }
 
-    private func tellWitness(_ host: Int, isHealthy: Bool, of peer: PeerID) {
-        group.hosts[host].replica?.peersWithHealthyNodeos.remove(peer)
-        if isHealthy { group.hosts[host].replica?.peersWithHealthyNodeos.insert(peer) }
+    private func deliver(_ report: GuardReport?, of peer: PeerID, to host: Int) {
+        group.hosts[host].replica?.keep(report, of: peer)
+        machines[host]?.peer?.handle(.group(.heard(report, from: peer)))
+    }
+
+    private func sendReportsOfWitnesses() {
+        for host in machines.indices where machines[host] == nil && !group.hosts[host].isStopped {
+            if let replica = group.hosts[host].replica {
+                send(GuardReport(withoutNodeos: replica), from: host, to: nil)
+            }
+        }
     }
 
     // MARK: - PeerProgram
@@ -118,25 +141,20 @@ final class GuardedRun: PeerProgram {
 
     func resumed(_ host: Int) { machines[host]?.peer?.resumed() }
 
-    func lostLink(of host: Int, to peer: PeerID) {
-        guard let machine = machines[host] else { return tellWitness(host, isHealthy: false, of: peer) }
-        machine.peer?.heard(nil, from: peer)
-    }
+    func lostLink(of host: Int, to peer: PeerID) { deliver(nil, of: peer, to: host) }
 
     func saw(_ action: Action, of host: Int) {
         if case .send = action { return }
         let peer = machines[host]?.peer
         peer?.hasNews = true
         switch action {
-        case .applied(let entry, .accepted, let block):
-            entry.blockID.flatMap(chain.block)?.isCommitted = true
-            peer?.applied(entry, block: block)
-        case .restored: peer?.restored()
+        case .applied(let entry, .accepted, _): entry.blockID.flatMap(chain.block)?.isCommitted = true
+        case .restored: peer?.after(0) { $0.trackRestored() }
         case .notice(.becameLeader): checkers.noteElection(of: host)
-        case .notice(.lostLeadership): peer?.after(0) { $0.sendReport() }
-        case .notice(.transferEnded(_, let outcome)): peer?.transferEnded(outcome)
+        case .notice(.lostLeadership): peer?.after(0) { $0.sendReport(to: nil) }
         default: break
         }
+        if action.concernsGuard { peer?.handle(.group(.replica(action))) }
     }
 
     func stepped(_ host: Int) { machines[host]?.peer?.stepped() }

@@ -2,6 +2,7 @@
 
 import Antelope
 import Guard
+import Raft
 import Simulation
 
 /// One of the group's machines: a nodeos, the peer that guards it, and the local calls between them.
@@ -20,6 +21,8 @@ final class Machine {
     let strangerPort: Port
     /// The link of a node that reads only now and then.
     let slowPort: Port
+    /// How long the key takes for a signature, as behind a keosd.
+    var signingTime: Time = 0
     private var signingRequests = 0
     private var connections: UInt64 = 0
 
@@ -33,7 +36,38 @@ final class Machine {
     var clockError: Time { group.clockError(of: host) }
     private var timeline: Timeline { nodeos.timeline }
 
+    func guardFacts(latestVotes: LatestVotes) -> NodeosGuard.Facts {
+        guard let replica = group.hosts[host].replica else { preconditionFailure("the peer's process is down") }
+        let (group, clockError) = (group, clockError)
+        var links: [NodeosGuard.Facts.Link] = []
+        links.reserveCapacity(group.hosts.count)
+        for other in group.hosts.indices where other != host && group.isLinked(host, to: other) {
+            links.append(
+                .init(to: PeerID(other + 1), clockOffset: .nanoseconds(group.clockError(of: other) - clockError)))
+        }
+        return NodeosGuard.Facts(
+            replica, links: links, latestVotes: latestVotes, now: group.now(on: host),
+            wallClock: (timeline.time + clockError).unixMilliseconds)
+    }
+
     // MARK: - Calls to nodeos
+
+    func call(_ request: NodeosRequest, then done: @escaping (Peer, Result<NodeosAnswer, NodeosFailure>) -> Void) {
+        // A block goes over p2p, and nothing waits for nodeos.
+        if case .push = request, nodeos.isRunning {
+            nodeos.after(Self.loopback) { [nodeos] in _ = nodeos.answer(request) }
+            peer?.after(0) { done($0, .success(.done)) }
+            return
+        }
+        call(
+            needsMainThread: nodeos.needsMainThread(for: request), { [nodeos] in $0(nodeos.answer(request)) },
+            then: done)
+    }
+
+    /// - Parameter done: gets nil if the call has failed.
+    func read<Answer>(_ value: @escaping (Nodeos) -> Answer, then done: @escaping (Peer, Answer?) -> Void) {
+        call({ [nodeos] respond in respond(.success(value(nodeos))) }, then: { done($0, try? $1.get()) })
+    }
 
     private final class Call {
         var isOver = false
@@ -68,6 +102,11 @@ final class Machine {
 
     // MARK: - Calls to the signature gate
 
+    func sign(_ request: SigningRequest, then done: @escaping (Peer, Signature) -> Void) {
+        let signature = Signature(of: request.digest, key: ChainPlan.signingKeys.firstIndex(of: request.key) ?? 0)
+        peer?.after(signingTime) { done($0, signature) }
+    }
+
     /// Sends nodeos's signing request, and returns its number.
     /// - Parameter done: gets that number, and nil after a refusal or a failure.
     func requestSignature(of digest: Checksum256, key: Int, then done: @escaping (Int, Signature?) -> Void) -> Int {
@@ -83,8 +122,9 @@ final class Machine {
             if closesConnection { nodeos.production.connection = nil }
             done(number, signature)
         }
-        let request = SigningRequest(number: number, digest: digest, key: key, connection: connections) {
-            signature, closes in
+        let asked = SigningRequest(
+            number: UInt64(number), digest: digest, key: ChainPlan.signingKeys[key], connection: connections)
+        let request = SigningCall(request: asked) { signature, closes in
             nodeos.after(Self.loopback) { end(signature, closes) }
         }
         guard let peer else {
@@ -101,11 +141,8 @@ final class Machine {
     }
 }
 
-struct SigningRequest {
-    let number: Int
-    let digest: Checksum256
-    let key: Int
-    let connection: UInt64
+struct SigningCall {
+    let request: SigningRequest
     /// Takes the signature, or nil for a refusal, and whether the connection is closed.
     let respond: (Signature?, Bool) -> Void
 }

@@ -79,6 +79,16 @@ public struct Moment: Sendable, CustomStringConvertible {
             plan.hitFollower(.nodeosRestarts(.clean, after: milliseconds(3000)), at: time - milliseconds(500))
             plan.hitLeader(.nodeosRestarts(.clean, after: milliseconds(1000)), at: time)
         },
+        // A transfer waits for no signature that is still being made.
+        Moment("lease-ends-while-signing", at: [50, 150].map(milliseconds)) { plan, offset in
+            let signing = turn.start + plan.signingTime(ofBlock: 0)
+            plan.hitLeader(.slowSigner(milliseconds(200)), at: turn.start - milliseconds(1000))
+            plan.hitLeader(.transfer, at: signing + offset - milliseconds(600))
+        },
+        Moment("finalizer-is-lost", on: [.savanna], at: [-4000, -1000, 2000, 3000].map(milliseconds)) { plan, offset in
+            plan.finalizerDelay = milliseconds(600_000)
+            plan.faults = [PlannedFault(at: turn.start + offset, kind: .group(.finalizerIsLost))]
+        },
         // Later in the slot, this can cost a third block. Documentation/other-producers.md states this.
         Moment("two-nodeos-hang", on: [.leap], at: (0...8).map { milliseconds(25 * $0) }, mostChanges: 2) {
             plan, offset in
@@ -98,6 +108,7 @@ extension ChainPlan {
         order.insert(Self.ownProducer, at: turn.number % (order.count + 1))
         schedules = [(Turn(number: 0), order)]
         (faults, badTimes, keyChange, othersAreVotedIn, othersShareKey) = ([], nil, nil, nil, false)
+        (interlude, finalizerDelay) = (nil, nil)
         (group.peers, group.quorum, group.witnesses, group.spares) = (3, 2, 0, 0)
         (group.producers, group.settingsDiffer) = (.several, false)
         duration = (turn + 2).end

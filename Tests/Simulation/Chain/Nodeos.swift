@@ -105,6 +105,7 @@ final class Nodeos {
         }
     }
 
+    var isHanging: Bool { hang != nil }
     var isFrozen: Bool { hang?.isFrozen == true }
     private var isMainThreadFree: Bool { hang == nil && production.signing == nil }
     var acceptsLinks: Bool { isRunning && hang == nil && machine.map { $0.peer?.acceptsLinks == true } ?? true }
@@ -243,7 +244,10 @@ final class Nodeos {
     // MARK: - Votes and transactions
 
     private func vote(for block: Block) {
-        guard chain.hasSavanna, let vote = finalizer?.vote(for: block) else { return }
+        guard chain.hasSavanna, let key = finalizer?.key,
+            key == Vote.keyOfOthers || key == chain.activeFinalizer(at: block),
+            let vote = finalizer?.vote(for: block)
+        else { return }
         count(vote, from: nil)
     }
 

@@ -155,6 +155,7 @@ extension Nodeos {
     private func accept(own block: Block, signature: Signature) {
         let block = chain.register(block, signature: signature)
         block.isSignedByGate = block.isSignedByGate || machine != nil
+        if machine == nil, producer == ChainPlan.ownProducer { chain.lastBlockOfPlainNodeos = block }
         note { "makes \(block) on \(head)" }
         add(block, from: nil, isOwn: true)
         startBlock()

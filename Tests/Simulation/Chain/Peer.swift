@@ -2,105 +2,54 @@
 
 import Antelope
 import Guard
-import Keys
 import Leadership
 import ProducerHA
 import Raft
 import Simulation
 
-/// One run of the daemon's process beside a nodeos. It passes events between the product's values in the order in which
-/// `NodeosAttachment` and `NodeosDriver` do, and decides nothing itself.
-final class Peer: NodeosGuard {
-    /// What a peer tells the others once a second.
-    struct Report {
-        var isHealthy: Bool
-        var head: ChainHead?
-        var finalizerKeys: [FinalizerKey.Fingerprint]
-    }
-
+/// One run of the daemon's process beside a nodeos. It stands in for sockets and timers: it feeds events to the product's
+/// `NodeosGuard`, and carries out its actions.
+final class Peer {
     unowned let run: GuardedRun
     unowned let machine: Machine
     let host: Int
     let process: Host
-    let producers: GuardedProducers
     private(set) var isAlive = true
     /// What arrived while the process was stopped.
     private var inbox: [(Peer) -> Void] = []
 
-    private var control: NodeosControl
-    private var controlEvents: [NodeosControl.Event] = []
-    private var isControlBusy = false
-    private var controlTimer: Instant?
-    private var orders = NodeosOrders()
-    private var isLeaseCheckSet = false
+    private(set) var nodeosGuard: NodeosGuard
+    /// The first batch is being carried out.
+    private var actions: [[NodeosGuard.Action]] = []
+    private var timer: Instant?
+    private var policy = HandOverPolicy()
+    private var renewal = TermRenewal()
+    private var absent = AbsentMembers()
+    /// By number.
+    private var signingCalls: [UInt64: SigningCall] = [:]
+    /// Ends the process, after SIGTERM.
+    private var exit: (() -> Void)?
     /// The replica has done more than send messages.
     var hasNews = true
     private var steppedAt: Time = 0
-    private var reports: [PeerID: Report] = [:]
-    private var lastUrgentHead: BlockID?
-    private var reportedAsHealthy = false
 
-    var signer = Signer()
-    var gate = Gate()
-    var leadership = HandOvers()
+    var links = Links()
     var transactions: Tracking
-
-    var agreedClock = AgreedClock()
-    var committedIDs = CommittedIDs()
-    var overdue: OverdueBlockWatch
-    var proofs = ProofQueue()
-    var publicBlocks = PublicBlockSearch()
-    var signedElsewhere = SignedElsewhereWatch()
-    var soleCheck: SoleProducerCheck
-    var stampedAhead: BlockID?
-    var turns = OwnTurns()
-    var votes = VoteWatch()
 
     init(on machine: Machine, in run: GuardedRun, log: [Entry]) {
         (self.machine, self.run, host) = (machine, run, machine.host)
         process = run.group.hosts[host]
-        producers = run.plan.guarded
-        control = NodeosControl(producers: producers, at: run.group.now(on: host))
-        overdue = OverdueBlockWatch(producers: producers)
         transactions = Tracking(isSole: run.plan.expectsAllBlocks)
-        soleCheck = SoleProducerCheck(ownKeys: [run.plan.keyName(of: ChainPlan.ownProducer)])
-        prepareCommittedIDs()
-        for entry in log {
-            guard let id = entry.blockID, process.replica?.blocks.index(ofHeight: id.blockNumber) == entry.index
-            else { continue }
-            committedIDs.insert(id)
-        }
-        after(0) { $0.handle(.tick) }
+        let settings = NodeosGuard.Settings(
+            producers: run.plan.guarded, signingKeys: ChainPlan.signingKeys,
+            finalizer: run.finalizerSettings(of: machine))
+        nodeosGuard = NodeosGuard(settings, machine.guardFacts(latestVotes: LatestVotes()))
+        handle(.group(.logScanned(log)))
         after(milliseconds(200)) { $0.runPeriodicTasks() }
     }
 
-    // MARK: - The facts of NodeosGuard
-
     var now: Instant { run.group.now(on: host) }
-    var wallClock: Int64 { nodeos.clock.unixMilliseconds }
-    var groupState: GroupState { process.replica?.state ?? GroupState() }
-    var groupObstacle: CanProduceReason? { process.replica == nil ? .shuttingDown : process.replica?.obstacle(at: now) }
-    var groupNeedsChain: Bool { process.replica?.need != nil }
-    var isCommitting: Bool { process.replica?.raft.commitIndex != process.replica?.raft.lastIndex }
-    var isDraining: Bool { leadership.drain.isDraining }
-    var admitsUncommittedBlocks: Bool { false }
-    var peersWithHealthyNodeos: Set<PeerID> { process.replica?.peersWithHealthyNodeos ?? [] }
-    var nodeosStatus: NodeosStatus { control.status }
-    var isNodeosKnownPaused: Bool { control.isKnownPaused }
-    var isNodeosSteady: Bool { control.isHealthy(at: now) }
-    var latestVotes: LatestVotes { gate.votes.latest }
-    var hasSignatureGate: Bool { true }
-    var isSignerFailing: Bool { false }
-    var outstandingDigest: Checksum256? { signer.permit.outstanding?.digest }
-
-    var peerClockOffsets: [Duration] {
-        let group = run.group
-        return group.hosts.indices.filter { $0 != host && group.isLinked(host, to: $0) }
-            .map { .nanoseconds(group.clockError(of: $0) - group.clockError(of: host)) }
-    }
-
-    func reportedHead(of peer: PeerID) -> ChainHead? { reports[peer]?.head }
-    func isOutstanding(_ signature: Signature) -> Bool { signer.permit.outstanding?.has(signature) ?? false }
+    var facts: NodeosGuard.Facts { machine.guardFacts(latestVotes: links.votes.latest) }
 
     // MARK: - The process
 
@@ -127,7 +76,7 @@ final class Peer: NodeosGuard {
     }
 
     /// Gives the replica work, after the present event.
-    func perform(_ work: @escaping (inout Replica, Instant) -> [Action]) {
+    func perform(_ work: @escaping (inout Replica, Instant) -> [ProducerHA.Action]) {
         after(0) { $0.run.group.perform(on: $0.host, work) }
     }
 
@@ -137,208 +86,165 @@ final class Peer: NodeosGuard {
     }
 
     func ended() {
-        signer.waiting?.request.respond(nil, true)
-        (isAlive, inbox, signer, leadership) = (false, [], Signer(), HandOvers())
+        for (_, call) in signingCalls.sorted(by: { $0.key < $1.key }) { call.respond(nil, true) }
+        (isAlive, inbox, signingCalls, exit) = (false, [], [:], nil)
         for port in nodeos.ports { port.close() }
     }
 
-    // MARK: - The group
+    /// What SIGTERM does.
+    func shutDown(exit: @escaping () -> Void) {
+        self.exit = exit
+        handle(.request(.drain(.shutDown)))
+    }
+
+    private func stopAfterTransfer() {
+        guard process.replica?.raft.transfer != nil else { return handle(.stop) }
+        after(milliseconds(5)) { $0.stopAfterTransfer() }
+    }
+
+    // MARK: - Events
+
+    func handle(_ event: NodeosGuard.Event) {
+        guard isAlive else { return }
+        let new = nodeosGuard.step(event, facts)
+        if !new.isEmpty {
+            actions.append(new)
+            guard actions.count == 1 else { return }
+            while let batch = actions.first {
+                batch.forEach(carryOut)
+                actions.removeFirst()
+            }
+        }
+        guard let due = nodeosGuard.nextWake, timer.map({ due < $0 }) ?? true else { return }
+        timer = due
+        at(due) { peer in
+            guard peer.timer == due else { return }
+            peer.timer = nil
+            peer.handle(.tick)
+        }
+    }
+
+    func judge(incoming block: Block, over port: Port) -> P2PIncomingVerdict {
+        nodeosGuard.judgeIncoming(block.header, signature: block.signature, isFromStranger: port.far == nil, facts)
+    }
 
     /// After each step of the replica. Most steps are heartbeats, and change nothing but the time. To save work, these
     /// count only on a leader, and once for each round.
     func stepped() {
         guard hasNews || run.timeline.time - steppedAt > milliseconds(20) && isLeader else { return }
         (hasNews, steppedAt) = (false, run.timeline.time)
-        follow()
+        if let check = process.replica?.returnCheck { absent.toAsk(after: check).forEach(askMember) }
+        handle(.group(.stepEnded))
         followLeaderWithTransactions()
-        considerHandOver()
     }
 
-    func follow() {
-        let new = reviseOrders(orders)
-        if new != orders {
-            orders = new
-            handle(.orders(new))
-        }
-        carryOutProofs()
-        if orders.mayProduce { readSchedule() }
-        guard !isLeaseCheckSet, isLeader, case .held(let rest) = process.replica?.raft.lease(at: now) else { return }
-        isLeaseCheckSet = true
-        at(now + rest + .milliseconds(1)) { peer in
-            peer.isLeaseCheckSet = false
-            peer.follow()
-        }
+    func received(_ call: SigningCall) {
+        signingCalls[call.request.number] = call
+        handle(.signing(.requested(call.request)))
     }
 
-    func applied(_ entry: Entry, block: BlockRef?) {
-        if let turn = entry.turn {
-            committedIDs.follow(turn)
-            if let id = entry.blockID {
-                signedElsewhere.logJumped(to: id.blockNumber)
-                committed(id)
-            }
-        }
-        if let block { committed(block.id) }
-    }
-
-    private func committed(_ id: BlockID) {
-        guard let block = run.chain.block(id) else { return }
-        soleCheck.ownNames.insert(block.header.producer)
-        noteCommitted(id)
-        leadership.policy.sawBlock()
-        release(block)
-        carryOutProofs()
-        signatureWasCommitted(block.signature)
-        resumeDrains()
-        after(0) { $0.trackCommitted(block) }
-    }
-
-    func restored() {
-        noteRestored()
-        let head = (groupState.head?.block.id).flatMap(run.chain.block)
-        if let head { signatureWasCommitted(head.signature) }
-        after(0) { $0.trackRestored(head: head) }
-    }
-
-    func heard(_ report: Report?, from peer: PeerID) {
-        reports[peer] = report
-        process.replica?.peersWithHealthyNodeos = Set(reports.filter { $0.value.isHealthy }.keys)
-        gate.votes.peerKeys = Set(reports.values.flatMap(\.finalizerKeys))
-        if report != nil { considerHandOver() }
-    }
-
-    func sendReport() {
-        let status = nodeosStatus
-        var report = Report(isHealthy: couldTakeOver, finalizerKeys: [])
-        reportedAsHealthy = report.isHealthy
-        if status.isReachable {
-            (report.head, report.finalizerKeys) = (chainHead, gate.votes.own.map(\.key.fingerprint))
-        }
-        if status.chainID != nil { run.send(report, from: host) }
+    func nodeosGaveUp(on number: Int) {
+        if let call = signingCalls[UInt64(number)] { handle(.signing(.abandoned(call.request))) }
     }
 
     private func runPeriodicTasks() {
         after(milliseconds(1000)) { $0.runPeriodicTasks() }
-        sendReport()
-        agreedClock.update(wall: wallClock, isOff: isClockOff, at: now)
-        readSchedule()
-        if let id = findBlockSignedElsewhere() { run.checkers.alarm(of: host, about: id, in: run.chain) }
-        bootstrap()
-        renewTermIfAwaited()
+        sendReport(to: nil)
+        if let replica = process.replica, renewal.isDue(replica, nodeosGuard.handOverFacts(facts), at: now) {
+            handle(.request(.drain(.renewTerm)))
+        }
         followChainWithTransactions()
     }
 
-    /// Stands in for `GroupBootstrap`: a new group begins at the head of its leader's nodeos.
-    private func bootstrap() {
-        guard groupNeedsChain, isNodeosKnownPaused, let base = nodeosStatus.head.flatMap(run.chain.block) else {
-            return
+    // MARK: - Actions
+
+    private func carryOut(_ action: NodeosGuard.Action) {
+        switch action {
+        case .call(let caller, let request): machine.call(request) { $0.handle(.nodeos(.answered(caller, $1))) }
+        case .readSchedule:
+            machine.read(\.schedule) { if let schedule = $1 { $0.handle(.nodeos(.schedule(schedule))) } }
+        case .readActiveFinalizerKey(let term):
+            machine.read(\.activeFinalizerKey) { $0.handle(.nodeos(.activeFinalizerKey($1, askedIn: term))) }
+        case .activateFinalizerKey(let transaction, let term):
+            run.sendFinalizerAction(transaction, from: self) {
+                $0.handle(.nodeos(.finalizerActionEnded($1, sentIn: term)))
+            }
+        case .sign(let request):
+            machine.sign(request) { $0.handle(.signing(.signed(request, $1, keepsQueueOrder: true))) }
+        case .respond(let request, let response):
+            if response.signature == nil { note { "does not sign: \(response)" } } else { run.checkers.signs(self) }
+            signingCalls.removeValue(forKey: request.number)?.respond(response.signature, response.closesConnection)
+        case .verdict(let verdict): carryOut(verdict)
+        case .release(let reference, _, _):
+            guard let block = run.chain.block(reference.id) else { break }
+            release(block)
+            after(0) { $0.trackCommitted(block) }
+        case .relink: for port in nodeos.ports { port.close() }
+        case .setPeerFinalizerKeys(let keys): links.votes.peerKeys = keys
+        case .propose(let block, let bytes): propose(block, bytes)
+        case .load(let height):
+            let bytes = committedBlock(height)
+            after(Machine.loopback) { $0.handle(.group(.loaded(height: height, bytes))) }
+        case .perform(let work):
+            if case .renewTerm = work { run.checkers.noteRenewal(by: host) }
+            perform(work.apply)
+            after(0) { $0.handle(.group(.performed(work))) }
+        case .standBy(let change):
+            run.stoodByForSurvivor()
+            after(0) { $0.run.group.propose(change, on: $0.host) }
+        case .activationEnded(_, .found(let change)): after(0) { $0.run.group.propose(change, on: $0.host) }
+        case .activationEnded(_, .refused(let reason)): note { "cannot activate the region: \(reason)" }
+        case .sendReport(let peer): sendReport(to: peer)
+        case .reviewLeadership: reviewLeadership()
+        case .drained:
+            perform { $0.shutDown(at: $1) }
+            after(0) { $0.stopAfterTransfer() }
+        case .stopped: after(0) { $0.exit?() }
+        case .notice(.statusChanged(let status)):
+            note { "sees nodeos \(status.condition), \(status.production), at \(status.head?.blockNumber ?? 0)" }
+            if let head = status.head { links.votes.nodeosReported(head: head.blockNumber, at: now) }
+            followChainWithTransactions()
+        case .notice(.signedElsewhere(let id)): run.checkers.alarm(of: host, about: id, in: run.chain)
+        case .notice(.queueOrderWasJudged), .notice(.ownBlockCommitted), .notice(.scheduleChanged): break
+        case .notice(let notice): note { "\(notice)" }
         }
-        perform { $0.bootstrap(.init(chainID: Nodeos.chainID, base: base.bytes), at: $1) }
     }
 
-    func propose(_ block: Block) {
-        guard secondsAhead(block.slot) == nil else {
-            stampedAhead = block.id
-            return
+    func sendReport(to peer: PeerID?) {
+        run.send(nodeosGuard.report(votingKeys: links.votes.own.map(\.key), facts), from: host, to: peer)
+        if peer == nil { handle(.group(.reportSent)) }
+    }
+
+    private func reviewLeadership() {
+        let facts = facts
+        guard let replica = process.replica,
+            case .handOver(let successor, let reason) = policy.decide(
+                replica, nodeosGuard.handOverFacts(facts), at: now)
+        else { return }
+        note {
+            "hands over to \(successor) for its \(reason): \(nodeosGuard.fault(facts).map { "\($0)" } ?? "no fault")"
         }
+        handle(.request(.handOver(to: successor, reason)))
+    }
+
+    private func propose(_ block: BlockRef, _ bytes: [UInt8]) {
         nonisolated(unsafe) let peer = self
-        let id = block.id
-        let submission = Replica.Submission(BlockRef(block.header), bytes: block.bytes) { answer in
-            guard case .refused(let reason) = answer else { return }
-            peer.note { "cannot commit block \(id.blockNumber): \(reason)" }
-            peer.after(0) { $0.handle(.notCommitted(id)) }
+        let submission = Replica.Submission(block, bytes: bytes) { answer in
+            if case .refused(let reason) = answer {
+                peer.after(0) { $0.handle(.group(.notCommitted(block.id, reason))) }
+            }
         }
         perform { $0.commitBlocks([submission], at: $1) }
     }
 
-    // MARK: - The control of nodeos
-
-    func handle(_ event: NodeosControl.Event) {
-        controlEvents.append(event)
-        guard !isControlBusy else { return }
-        isControlBusy = true
-        while !controlEvents.isEmpty {
-            for action in control.step(controlEvents.removeFirst(), at: now) { carryOut(action) }
-        }
-        isControlBusy = false
-        setControlTimer()
-    }
-
-    /// Keeps one timer, which fires no later than the control needs.
-    private func setControlTimer() {
-        let wake = control.nextWake
-        if let controlTimer, controlTimer <= wake { return }
-        controlTimer = wake
-        at(wake) { peer in
-            guard peer.controlTimer == wake else { return }
-            peer.controlTimer = nil
-            if peer.now >= peer.control.nextWake { peer.handle(.tick) } else { peer.setControlTimer() }
-        }
-    }
-
-    private func carryOut(_ action: NodeosControl.Action) {
-        switch action {
-        case .call(let id, let request):
-            call(request) { peer, result in
-                switch result {
-                case .success(let answer): peer.handle(.answered(id, answer, wallClock: peer.wallClock))
-                case .failure(let failure): peer.handle(.failed(id, failure))
-                }
-            }
-        case .load(let height):
-            let bytes = committedBlock(height)
-            after(Machine.loopback) { $0.handle(.loaded(height, bytes.flatMap { try? FeedBlock($0) })) }
-        case .confirmed(let question, let head): headWasConfirmed(question, head: head)
-        case .propose(let block):
-            if let block = run.chain.block(block.id), mayPropose(block.asNodeosHasIt) { propose(block) }
-        case .statusChanged(let status): statusChanged(status)
-        }
-    }
-
-    func call(
-        _ request: NodeosRequest, then done: @escaping (Peer, Result<NodeosAnswer, NodeosFailure>) -> Void
-    ) {
-        // A block goes over p2p, and nothing waits for nodeos.
-        if case .push = request, nodeos.isRunning {
-            nodeos.after(Machine.loopback) { [nodeos] in _ = nodeos.answer(request) }
-            return after(0) { done($0, .success(.done)) }
-        }
-        machine.call(
-            needsMainThread: nodeos.needsMainThread(for: request),
-            { [nodeos] respond in respond(nodeos.answer(request)) }, then: done)
+    /// A machine without a peer refuses the connection. Any other one is heard over its link, or not at all.
+    private func askMember(_ member: PeerID) {
+        guard run.group.hosts[member.value - 1].replica == nil else { return }
+        after(milliseconds(1)) { [now] in $0.process.replica?.returnCheck.failedToReach(member, attemptBegan: now) }
     }
 
     private func committedBlock(_ height: UInt32) -> [UInt8]? {
-        if let head = groupState.head, head.block.number == height { return head.bytes }
+        if let head = process.replica?.state.head, head.block.number == height { return head.bytes }
         return process.replica?.blocks.index(ofHeight: height).flatMap { run.group.entry(at: $0, on: host) }?.block
-    }
-
-    private func statusChanged(_ status: NodeosStatus) {
-        note { "sees nodeos \(status.condition), \(status.production), at \(status.head?.blockNumber ?? 0)" }
-        noteStatus(status)
-        if let head = status.head { gate.votes.nodeosReported(head: head.blockNumber, at: now) }
-        followWithPermit(status)
-        carryOutProofs()
-        readSchedule()
-        if reportedAsHealthy != couldTakeOver { sendReport() }
-        if !isLeader, isHeadUrgent, status.head != lastUrgentHead {
-            lastUrgentHead = status.head
-            sendReport()
-        }
-        bootstrap()
-        followChainWithTransactions()
-        considerHandOver()
-    }
-
-    private func readSchedule() {
-        guard asksForSchedule() else { return }
-        machine.call { [nodeos] respond in
-            respond(.success(nodeos.schedule))
-        } then: { (peer, result: Result<ActiveSchedule, NodeosFailure>) in
-            guard case .success(let schedule) = result else { return }
-            let isNew = schedule != peer.turns.active
-            _ = peer.scheduleWasRead(schedule)
-            if isNew { peer.follow() }
-        }
     }
 }

@@ -57,14 +57,14 @@ extension Peer {
         transactions.shelf.put(copy, id: block.id, size: copy.size)
     }
 
-    func trackRestored(head: Block?) {
+    func trackRestored() {
         guard transactions.irreversible == nil else { return }
         track(.gap)
-        if let head { trackCommitted(head) }
+        if let head = (process.replica?.state.head?.block.id).flatMap(run.chain.block) { trackCommitted(head) }
     }
 
     func followChainWithTransactions() {
-        let status = nodeosStatus
+        let status = nodeosGuard.status
         guard status.isReachable, let head = status.head, let irreversible = status.irreversible else {
             transactions.irreversible?.nodeosLost()
             return
@@ -102,6 +102,7 @@ extension Peer {
             case .answer(let ticket, let answer):
                 let transaction = run.transactions[Int(ticket)]
                 run.checkers.answered(transaction, answer)
+                transaction.onAnswer.take()?(self, answer)
                 if case .committed = answer { run.perhapsRepeat(transaction) }
             case .ended, .resent: break
             }
@@ -135,7 +136,7 @@ extension Peer {
     }
 
     private func execute(_ transaction: Transaction, then done: @escaping (Outcome) -> Void) {
-        guard obstacleToProducing == nil, nodeosStatus.isReadyToProduce else {
+        guard nodeosGuard.visibleObstacle(facts) == nil else {
             return done(.notTaken("does not produce"))
         }
         machine.call(timeout: Self.nodeosTime) { [unowned nodeos, unowned run] respond in

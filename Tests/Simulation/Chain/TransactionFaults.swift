@@ -47,7 +47,10 @@ extension GuardedRun {
 
     /// Gives a transaction to a nodeos, whose answer may be an error that comes before or after the effect.
     func execute(_ transaction: Transaction, at nodeos: Nodeos, reply: @escaping (NodeosReply) -> Void) {
-        guard chain.random.chance(1, in: 5) else { return nodeos.execute(transaction, reply: reply) }
+        guard transaction.onAnswer == nil, chain.random.chance(1, in: 5) else {
+            return nodeos.execute(transaction, reply: reply)
+        }
+        transaction.metError = true
         let error = NodeosReply(chain.random.pick(ErrorAnswer.ambiguous))
         guard chain.random.chance(2, in: 3) else { return reply(error) }
         checkers.count("errors after the effect")

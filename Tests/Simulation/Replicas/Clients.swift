@@ -23,6 +23,7 @@ extension World {
         }
         let region = leading.last.flatMap { hosts[$0].replica?.state.region }
         let isOut = plan.region == nil && region.map { $0.activity != .active || $0.isPaused } ?? false
+        if program?.keepsRegionStandby == true { return }
         guard isCalm && isOut || random.chance(1, in: isOut ? 4 : 15), isOut || time >= undisturbedUntil else { return }
         let host = leading.last.map { running.contains($0) ? $0 : random.pick(running) } ?? random.pick(running)
         if isCalm || isOut { return plan.region == nil ? changeRegion(host, toActive: true) : () }

@@ -50,7 +50,7 @@ public struct Plan: Sendable {
     /// Machines beside the first members, which operators add one by one; 0: the members never change.
     public var spares = 0
     /// A group that returns looks for a survivor. Only `SurvivorRun` answers its questions.
-    var checksReturn = false
+    public var checksReturn = false
 
     public struct Region: Sendable {
         public var name: String

@@ -6,6 +6,8 @@ import Raft
 /// What runs in a peer's process around its replica. The methods must not call the group at once, only from the
 /// `Timeline`.
 package protocol PeerProgram: AnyObject {
+    /// The world's operator must not activate the region. The program's own does.
+    var keepsRegionStandby: Bool { get }
     /// - Parameter log: the entries that the store has.
     func started(_ host: Int, log: [Entry])
     func ended(_ host: Int)
@@ -107,6 +109,10 @@ package final class SimulatedGroup {
         let now = now(on: host)
         guard let actions = world.hosts[host].replica?.perform(work, at: now) else { return }
         world.perform(actions, host)
+    }
+
+    package func propose(_ change: RegionChange, on host: Int) {
+        world.hand(.region(change), to: host, at: now(on: host))
     }
 
     // MARK: - Faults

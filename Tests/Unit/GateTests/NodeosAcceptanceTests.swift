@@ -13,10 +13,12 @@ import Testing
 @testable import Gate
 @testable import Guard
 
-/// A driver beside a nodeos, and a group that is just a list of blocks. Used on the nodeos's loop.
-final class Guarded: NodeosDriverOwner, @unchecked Sendable {
+/// `NodeosControl` alone beside a nodeos, and a group that is just a list of blocks. Used on the nodeos's loop.
+final class Guarded: @unchecked Sendable {
     let nodeos: NodeosProcess
-    private(set) var driver: NodeosDriver?
+    private var control = NodeosControl(at: now)
+    private var timer: Scheduled<Void>?
+    private var isStopped = false
     private(set) var proposals: [FeedBlock] = []
     private(set) var confirmed: [UInt64: BlockID?] = [:]
     private var blocks: [UInt32: [UInt8]] = [:]
@@ -26,23 +28,33 @@ final class Guarded: NodeosDriverOwner, @unchecked Sendable {
         self.nodeos = nodeos
         orders.chainID = chainID
         try await nodeos.loop.submit { [self] in
-            let loop = nodeos.loop
-            let driver = NodeosDriver(
-                eventLoop: loop, client: nodeos.client, producers: .all, owner: self,
-                now: { Instant(nanoseconds: Int64(DispatchTime.now().uptimeNanoseconds)) },
-                wallClock: { Int64(Date().timeIntervalSince1970 * 1000) })
-            self.driver = driver
-            nodeos.saw = { driver.handle(.signing($0)) }
-            // Send the orders before the start. Otherwise the driver might act before it knows the chain.
-            driver.handle(.orders(orders))
-            driver.start()
+            nodeos.saw = { self.handle(.signing($0)) }
+            handle(.orders(orders))
         }.get()
     }
 
-    func loadBlock(_ number: UInt32) -> EventLoopFuture<[UInt8]?> { nodeos.loop.makeSucceededFuture(blocks[number]) }
-    func proposeOwn(_ block: FeedBlock) { proposals.append(block) }
-    func confirmed(_ question: UInt64, head: BlockID?) { confirmed[question] = head }
-    func statusChanged(_ status: NodeosStatus) {}
+    private static var now: Instant { Instant(NIODeadline.now()) }
+
+    private func handle(_ event: NodeosControl.Event) {
+        timer?.cancel()
+        guard !isStopped else { return }
+        let loop = nodeos.loop
+        for action in control.step(event, at: Self.now) { loop.execute { self.carryOut(action) } }
+        timer = loop.scheduleTask(in: TimeAmount(control.nextWake - Self.now)) { self.handle(.tick) }
+    }
+
+    private func carryOut(_ action: NodeosControl.Action) {
+        switch action {
+        case .call(let id, let request):
+            nodeos.client.call(request)
+                .map { .answered(id, $0, wallClock: Int64(Date().timeIntervalSince1970 * 1000)) }
+                .recover { .failed(id, $0 as? NodeosFailure ?? .noAnswer("\($0)")) }.whenSuccess(handle)
+        case .load(let height): handle(.loaded(height, blocks[height].flatMap { try? FeedBlock($0) }))
+        case .confirmed(let question, let head): confirmed[question] = head
+        case .propose(let block): proposals.append(block)
+        case .statusChanged: break
+        }
+    }
 
     /// The group commits these; the last one becomes its head.
     func commit(_ packed: [[UInt8]]) async throws {
@@ -52,19 +64,19 @@ final class Guarded: NodeosDriverOwner, @unchecked Sendable {
                 blocks[block.number] = bytes
                 orders.committed = block.id
             }
-            driver?.handle(.orders(orders))
+            handle(.orders(orders))
         }.get()
     }
 
     func mayProduce(_ may: Bool) async throws {
         try await nodeos.loop.submit { [self] in
             orders.mayProduce = may
-            driver?.handle(.orders(orders))
+            handle(.orders(orders))
         }.get()
     }
 
     func confirm(_ question: UInt64) async throws {
-        try await nodeos.loop.submit { self.driver?.handle(.confirm(question)) }.get()
+        try await nodeos.loop.submit { self.handle(.confirm(question)) }.get()
     }
 
     func answer(to question: UInt64) async throws -> BlockID?? {
@@ -74,10 +86,12 @@ final class Guarded: NodeosDriverOwner, @unchecked Sendable {
     func proposed() async throws -> [FeedBlock] { try await nodeos.loop.submit { self.proposals }.get() }
 
     func status() async throws -> NodeosStatus {
-        try await nodeos.loop.submit { self.driver?.status ?? NodeosStatus(condition: .unreachable("none")) }.get()
+        try await nodeos.loop.submit { self.control.status }.get()
     }
 
-    func isHealthy() async throws -> Bool { try await nodeos.loop.submit { self.driver?.isHealthy ?? false }.get() }
+    func isHealthy() async throws -> Bool {
+        try await nodeos.loop.submit { self.control.isHealthy(at: Self.now) }.get()
+    }
 
     func until(
         _ what: String, within bound: Duration = .seconds(30), _ test: (NodeosStatus) -> Bool
@@ -89,7 +103,7 @@ final class Guarded: NodeosDriverOwner, @unchecked Sendable {
         }
     }
 
-    func stop() async { try? await nodeos.loop.submit { self.driver?.stop() }.get() }
+    func stop() async { try? await nodeos.loop.submit { self.isStopped = true }.get() }
 }
 
 @Suite(
@@ -251,12 +265,8 @@ struct NodeosAcceptanceTests {
             }
             try await nodeos.start()
             try await guarded.until("well again") { $0.condition == .well && $0.production == .paused }
-            // After a kill nodeos does not start again, and the status names the remedy.
             try await nodeos.process.kill()
-            try await nodeos.start()
-            try await guarded.until("what to do is said") {
-                if case .unreachable(let why) = $0.condition { why.contains("--replay-blockchain") } else { false }
-            }
+            try await guarded.until("its port is closed") { $0.isPortClosed }
             await guarded.stop()
         }
     }

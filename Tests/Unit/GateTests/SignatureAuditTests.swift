@@ -2,13 +2,13 @@
 
 import Antelope
 import Keys
-import NIOCore
+import Raft
 import Testing
 
-@testable import Gate
+@testable import Guard
 
 @Suite struct SignatureAuditTests {
-    private let start = NIODeadline.uptimeNanoseconds(1000)
+    private let start = Instant(nanoseconds: 1000)
     private let digests = (UInt8(1)...3).map { Checksum256.sha256([$0]) }
 
     private func sign(_ digest: Checksum256) throws -> Signature {
@@ -24,9 +24,9 @@ import Testing
         audit.sawInBlock(signatures[1])
         let due = start + SignatureAudit.patience
         #expect(audit.nextDue == due)
-        #expect(audit.overdue(at: due - .nanoseconds(1)) == [])
+        #expect(audit.overdue(at: due + .nanoseconds(-1)) == [])
         #expect(audit.overdue(at: due) == [digests[0]])
-        #expect(audit.overdue(at: due + .hours(1)) == [digests[2]])
+        #expect(audit.overdue(at: due + .seconds(3600)) == [digests[2]])
         #expect(audit.nextDue == nil)
     }
 
@@ -35,6 +35,6 @@ import Testing
         let signatures = [try sign(digests[0]), try sign(digests[0])]
         for signature in signatures { audit.gave(signature, for: digests[0], at: start) }
         audit.sawInBlock(signatures[1])
-        #expect(audit.overdue(at: start + .hours(1)) == [])
+        #expect(audit.overdue(at: start + .seconds(3600)) == [])
     }
 }

@@ -5,6 +5,7 @@ import KeyRecovery
 import Keys
 import NIOCore
 import NIOPosix
+import Raft
 import Testing
 import Vocabulary
 
@@ -18,17 +19,13 @@ private let developmentPublicKey = "EOS6MRyAjQq8ud7hVNYcfnVPJqcVpscN5So8BhtHuGYq
 private let otherKey = "5KBj4hCJNTZkaWw5XLgXmiqMC1Ryjkcrz6nDDoxMp7fwK2EJcvT"
 private let otherPublicKey = "EOS7s7hn59GKtNjiQ2t9CHwB9RWsdNDNecnqm9ZthD1TYrpQTFPp4"
 
-/// A fake of the peer that owns the gate.
-private final class Owner: SignatureGateOwner {
+/// The facts and the questions of the guard that owns the gate.
+private struct Owner {
     var obstacle: SigningObstacle?
+    var isCommitting = false
     var questions: [SignaturePermit.Question] = []
     var refusals = 0
     var isQueueInOrder = true
-
-    func keepsQueueOrder() -> Bool { isQueueInOrder }
-    func obstacleToSigning() -> SigningObstacle? { obstacle }
-    func askForHead(_ question: SignaturePermit.Question) { questions.append(question) }
-    func sawRequest(isRefused: Bool) { if isRefused { refusals += 1 } }
 }
 
 /// Signs only when the test calls `finish`.
@@ -57,26 +54,47 @@ private final class SlowSigner: BlockSigner {
     }
 }
 
-/// A gate, to be used on its loop.
+/// A gate and its port, to be used on their loop.
 private final class Bench {
     static let head = BlockID(number: 7, digest: .zero)
     static let late = SigningObstacle("lease_expired", .transient)
 
     let loop: any EventLoop
-    let owner = Owner()
+    var owner = Owner()
+    var now = Instant(nanoseconds: 0)
     let slow: SlowSigner
-    let gate: SignatureGate
+    var gate: SignatureGate
+    private let signers: [any BlockSigner]
+    private(set) lazy var port: SigningPort = SigningPort(
+        eventLoop: loop, signers: signers, keepsQueueOrder: { [unowned self] in owner.isQueueInOrder },
+        report: { [unowned self] in handle($0) })
     /// The latest request for each digest.
     private(set) var asked: [Character: Asked] = [:]
 
     init(_ loop: any EventLoop, _ keys: [String], _ wait: TimeAmount, _ pause: TimeAmount, isSlow: Bool) throws {
         self.loop = loop
         slow = SlowSigner(try PrivateKey(text: developmentKey), loop)
-        let signers = try keys.map { KeySigner(.local(try PrivateKey(text: $0)), client: HTTPClient(eventLoop: loop)) }
-        gate = SignatureGate(
-            eventLoop: loop, signers: isSlow ? [slow] : signers, longestWait: wait, waitCooldown: pause,
-            owner: owner)
+        let quick = try keys.map { KeySigner(.local(try PrivateKey(text: $0)), client: HTTPClient(eventLoop: loop)) }
+        signers = isSlow ? [slow] : quick
+        gate = SignatureGate(keys: signers.map(\.publicKey))
+        gate.waits = SigningWait(limit: Duration(wait), cooldown: Duration(pause))
     }
+
+    func handle(_ event: SignatureGate.Event) {
+        for action in gate.step(event, .init(obstacle: owner.obstacle, isCommitting: owner.isCommitting, now: now)) {
+            switch action {
+            case .sign(let request): port.sign(request)
+            case .respond(let request, let response):
+                if response.signature == nil { owner.refusals += 1 }
+                port.respond(to: request, with: response)
+            case .askForHead(let question): owner.questions.append(question)
+            case .newConnection, .queueOrderWasJudged, .unusedSignature: break
+            }
+        }
+    }
+
+    func confirmWhileIdle() { if let question = gate.confirmWhileIdle() { owner.questions.append(question) } }
+    func commitGiven() throws { gate.committed(try given(), at: now) }
 
     /// A request whose digest has `digit` 64 times.
     @discardableResult
@@ -91,7 +109,7 @@ private final class Bench {
         let request = Request(
             method: .POST, path: "/v1/wallet/sign_digest", body: ByteBuffer(string: body), connection: connection,
             over: over.futureResult)
-        return Asked(gate.answer(request), over)
+        return Asked(port.answer(request), over)
     }
 
     func text(_ digit: Character) -> String { asked[digit]?.text ?? "" }
@@ -102,13 +120,11 @@ private final class Bench {
 
 /// A request and what became of it.
 private final class Asked {
-    let answer: EventLoopFuture<Response>
     private(set) var response: Response?
     private let over: EventLoopPromise<Void>
     private var isOver = false
 
     init(_ answer: EventLoopFuture<Response>, _ over: EventLoopPromise<Void>) {
-        self.answer = answer
         self.over = over
         answer.assumeIsolated().whenSuccess { [self] in
             response = $0
@@ -148,27 +164,35 @@ private struct Stage {
     }
 
     func turn(_ body: @escaping @Sendable (Bench) throws -> Void) async throws {
-        try await loop.submit { [bench] in try body(bench.value) }.get()
+        try await loop.submit { [bench] in
+            try body(bench.value)
+            bench.value.handle(.tick)
+        }.get()
     }
 
-    /// Waits until that request is answered.
+    /// Lets time pass until that request is answered.
     func answer(to digit: Character) async throws {
-        _ = try await loop.flatSubmit { [loop, bench] in
-            bench.value.asked[digit]?.answer ?? loop.makeFailedFuture(ChannelError.inappropriateOperationForState)
-        }.get()
+        try await turn { bench in
+            let end = bench.now + .seconds(1)
+            while bench.asked[digit]?.response == nil, bench.now < end {
+                bench.now = try #require(bench.gate.nextWake)
+                bench.handle(.tick)
+            }
+            try #require(bench.asked[digit]?.response != nil)
+        }
     }
 }
 
 @Suite struct SignatureGateTests {
     @Test func aHeadThatWasConfirmedBetweenTurnsLetsTheFirstRequestThrough() async throws {
         try await Stage().turn { bench in
-            bench.gate.confirmWhileIdle()
-            bench.gate.confirmWhileIdle()
+            bench.confirmWhileIdle()
+            bench.confirmWhileIdle()
             #expect(bench.owner.questions == [1])
-            bench.gate.answered(1, head: Bench.head, committed: Bench.head)
+            bench.gate.answered(1, head: Bench.head, committed: Bench.head, at: bench.now)
             #expect(bench.ask("a").isSigned)
             // nodeos may still be making that block, so its head would prove nothing.
-            bench.gate.confirmWhileIdle()
+            bench.confirmWhileIdle()
             #expect(bench.owner.questions == [1])
         }
     }
@@ -178,14 +202,14 @@ private struct Stage {
             // After a start, nodeos must confirm its head.
             #expect(bench.ask("a").text.contains("unconfirmed_head"))
             #expect(bench.owner.questions == [1])
-            bench.gate.answered(1, head: Bench.head, committed: Bench.head)
+            bench.gate.answered(1, head: Bench.head, committed: Bench.head, at: bench.now)
             let first = bench.ask("a")
             #expect(first.isSigned)
             let signature = try bench.given()
             #expect(first.text == "\"\(signature.text)\"")
             let digest = try #require(Checksum256(hex: String(repeating: "a", count: 64)))
             #expect(try "\(PublicKey(recoveredFrom: signature, of: digest))" == developmentPublicKey)
-            #expect(bench.gate.gave(signature))
+            #expect(bench.gate.permit.outstanding?.has(signature) == true)
             // The same digest is signed again, but no other one, and none without the right to produce.
             #expect(bench.ask("a").text == first.text)
             let other = bench.ask("b")
@@ -193,9 +217,9 @@ private struct Stage {
             bench.owner.obstacle = Bench.late
             #expect(bench.ask("a").text.contains("lease_expired"))
             bench.owner.obstacle = nil
-            bench.gate.committed(signature)
+            try bench.commitGiven()
             #expect(bench.ask("b").isSigned)
-            #expect(bench.gate.counters.signed == 2 && bench.gate.counters.repeated == 1)
+            #expect(bench.port.counters.signed == 2 && bench.port.counters.repeated == 1)
         }
     }
 
@@ -236,13 +260,14 @@ private struct Stage {
             try bench.slow.finish()
             #expect(old.text.contains("abandoned") && bench.gate.permit.outstanding == nil)
             let closed = bench.ask("c", on: 2)
-            bench.gate.answered(try #require(bench.owner.questions.last), head: Bench.head, committed: Bench.head)
+            bench.gate.answered(
+                try #require(bench.owner.questions.last), head: Bench.head, committed: Bench.head, at: bench.now)
             #expect(closed.text.contains("unconfirmed_head"))
             let gone = bench.ask("c", on: 2)
             gone.hangUp()
             try bench.slow.finish()
             #expect(gone.text.contains("abandoned") && bench.gate.permit.outstanding == nil)
-            #expect(bench.gate.counters.signed == 0)
+            #expect(bench.port.counters.signed == 0)
         }
     }
 
@@ -273,7 +298,7 @@ private struct Stage {
             #expect(bench.ask("a").isSigned)
             // Both keys share one permit.
             #expect(bench.ask("b", key: otherPublicKey).text.contains("uncommitted_block"))
-            bench.gate.committed(try bench.given())
+            try bench.commitGiven()
             #expect(bench.ask("b", key: otherPublicKey).isSigned)
             let digest = try #require(Checksum256(hex: String(repeating: "b", count: 64)))
             #expect(try "\(PublicKey(recoveredFrom: bench.given(), of: digest))" == otherPublicKey)
@@ -285,8 +310,8 @@ private struct Stage {
             bench.gate.confirmedPaused()
             let first = bench.ask("a")
             let key = try PrivateKey(text: otherKey)
-            bench.gate.setSigners([KeySigner(.local(key), client: HTTPClient(eventLoop: bench.loop))])
-            #expect(bench.gate.counters.keys == [otherPublicKey] && bench.ask("a").text.contains("wrong_key"))
+            bench.port.setSigners([KeySigner(.local(key), client: HTTPClient(eventLoop: bench.loop))])
+            #expect(bench.port.counters.keys == [otherPublicKey] && bench.ask("a").text.contains("wrong_key"))
             #expect(bench.ask("b", key: otherPublicKey).text.contains("uncommitted_block"))
             let second = bench.ask("a", key: otherPublicKey)
             #expect(first.isSigned && second.isSigned && second.text != first.text)
@@ -309,7 +334,7 @@ private struct Stage {
             bench.owner.obstacle = nil
             _ = bench.ask("c")
             try bench.slow.finish()
-            #expect(bench.gate.trouble == nil && bench.gate.counters.signed == 1)
+            #expect(bench.gate.trouble == nil && bench.port.counters.signed == 1)
         }
     }
 
@@ -337,11 +362,11 @@ private struct Stage {
             bench.gate.confirmedPaused()
             let first = bench.ask("a")
             #expect(first.isSigned && first.response?.closesConnection == true)
-            bench.gate.committed(try bench.given())
+            try bench.commitGiven()
             #expect(bench.ask("b", on: 2).isSigned && bench.owner.questions.isEmpty)
             // A new connection gives no new permit, and one that the gate did not cause needs nodeos's head.
             #expect(bench.ask("c", on: 3).text.contains("uncommitted_block"))
-            bench.gate.committed(try bench.given())
+            try bench.commitGiven()
             #expect(bench.ask("c", on: 4).text.contains("unconfirmed_head"))
             bench.gate.confirmedPaused()
             bench.gate.nodeosMayHaveRestarted()
@@ -357,11 +382,11 @@ private struct Stage {
             bench.gate.confirmedPaused()
             #expect(bench.ask("a").isSigned)
             #expect(bench.ask("b").response == nil)
-            bench.gate.committed(try bench.given())
+            try bench.commitGiven()
         }
         try await stage.turn { bench in
             #expect(bench.asked["b"]?.isSigned == true)
-            #expect(bench.gate.counters.refused.isEmpty && bench.owner.refusals == 0)
+            #expect(bench.port.counters.refused.isEmpty && bench.owner.refusals == 0)
         }
     }
 
@@ -376,7 +401,7 @@ private struct Stage {
         try await stage.answer(to: "a")
         try await stage.turn { bench in
             #expect(bench.asked["a"]?.isSigned == true)
-            bench.gate.committed(try bench.given())
+            try bench.commitGiven()
             bench.owner.obstacle = Bench.late
             #expect(bench.ask("b").response == nil)
             bench.owner.obstacle = .init("not_leader", .standingBy)
@@ -392,11 +417,11 @@ private struct Stage {
         let stage = try await Stage(wait: .hours(1))
         try await stage.turn { bench in
             #expect(bench.ask("a").response == nil && bench.owner.questions == [1])
-            bench.gate.answered(1, head: nil, committed: Bench.head)
+            bench.gate.answered(1, head: nil, committed: Bench.head, at: bench.now)
         }
         try await stage.turn { bench in
             #expect(bench.asked["a"]?.response == nil && bench.owner.questions == [1, 2])
-            bench.gate.answered(2, head: Bench.head, committed: Bench.head)
+            bench.gate.answered(2, head: Bench.head, committed: Bench.head, at: bench.now)
         }
         try await stage.turn { bench in #expect(bench.asked["a"]?.isSigned == true) }
     }
@@ -422,17 +447,17 @@ private struct Stage {
     @Test func aRequestWaitsLongerOnlyWhileACommitIsInProgress() async throws {
         let stage = try await Stage(wait: .zero)
         try await stage.turn { bench in
-            bench.gate.commitWait = CommitWait(longest: .seconds(3600))
-            bench.gate.isCommitting = { true }
+            bench.gate.waits.commitWait = CommitWait(longest: .seconds(3600))
+            bench.owner.isCommitting = true
             #expect(bench.ask("0").text.contains("unconfirmed_head"))
             bench.gate.confirmedPaused()
             #expect(bench.ask("a").isSigned)
             #expect(bench.ask("b").response == nil)
-            bench.gate.committed(try bench.given())
+            try bench.commitGiven()
         }
         try await stage.turn { bench in
-            #expect(bench.asked["b"]?.isSigned == true && bench.gate.commitWait?.limit == .seconds(3600))
-            bench.gate.isCommitting = { false }
+            #expect(bench.asked["b"]?.isSigned == true && bench.gate.waits.commitWait.limit == .seconds(3600))
+            bench.owner.isCommitting = false
             #expect(bench.ask("c").text.contains("uncommitted_block"))
         }
     }
@@ -440,8 +465,8 @@ private struct Stage {
     @Test func onceNodeosHasTimedOutRequestsAreRefusedEarlierUntilItRestarts() async throws {
         let stage = try await Stage(wait: .zero)
         try await stage.turn { bench in
-            bench.gate.commitWait = CommitWait(longest: .seconds(3600))
-            bench.gate.isCommitting = { true }
+            bench.gate.waits.commitWait = CommitWait(longest: .seconds(3600))
+            bench.owner.isCommitting = true
             bench.gate.confirmedPaused()
             #expect(bench.ask("a").isSigned)
             bench.ask("b").hangUp()
@@ -451,7 +476,7 @@ private struct Stage {
         try await stage.turn { bench in
             #expect(bench.text("c").contains("uncommitted_block"))
             bench.gate.nodeosMayHaveRestarted()
-            #expect(bench.gate.commitWait?.limit == .seconds(3600))
+            #expect(bench.gate.waits.commitWait.limit == .seconds(3600))
         }
     }
 
@@ -469,7 +494,23 @@ private struct Stage {
             #expect(bench.ask("b").response == nil)
             bench.owner.obstacle = nil
             #expect(bench.ask("c").isSigned)
-            #expect(bench.text("b").contains("abandoned") && bench.gate.counters.signed == 1)
+            #expect(bench.text("b").contains("abandoned") && bench.port.counters.signed == 1)
+        }
+    }
+
+    @Test func aSignatureThatComesAfterTheLeaseDoesNotPushOutALaterRequest() async throws {
+        let stage = try await Stage(wait: .hours(1), isSlow: true)
+        try await stage.turn { bench in
+            bench.gate.confirmedPaused()
+            bench.ask("a")
+            bench.ask("b")
+            bench.owner.obstacle = Bench.late
+            try bench.slow.finish()
+            bench.owner.obstacle = nil
+        }
+        try await stage.turn { bench in
+            try bench.slow.finish()
+            #expect(bench.text("a").contains("lease_expired") && bench.asked["b"]?.isSigned == true)
         }
     }
 
@@ -485,7 +526,8 @@ private struct Stage {
         }
         try await stage.turn { bench in
             #expect(bench.asked["b"]?.response == nil)
-            bench.gate.answered(try #require(bench.owner.questions.last), head: Bench.head, committed: Bench.head)
+            bench.gate.answered(
+                try #require(bench.owner.questions.last), head: Bench.head, committed: Bench.head, at: bench.now)
         }
         try await stage.turn { bench in
             try bench.slow.finish()

@@ -79,28 +79,37 @@ private func at(_ seconds: Double) -> Instant { Instant(nanoseconds: Int64(secon
     @Test func signingResumesOnlyWhenAllDrainsHaveEnded() {
         var drain = Drain()
         drain.end()
-        for _ in 0..<2 { _ = drain.begin(hasUncommittedSignature: false, canDeliver: true) }
+        for _ in 0..<2 { drain.begin(for: .renewTerm, expectsBlock: false, at: at(1)) }
+        #expect(drain.advance(awaitsCommit: false, at: at(1)).count == 2)
         drain.end()
         #expect(drain.isDraining)
         drain.end()
         #expect(!drain.isDraining)
     }
 
-    @Test(arguments: [true, false], [true, false])
-    func aDrainWaitsOnlyForASignedBlockThatCanArrive(isSigned: Bool, canDeliver: Bool) {
+    @Test(arguments: [true, false]) func aDrainWaitsForTheCommitOfASignedBlockButNotForEver(isCommitted: Bool) throws {
         var drain = Drain()
-        let waits = drain.begin(hasUncommittedSignature: isSigned, canDeliver: canDeliver)
-        #expect(waits == (isSigned && canDeliver) && drain.isDraining)
+        drain.begin(for: .shutDown, expectsBlock: false, at: at(1))
+        #expect(drain.advance(awaitsCommit: true, at: at(1)) == [] && drain.isDraining)
+        let later = isCommitted ? at(1.1) : try #require(drain.nextWake)
+        #expect(drain.advance(awaitsCommit: !isCommitted, at: later) == [.shutDown] && drain.nextWake == nil)
     }
 
     @Test func aPlannedHandOverBeginsRightAfterABlock() {
         var drain = Drain()
-        #expect(!drain.waitsForNextBlock(isProducing: true, at: at(1)))
+        func waits(isProducing: Bool = true, at time: Double) -> Bool {
+            var copy = drain
+            copy.begin(for: .shutDown, expectsBlock: isProducing, at: at(time))
+            guard copy.advance(awaitsCommit: false, at: at(time)).isEmpty else { return false }
+            #expect(copy.isBusy && !copy.isDraining)
+            copy.sawBlock(asLeader: true, at: at(time))
+            #expect(copy.advance(awaitsCommit: false, at: at(time)) == [.shutDown])
+            return true
+        }
+        #expect(!waits(at: 1))
         drain.sawBlock(asLeader: true, at: at(1))
-        #expect(!drain.waitsForNextBlock(isProducing: true, at: at(1.05)))
-        #expect(drain.waitsForNextBlock(isProducing: true, at: at(1.3)))
-        #expect(!drain.waitsForNextBlock(isProducing: false, at: at(1.3)))
+        #expect([waits(at: 1.05), waits(at: 1.3), waits(isProducing: false, at: 1.3)] == [false, true, false])
         drain.sawBlock(asLeader: false, at: at(2))
-        #expect(!drain.waitsForNextBlock(isProducing: true, at: at(2.3)))
+        #expect(!waits(at: 2.3))
     }
 }

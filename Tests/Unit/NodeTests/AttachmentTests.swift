@@ -91,7 +91,7 @@ private func id(_ number: UInt32, _ fill: UInt8 = 1) -> BlockID {
     }
 
     @Test func recentBlockIDsKeepOnlyTheLatest() {
-        var recentBlocks = RecentIDs<BlockID>(limit: PeerReport.mostBlocks)
+        var recentBlocks = RecentIDs<BlockID>(limit: PeerReport.Nodeos.mostBlocks)
         for number in 1...40 as ClosedRange<UInt32> {
             recentBlocks.insert(id(number))
             recentBlocks.insert(id(number))

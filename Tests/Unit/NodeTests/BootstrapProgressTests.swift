@@ -5,6 +5,7 @@ import Raft
 import Testing
 import Vocabulary
 
+@testable import Guard
 @testable import Node
 
 @Suite struct BootstrapProgressTests {

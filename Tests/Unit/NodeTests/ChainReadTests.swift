@@ -9,6 +9,7 @@ import ProducerHA
 import Raft
 import Testing
 
+@testable import Guard
 @testable import Node
 
 @Suite struct ChainReadTests {

@@ -15,7 +15,7 @@ import Vocabulary
 @testable import Node
 @testable import Storage
 
-/// A group without store, links or timer: peer 1 of three, which knows no leader. It records what is proposed to it.
+/// A group without store, links or timer: peer 1 of three, which knows no leader.
 final class FakeGroup: Group {
     let loop = EmbeddedEventLoop()
     private(set) lazy var workers = Workers(beside: loop) { _ in loop }
@@ -25,9 +25,6 @@ final class FakeGroup: Group {
     private(set) var replicaBox: ReplicaBox
     let links: PeerLinks? = nil
     private let log: [Entry]
-
-    private(set) var proposed: [BlockID] = []
-    var commitAnswer = CommitAnswer.refused(CommitBlockReason(.notLeader))
 
     var id: PeerID { settings.raft.id }
     var eventLoop: any EventLoop { loop }
@@ -69,8 +66,7 @@ final class FakeGroup: Group {
     }
 
     func commit(_ block: BlockRef, bytes: [UInt8]) -> EventLoopFuture<CommitAnswer> {
-        proposed.append(block.id)
-        return loop.makeSucceededFuture(commitAnswer)
+        loop.makeSucceededFuture(.refused(CommitBlockReason(.notLeader)))
     }
 
     func entries(from first: LogIndex, through last: LogIndex, bytes: Int) -> EventLoopFuture<[Entry]> {
@@ -82,7 +78,4 @@ final class FakeGroup: Group {
             entries.map { EntryOutline(entry: $0, size: $0.payload.count, height: nil) }
         }
     }
-
-    /// The texts of the events so far.
-    var announced: [String] { events.log.all.events.map(\.message) }
 }

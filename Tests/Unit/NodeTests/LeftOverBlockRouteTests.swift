@@ -91,7 +91,6 @@ import Vocabulary
         // Each attachment locks the name of its nodeos.
         settings.http = ServiceURL(endpoint: HostPort(host: "\(rig.group.settings.session).invalid", port: 1), path: "")
         let attachment = try NodeosAttachment(settings, group: rig.group, halt: nil)
-        attachment.driver.stop()
         let slots = SlotCounter(rig.group, attachment: attachment, leaders: LeaderHistory(rig.group))
         LogScan(group: rig.group, attachment: attachment, slots: slots).start()
         #expect(attachment.mayShow(rig.base, madeBy: nil, at: nil))

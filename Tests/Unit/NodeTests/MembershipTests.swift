@@ -6,6 +6,7 @@ import Raft
 import Testing
 import Vocabulary
 
+@testable import Guard
 @testable import Node
 
 @Suite struct MembershipTests {

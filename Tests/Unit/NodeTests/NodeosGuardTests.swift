@@ -9,18 +9,115 @@ import Testing
 @testable import Node
 
 @Suite struct NodeosGuardTests {
+    @Test func aPeerThatDoesNotLeadSignsNothing() throws {
+        let peer = try GuardRig()
+        peer.facts.groupObstacle = .noLeader
+        peer.value.signer?.confirmedPaused()
+        let request = SigningRequest(number: 1, digest: .zero, key: peer.key, connection: 1)
+        let responses = peer.value.step(.signing(.requested(request)), peer.facts).compactMap {
+            if case .respond(_, let response) = $0 { response } else { nil }
+        }
+        #expect(responses == [.refused(.mayNotProduce(SigningObstacle(.noLeader)))])
+    }
+
+    @Test func aRefusedBlockIsAnnouncedOnceHoweverOftenItIsProposed() throws {
+        let peer = try GuardRig()
+        let refusal = NodeosGuard.GroupEvent.notCommitted(BlockID(number: 101, digest: .zero), .init(.notLeader))
+        let actions = (0..<2).flatMap { _ in peer.value.step(.group(refusal), peer.facts) }
+        #expect(actions.count { if case .notice(.notCommitted(height: 101, _)) = $0 { true } else { false } } == 1)
+    }
+
+    @Test func aBlockIsShownOnlyAfterItsCommit() throws {
+        let peer = try GuardRig()
+        let bytes = try [UInt8].block(on: try #require(peer.groupState.head?.block.id), slot: 101)
+        let block = BlockRef(try BlockHeader(parsingPrefixOf: bytes))
+        let isShown = { peer.value.mayShow(block.id, madeBy: block.producer, at: block.slot, peer.facts) }
+        #expect(!isShown())
+        let entry = Entry(index: 2, term: 1, kind: .block, payload: bytes)
+        _ = peer.value.step(.group(.replica(.applied(entry, .accepted, block))), peer.facts)
+        #expect(isShown())
+    }
+
+    @Test func aNewStatusIsRecordedAndPassedOn() throws {
+        let peer = try GuardRig()
+        let head = try #require(peer.groupState.head?.block)
+        _ = peer.value.step(.tick, peer.facts)
+        let info = NodeosInfo(chainID: .zero, head: head.id, headTime: head.slot, irreversible: head.id)
+        let actions = peer.value.step(.nodeos(.answered(.control(1), .success(.info(info)))), peer.facts)
+        #expect(peer.value.report(votingKeys: [], peer.facts).nodeos?.recentBlocks == [head.id])
+        #expect(actions.contains { if case .notice(.statusChanged) = $0 { true } else { false } })
+    }
+
+    /// A peer that returned at a lower height can become leader before it has seen enough new blocks.
+    @Test func aCommittedBlockIsNoSignOfASurvivor() throws {
+        let peer = try GuardRig()
+        let heads =
+            [try #require(peer.groupState.head?.block.id)] + [101, 102].map { BlockID(number: $0, digest: .zero) }
+        #expect(heads.map { peer.value.isMadeElsewhere($0, peer.facts) } == [false, false, true])
+    }
+
+    @Test func aHandOverIsInProgressUntilAllDrainsHaveEnded() throws {
+        let peer = try GuardRig()
+        func isBusy(after outcome: TransferOutcome) -> Bool {
+            _ = peer.value.step(.group(.replica(.notice(.transferEnded(to: PeerID(2), outcome)))), peer.facts)
+            return peer.value.drain.isBusy
+        }
+        #expect(!peer.value.drain.isBusy)
+        for _ in 0..<2 { _ = peer.value.step(.request(.drain(.transfer(to: PeerID(2)))), peer.facts) }
+        #expect(isBusy(after: .targetBehind))
+        #expect(isBusy(after: .busy), "a second transfer that was refused ends no drain")
+        #expect(!isBusy(after: .targetBehind))
+    }
+
+    /// The group's head has the schedule version 0.
+    @Test func otherProducersStopASoleGroupOnlyAfterItHasActivatedTheirSchedule() throws {
+        let peer = try GuardRig()
+        let (own, other) = (try #require(peer.groupState.head?.block.producer), Name(rawValue: 9 << 59))
+        peer.value.soleCheck.ownKeys = ["ours"]
+        var schedule = ActiveSchedule(turns: ProducerSchedule([own, other]), keys: [own: ["ours"], other: ["theirs"]])
+        _ = peer.value.scheduleWasRead(schedule, at: peer.facts.now)
+        #expect(peer.value.unexpectedProducers(peer.facts) == [other])
+        schedule.version = 1
+        _ = peer.value.scheduleWasRead(schedule, at: peer.facts.now)
+        #expect(peer.value.unexpectedProducers(peer.facts) == [])
+    }
+
+    @Test func aBlockThatIsStampedAnHourAheadIsNotProposed() throws {
+        let peer = try GuardRig()
+        let head = try #require(peer.groupState.head?.block)
+        peer.facts.wallClock = head.slot.unixMilliseconds
+        func isProposed(slotsAhead: UInt32) throws -> Bool {
+            let bytes = try [UInt8].block(on: head.id, slot: head.slot.slot + slotsAhead)
+            peer.value.actions = []
+            peer.value.propose(BlockRef(try BlockHeader(parsingPrefixOf: bytes)), bytes, peer.facts)
+            return peer.value.actions.contains { if case .propose = $0 { true } else { false } }
+        }
+        #expect(try isProposed(slotsAhead: 1) && peer.value.obstacle(peer.facts) == nil)
+        #expect(try !isProposed(slotsAhead: 7200) && peer.value.obstacle(peer.facts) == .nodeosClockOff)
+    }
+
+    @Test func aGuardThatStopsWaitsASecondForThePauseAndThenDoesNothing() throws {
+        let peer = try GuardRig()
+        peer.value.control.production = .resumed
+        #expect(peer.value.step(.stop, peer.facts).isEmpty && !peer.value.hasStopped)
+        peer.facts.now = peer.facts.now + .seconds(1)
+        _ = peer.value.step(.tick, peer.facts)
+        #expect(peer.value.hasStopped && peer.value.nextWake == nil)
+        #expect(peer.value.step(.p2p(.outgoing([], 1)), peer.facts).isEmpty)
+    }
+
     @Test func aShortOutageRulesOutASuccessorButIsNoReasonToHandOver() throws {
-        let peer = try FakeGuard()
+        let peer = try GuardRig()
         #expect(peer.couldTakeOver)
         peer.nodeosStatus.condition = .unreachable("no answer in time")
-        peer.overdue.start(at: peer.now)
+        peer.value.overdue.start(at: peer.facts.now)
         #expect(peer.isHealthy && !peer.couldTakeOver)
     }
 
     @Test(arguments: [CanProduceReason.noLeader, .notLeader])
     func aFormerLeaderIsNoSuccessorUntilItsNodeosHasConfirmedThePause(obstacle: CanProduceReason) throws {
-        let peer = try FakeGuard()
-        (peer.groupObstacle, peer.nodeosStatus.production) = (obstacle, .resumed)
+        let peer = try GuardRig()
+        (peer.facts.groupObstacle, peer.nodeosStatus.production) = (obstacle, .resumed)
         #expect(!peer.couldTakeOver)
         peer.nodeosStatus.production = .pausing
         #expect(peer.couldTakeOver)
@@ -28,13 +125,13 @@ import Testing
 
     @Test(arguments: [(12, true), (13, false)] as [(UInt32, Bool)])
     func aNodeosThatLacksMoreThanATurnIsNoSuccessor(missing: UInt32, couldTakeOver: Bool) throws {
-        let peer = try FakeGuard()
+        let peer = try GuardRig()
         peer.nodeosStatus.condition = .behind(by: missing)
         #expect(peer.couldTakeOver == couldTakeOver)
     }
 
     @Test func aShortOutageBeforeNodeosIsResumedIsAReasonToHandOver() throws {
-        let peer = try FakeGuard()
+        let peer = try GuardRig()
         peer.nodeosStatus.condition = .unreachable("no answer in time")
         #expect(!peer.isHealthy)
     }

@@ -11,15 +11,14 @@ import Testing
 /// What leaves the p2p gate, and on which proof. The group's head is block 100, and nodeos's block 99 is irreversible.
 @Suite struct ProofTests {
     private static let (own, rival) = (Name(rawValue: 1), Name(rawValue: 2))
-    private let peer: FakeGuard
+    private let peer: GuardRig
     private let signature: Signature
     private let head: BlockID
 
     init() throws {
-        peer = try FakeGuard()
+        peer = try GuardRig()
         signature = try #require(Signature(k1: [UInt8](repeating: 31, count: 65)))
         head = try #require(peer.groupState.head?.block.id)
-        peer.prepareCommittedIDs()
         (peer.nodeosStatus.head, peer.nodeosStatus.irreversible) = (head, BlockID(number: 99, digest: .zero))
     }
 
@@ -41,12 +40,13 @@ import Testing
     }
 
     private func beAmongOthers() {
-        peer.producers = .only([Self.own])
+        peer.value.producers = .only([Self.own])
         let keys: [Name: Set<String>] = [Self.own: ["a"], Self.rival: ["b"]]
-        _ = peer.scheduleWasRead(ActiveSchedule(turns: ProducerSchedule([Self.own, Self.rival]), keys: keys))
+        _ = peer.value.scheduleWasRead(
+            ActiveSchedule(turns: ProducerSchedule([Self.own, Self.rival]), keys: keys), at: peer.facts.now)
     }
 
-    private func answer(_ header: NodeosHeader?) -> [ProofQueue.Action] {
+    private func answer(_ header: NodeosHeader?) -> [GuardRig.ProofAction] {
         peer.proofAnswered(.success(.header(header)))
         return peer.advanceProofs()
     }
@@ -93,7 +93,7 @@ import Testing
             let ticket = peer.submit(outgoing: [signed(block)])
             #expect(peer.advanceProofs() == [.judged(ticket, [verdict])])
         }
-        peer.outstandingSignature = signature
+        try peer.sign(.zero, as: signature)
         let ticket = peer.submit(outgoing: [signed(block)])
         #expect(peer.advanceProofs() == [.judged(ticket, [.hold])])
     }
@@ -101,7 +101,7 @@ import Testing
     @Test func aBlockThatWasJustSignedStaysAlthoughAnotherProducerBuildsOnIt() throws {
         beAmongOthers()
         let block = try header(on: head)
-        peer.outstandingSignature = signature
+        try peer.sign(.zero, as: signature)
         let ticket = peer.submit(outgoing: [signed(block), signed(try header(on: block.id, by: Self.rival))])
         #expect(peer.advanceProofs() == [.judged(ticket, [.hold, .pass])])
     }
@@ -151,7 +151,7 @@ import Testing
 
     @Test func aTakeOverFromAboveTheHeadBarsNoBlockThatTheChainMayHave() throws {
         let block = try header(on: BlockID(number: 49, digest: .zero))
-        peer.committedIDs.insert(block.id)
+        peer.value.committedIDs.insert(block.id)
         peer.groupState.region.activity = .standby
         func verdict(afterForkAt height: UInt32) -> P2PIncomingVerdict {
             let north = RegionReport(
@@ -166,7 +166,7 @@ import Testing
 
     @Test func aLoggedBlockBelowTheBaseDoesNotBarTheChainsBlock() throws {
         let block = signed(try header(on: BlockID(number: 49, digest: .zero)))
-        peer.committedIDs.insert(BlockID(number: 50, digest: .zero))
+        peer.value.committedIDs.insert(BlockID(number: 50, digest: .zero))
         let before = peer.submit(outgoing: [block])
         #expect(peer.advanceProofs() == [.judged(before, [.hold])])
         (peer.groupState.region.activatedEpoch, peer.groupState.region.base) = (7, head)
@@ -186,8 +186,8 @@ import Testing
     }
 
     @Test func withoutASignatureGateNodeosCannotProveItsOwnUncommittedBlocks() throws {
-        peer.producers = .only([Self.own])
-        peer.hasSignatureGate = false
+        peer.value.producers = .only([Self.own])
+        peer.value.signer = nil
         let block = signed(try header(on: head))
         peer.nodeosStatus.irreversible = block.id
         let ticket = peer.submit(outgoing: [block])
@@ -199,8 +199,8 @@ import Testing
         #expect(peer.advanceProofs() == [.ask(.headerAt(10))])
         peer.proofAnswered(.failure(.late("no answer")))
         #expect(peer.advanceProofs() == [])
-        #expect(peer.proofs.nextWake == peer.now + ProofQueue.pauseAfterFailure)
-        peer.now = peer.now + ProofQueue.runWait
+        #expect(peer.value.proofs.nextWake == peer.facts.now + ProofQueue.pauseAfterFailure)
+        peer.facts.now = peer.facts.now + ProofQueue.runWait
         #expect(peer.advanceProofs() == [.ask(.headerAt(10))])
         peer.proofAnswered(.failure(.late("no answer")))
         #expect(peer.advanceProofs() == [.failed(ticket, reason: "the local nodeos does not confirm its block 10")])
@@ -212,7 +212,7 @@ import Testing
         var (questions, actions) = (0, peer.advanceProofs())
         while actions.contains(.ask(.headerAt(10))) { (questions, actions) = (questions + 1, answer(blocks[0])) }
         #expect(questions == 51)
-        #expect(peer.proofs.nextWake == peer.now + ProofQueue.runPace)
+        #expect(peer.value.proofs.nextWake == peer.facts.now + ProofQueue.runPace)
     }
 
     @Test func aLongRunIsFollowedByALongerPause() throws {
@@ -222,17 +222,17 @@ import Testing
         peer.proofAnswered(.success(.header(blocks.last)))
         #expect(peer.advanceProofs() == [])
         let pause = ProofQueue.blockPace * blocks.count - ProofQueue.runBurst
-        #expect(peer.proofs.nextWake == peer.now + pause)
+        #expect(peer.value.proofs.nextWake == peer.facts.now + pause)
     }
 
     // MARK: - Votes and notices
 
     @Test func aVoteForASignedBlockWaitsForItsCommit() throws {
         let block = try header(on: head)
-        peer.outstandingDigest = block.id.checksum
+        try peer.sign(block.id.checksum, as: .zero)
         let ticket = peer.submit(naming: block.id)
         #expect(peer.advanceProofs() == [])
-        peer.noteCommitted(block.id)
+        peer.value.committedIDs.insert(block.id)
         peer.groupState = try FakeGroup(activeAt: .block(on: head, slot: 0)).replica.state
         #expect(peer.advanceProofs() == [.named(ticket, mayLeave: true)])
     }
@@ -241,13 +241,13 @@ import Testing
         beAmongOthers()
         let block = try header(on: head)
         let child = try header(on: block.id, by: Self.rival)
-        peer.outstandingDigest = block.id.checksum
-        peer.noteStatus(peer.nodeosStatus)
+        try peer.sign(block.id.checksum, as: .zero)
+        peer.noteStatus()
         #expect(peer.judgeIncoming(child, signature: nil, isFromStranger: true) == .pass)
         (peer.nodeosStatus.head, peer.nodeosStatus.headProducer) = (child.id, Self.rival)
-        peer.noteStatus(peer.nodeosStatus)
-        #expect(peer.publicBlocks.isInChain(block.id))
-        #expect(peer.standing(ofNamed: block.id) == .barred)
+        peer.noteStatus()
+        #expect(peer.value.publicBlocks.isInChain(block.id))
+        #expect(peer.value.standing(ofNamed: block.id, peer.facts) == .barred)
     }
 
     /// Spring votes for a block just before it can report its header.
@@ -257,7 +257,7 @@ import Testing
         let ticket = peer.submit(naming: block.id)
         #expect(peer.advanceProofs() == [.ask(.header(block.id))])
         #expect(answer(nil) == [])
-        peer.noteStatus(peer.nodeosStatus)
+        peer.noteStatus()
         #expect(peer.advanceProofs() == [.ask(.header(block.id))])
         #expect(answer(signed(block)) == [.named(ticket, mayLeave: true)])
     }
@@ -270,7 +270,7 @@ import Testing
         let ticket = peer.submit(naming: block.id)
         #expect(peer.advanceProofs() == [.ask(.header(block.id))])
         #expect(answer(signed(block)) == [])
-        peer.now = try #require(peer.proofs.nextWake)
+        peer.facts.now = try #require(peer.value.proofs.nextWake)
         #expect(peer.advanceProofs() == [.named(ticket, mayLeave: false)])
     }
 
@@ -289,30 +289,30 @@ import Testing
 
     @Test(arguments: [false, true]) func onlyTheSignatureShowsThatNodeosHeadWasMadeElsewhere(isGenuine: Bool) throws {
         let block = try header(on: head)
-        peer.admitsUncommittedBlocks = true
-        peer.noteStatus(peer.nodeosStatus)
+        peer.listenForSurvivor()
+        peer.noteStatus()
         #expect(peer.judgeIncoming(block, signature: isGenuine ? signature : .zero, isFromStranger: true) == .pass)
         peer.nodeosStatus.head = block.id
-        peer.noteStatus(peer.nodeosStatus)
-        let wasMadeElsewhere = peer.isMadeElsewhere(block.id)
+        peer.noteStatus()
+        let wasMadeElsewhere = peer.value.isMadeElsewhere(block.id, peer.facts)
         #expect(peer.advanceProofs() == [.ask(.header(block.id))])
         #expect(answer(signed(block)) == [])
-        #expect([wasMadeElsewhere, peer.isMadeElsewhere(block.id)] == [false, isGenuine])
+        #expect([wasMadeElsewhere, peer.value.isMadeElsewhere(block.id, peer.facts)] == [false, isGenuine])
     }
 
     @Test func predictedHeadersMakeNoUncommittedParentPublic() throws {
         beAmongOthers()
-        peer.noteStatus(peer.nodeosStatus)
+        peer.noteStatus()
         let first = try header(on: head)
         let second = try header(on: first.id)
         for block in [first, second] {
             #expect(peer.judgeIncoming(block, signature: .zero, isFromStranger: true) == .pass)
         }
         (peer.nodeosStatus.head, peer.nodeosStatus.headProducer) = (second.id, Self.own)
-        peer.noteStatus(peer.nodeosStatus)
+        peer.noteStatus()
         #expect(peer.advanceProofs() == [.ask(.header(second.id))])
         #expect(answer(signed(second)) == [])
-        #expect(!peer.publicBlocks.isInChain(first.id))
-        #expect(peer.findBlockSignedElsewhere() == nil)
+        #expect(!peer.value.publicBlocks.isInChain(first.id))
+        #expect(peer.value.findBlockSignedElsewhere(peer.facts) == nil)
     }
 }

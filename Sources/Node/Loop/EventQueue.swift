@@ -4,16 +4,14 @@ import DequeModule
 
 /// Processes events one after the other. An event that arrives while another one is being processed waits for its turn,
 /// so that the resulting actions stay in order. Confined to one thread.
-public final class EventQueue<Event> {
+final class EventQueue<Event> {
     private var waiting: Deque<Event> = []
     private var isBusy = false
-
-    public init() {}
 
     /// - Parameter handle: called for `event`, and for all events that arrive meanwhile.
     /// - Returns: false if `event` waits because another call is processing events.
     @discardableResult
-    public func process(_ event: Event, _ handle: (Event) -> Void) -> Bool {
+    func process(_ event: Event, _ handle: (Event) -> Void) -> Bool {
         waiting.append(event)
         guard !isBusy else { return false }
         isBusy = true

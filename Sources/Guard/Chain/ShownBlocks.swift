@@ -1,7 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
-import Gate
 import ProducerHA
 
 /// Decides whether the API may show a block of the local nodeos, its id, or the state that it made.
@@ -16,39 +15,33 @@ struct ShownBlock {
     var isPublic = false
     /// Another region produces the chain.
     var isStandby = false
-    /// This peer cannot have made it: see `isBeyondOwnBlocks(_:at:)`.
+    /// This peer cannot have made it: see `isBeyondOwnBlocks(_:at:_:)`.
     var isBeyondOwnBlocks = false
 
     /// On standby, nothing else tells the other region's blocks from abandoned ones.
     var mayBeShown: Bool { isCommitted || isPublic || isStandby && isBeyondOwnBlocks }
 }
 
-extension NodeosAttachment {
+extension NodeosGuard {
     /// - Parameter producer: nil if it is not known.
-    func mayShow(_ id: BlockID, madeBy producer: Name?, at slot: BlockTimestamp?) -> Bool {
-        let state = group.replica.state
-        let isSole = settings.producers == .all
-        let height = committedIDs.height(of: id, in: state, ofAllProducers: isSole)
+    package func mayShow(_ id: BlockID, madeBy producer: Name?, at slot: BlockTimestamp?, _ facts: Facts) -> Bool {
+        let state = facts.state
+        let height = height(of: id, facts)
         return ShownBlock(
             isCommitted: committedIDs[id.blockNumber] == id && ![.orphaned, .maybeOrphaned].contains(height),
             // The first block of a chain has no producer.
-            isPublic: id.blockNumber == 1 || producer.map { !settings.producers.contains($0) } == true
+            isPublic: id.blockNumber == 1 || producer.map { !producers.contains($0) } == true
                 || publicBlocks.isInChain(id),
             isStandby: state.region.epoch > 0 && state.region.activity != .active,
-            isBeyondOwnBlocks: isBeyondOwnBlocks(id, at: slot)
+            isBeyondOwnBlocks: isBeyondOwnBlocks(id, at: slot, facts)
         ).mayBeShown
     }
 
-    private func isBeyondOwnBlocks(_ id: BlockID, at slot: BlockTimestamp?) -> Bool {
-        guard let last = group.replica.state.lastBlock?.block else { return true }
+    private func isBeyondOwnBlocks(_ id: BlockID, at slot: BlockTimestamp?, _ facts: Facts) -> Bool {
+        guard let last = facts.state.lastBlock?.block else { return true }
         // The signature gate allows only one uncommitted block.
-        if settings.producers == .all, id.blockNumber > last.number &+ 1 { return true }
-        guard let slot, signatures != nil, id != stampedAhead else { return false }
+        if producers == .all, id.blockNumber > last.number &+ 1 { return true }
+        guard let slot, hasSignatureGate, id != stampedAhead else { return false }
         return slot.unixMilliseconds > lastSignedAt + ShownBlock.maxLead
-    }
-
-    /// The id of nodeos's head for the status; empty while it may not be shown.
-    func shownID(ofHead head: BlockID) -> String {
-        mayShow(head, madeBy: driver.status.headProducer, at: driver.status.headTime) ? head.hex : ""
     }
 }

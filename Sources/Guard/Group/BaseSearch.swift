@@ -1,0 +1,188 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import ProducerHA
+import Raft
+
+/// A region that becomes active once the chain's head is known.
+package struct Activation {
+    /// How long a region may search for the chain's head: longer than the heads must stand still and peers are waited
+    /// for.
+    package static let usualLimit = Duration.seconds(8)
+
+    /// Requests with the same epochs are one activation.
+    package struct ID: Hashable {
+        fileprivate var expects: UInt64
+        fileprivate var epoch: UInt64
+    }
+
+    package enum Outcome {
+        /// Propose this change, which has the base now.
+        case found(RegionChange)
+        case refused(ChangeRefusal)
+    }
+
+    var change: RegionChange
+    var isForced: Bool
+    var hasProducerEnded: Bool
+    var deadline: Instant?
+
+    /// - Parameters:
+    ///   - isForced: the heads need not stand still, because another region that cannot be asked may still make blocks.
+    ///   - hasProducerEnded: the former producer is known to have ended, so heads that agree need not stand still.
+    ///   - deadline: nil if the configuration files ask for it. It then lasts as long as they do.
+    package init(_ change: RegionChange, isForced: Bool, hasProducerEnded: Bool, deadline: Instant?) {
+        (self.change, self.isForced) = (change, isForced)
+        (self.hasProducerEnded, self.deadline) = (hasProducerEnded, deadline)
+    }
+
+    package var id: ID { ID(expects: change.expects, epoch: change.epoch) }
+    var isByFiles: Bool { deadline == nil }
+}
+
+/// Finds the base: the block at which a new group, or a region that becomes active, continues the chain. It is the highest
+/// one that a quorum's nodeos have.
+package struct BaseSearch {
+    /// What only an operator can remove.
+    package enum Hindrance: Hashable {
+        case otherNodeosProduces
+        /// The log's block of this height may have been published, and nodeos's chain neither has it nor leads to it.
+        case undecidedBlock(height: UInt32, chainEnd: UInt32)
+    }
+
+    package fileprivate(set) var activation: Activation?
+    package fileprivate(set) var hindrance: Hindrance?
+    fileprivate var progress = BootstrapProgress()
+    fileprivate var fetching: (base: BlockID, chainID: Checksum256)?
+
+    fileprivate var isForced: Bool { activation?.isForced == true }
+
+    /// All nodeos of the group are paused. If heads still move, somebody else makes blocks.
+    fileprivate func isChainAtRest(heads: Set<BlockID>, at now: Instant) -> Bool {
+        progress.areHeadsStable(now) || activation?.hasProducerEnded == true && heads.count == 1
+    }
+}
+
+extension NodeosGuard {
+    /// The group or the region must start, but the first block is not known yet.
+    package func isSearchingForBase(_ facts: Facts) -> Bool { facts.needsChain || baseSearch.activation != nil }
+
+    mutating func begin(_ activation: Activation, _ facts: Facts) {
+        guard activation.id != baseSearch.activation?.id else { return }
+        endActivation(.refused(.busy))
+        baseSearch.activation = activation
+        searchForBase(facts)
+    }
+
+    mutating func endActivation(_ outcome: Activation.Outcome) {
+        if let ended = baseSearch.activation.take() { actions.append(.activationEnded(ended.id, outcome)) }
+    }
+
+    /// Call this after anything that may have changed a nodeos's head, and once a second.
+    mutating func searchForBase(_ facts: Facts) {
+        endActivationIfObsolete(facts)
+        baseSearch.hindrance = nil
+        guard isSearchingForBase(facts), status.condition == .well, let chainID = status.chainID else {
+            baseSearch.progress = BootstrapProgress()
+            return
+        }
+        if facts.replica.need == .chain {
+            return actions.append(.perform(.bootstrap(.init(chainID: chainID, base: nil))))
+        }
+        guard let end = findChainEnd(on: chainID, facts) else { return }
+        switch facts.replica.base(at: end) {
+        case .chainEnd:
+            guard baseSearch.isForced || keepsCommittedBlocks(end.id, facts), baseSearch.fetching == nil else { break }
+            baseSearch.fetching = (end.id, chainID)
+            actions.append(.call(.base, .rawBlock(end.id)))
+        case .provisional(let head): start(at: head.block.id, head.bytes, chainID: chainID, facts)
+        case .notYet: break
+        case .undecidable(let height):
+            baseSearch.hindrance = .undecidedBlock(height: height, chainEnd: end.id.blockNumber)
+        }
+    }
+
+    private mutating func endActivationIfObsolete(_ facts: Facts) {
+        guard let expected = baseSearch.activation?.change.expects else { return }
+        let epoch = facts.state.region.epoch
+        if !facts.isLeader {
+            endActivation(.refused(.notLeader))
+        } else if expected != epoch {
+            endActivation(.refused(.doesNotFit(.epochChanged(epoch))))
+        }
+    }
+
+    private mutating func findChainEnd(on chainID: Checksum256, _ facts: Facts) -> ChainEnd? {
+        let now = facts.now
+        let others = peers.values.compactMap(\.nodeos).filter { $0.chainID == chainID }
+        let heads = Set(others.compactMap(\.recentBlocks.first) + [status.head].compactMap { $0 })
+        baseSearch.progress.observe(heads, at: now)
+        guard isKnownPaused, !awaitsLostBlocks(at: now) else { return nil }
+        // A sole producer must start at the very end of the chain. A forced activation cannot wait for that.
+        let needsChainAtRest = producers == .all && !baseSearch.isForced
+        // Among other producers, the own empty turn looks like a chain at rest.
+        if needsChainAtRest, !unexpectedProducers(facts).isEmpty { return nil }
+        if needsChainAtRest, !baseSearch.isChainAtRest(heads: heads, at: now) {
+            if baseSearch.progress.takesLong(now) { baseSearch.hindrance = .otherNodeosProduces }
+            return nil
+        }
+        guard hasEnoughReports(others, facts) else { return nil }
+        // A start below the chain's head would sign its last heights again. Among other producers, it would only lag.
+        let ownHeight = status.head?.blockNumber ?? 0
+        if needsChainAtRest,
+            BootstrapProgress.isBehind(ownHeight: ownHeight, others: others.map(\.recentBlocks), quorum: facts.quorum)
+        {
+            if baseSearch.progress.shouldRelink(now) { actions.append(.relink) }
+            return nil
+        }
+        guard let id = highestCommonBlock(with: others, quorum: facts.quorum) else { return nil }
+        let isOfOtherProducer = status.head == id && status.hasHead(ofOtherThan: producers)
+        return ChainEnd(
+            id, isFromOutside: isOfOtherProducer || isMadeElsewhere(id, facts),
+            isAtRest: baseSearch.progress.areHeadsStable(now), wallClock: facts.wallClock)
+    }
+
+    /// A peer that has not reported yet may have a higher block, so linked peers are waited for.
+    private func hasEnoughReports(_ others: [GuardReport.Nodeos], _ facts: Facts) -> Bool {
+        let isQuorum = others.count + 1 >= facts.quorum
+        let expected = facts.links.count { !facts.replica.groupMembers.isWitness($0.peer) }
+        let isWaitOver =
+            others.count >= expected || baseSearch.isForced || baseSearch.progress.isReportWaitOver(facts.now)
+        return isQuorum && isWaitOver
+    }
+
+    /// The highest block that a quorum's nodeos have, unless one of them has made a later block irreversible.
+    private func highestCommonBlock(with others: [GuardReport.Nodeos], quorum: Int) -> BlockID? {
+        let irreversible = others.map(\.irreversible).reduce(status.irreversible?.blockNumber ?? 0, max)
+        return recentBlocks.latestFirst.filter { id in
+            id.blockNumber >= irreversible && others.count { $0.recentBlocks.contains(id) } + 1 >= quorum
+        }.max { $0.blockNumber < $1.blockNumber }
+    }
+
+    private func keepsCommittedBlocks(_ base: BlockID, _ facts: Facts) -> Bool {
+        guard let head = facts.state.head?.block else { return true }
+        return base == head.id || base.blockNumber > head.number
+    }
+
+    mutating func baseWasFetched(_ result: Result<NodeosAnswer, NodeosFailure>, _ facts: Facts) {
+        guard let (base, chainID) = baseSearch.fetching.take() else { return }
+        switch result {
+        case .success(.rawBlock(let block)): start(at: base, block.bytes, chainID: chainID, facts)
+        case .success: break
+        case .failure(let failure): tell(.cannotStartAt(height: base.blockNumber, failure))
+        }
+    }
+
+    private mutating func start(at base: BlockID, _ bytes: [UInt8], chainID: Checksum256, _ facts: Facts) {
+        tell(.startsAt(height: base.blockNumber))
+        if facts.replica.need == .base {
+            return actions.append(.perform(.bootstrap(.init(chainID: chainID, base: bytes))))
+        }
+        guard var change = baseSearch.activation?.change else { return }
+        // The situation may have changed since the request.
+        let objection = facts.replica.regions.objection(toActivating: facts.state.region, at: facts.now)
+        guard baseSearch.isForced || objection == nil else { return endActivation(.refused(.busy)) }
+        change.base = bytes
+        endActivation(.found(change))
+    }
+}

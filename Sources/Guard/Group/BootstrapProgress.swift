@@ -1,0 +1,51 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import Raft
+
+/// What the leader has observed of the chain before the group starts.
+struct BootstrapProgress {
+    /// How long all heads must stand still: four slots.
+    static let stableTime = Duration.seconds(2)
+    /// How long the leader waits for reports of connected peers.
+    static let reportWait = Duration.seconds(5)
+
+    /// How long a nodeos that is behind may catch up by itself.
+    static let catchUpTime = Duration.seconds(1)
+    /// A start that takes longer is worth a warning.
+    static let patience = Duration.seconds(10)
+
+    private var relinkDue: Instant?
+    private var heads: Set<BlockID> = []
+    private var since: Instant?
+    private var stableSince: Instant?
+
+    mutating func observe(_ new: Set<BlockID>, at now: Instant) {
+        since = since ?? now
+        guard new != heads || stableSince == nil else { return }
+        heads = new
+        stableSince = now
+    }
+
+    func areHeadsStable(_ now: Instant) -> Bool { stableSince.map { now - $0 >= Self.stableTime } ?? false }
+    func isReportWaitOver(_ now: Instant) -> Bool { since.map { now - $0 >= Self.reportWait } ?? false }
+
+    /// Whether a quorum of the other nodeos has a block above the leader's. A block that only one has may be one that it
+    /// signed and never published.
+    /// - Parameter others: the recent blocks of each.
+    static func isBehind(ownHeight: UInt32, others: [[BlockID]], quorum: Int) -> Bool {
+        others.joined().contains { id in
+            id.blockNumber > ownHeight && others.count { $0.contains(id) } >= max(quorum, 2)
+        }
+    }
+
+    /// Call this while the leader's nodeos is behind. On a chain that stands still, Spring can end its synchronization one
+    /// block short, and asks again only on new links.
+    mutating func shouldRelink(_ now: Instant) -> Bool {
+        let due = relinkDue ?? now + Self.catchUpTime
+        relinkDue = now >= due ? now + ChainListening.round : due
+        return now >= due
+    }
+
+    func takesLong(_ now: Instant) -> Bool { since.map { now - $0 >= Self.patience } ?? false }
+}

@@ -1,0 +1,106 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import Keys
+import ProducerHA
+import Raft
+
+/// What a peer tells the others about its nodeos, once a second.
+package struct GuardReport: Hashable, Sendable {
+    package struct Nodeos: Hashable, Sendable {
+        package static let mostBlocks = 16
+
+        /// The nodeos could take over at once.
+        package var isHealthy: Bool
+        package var chainID: Checksum256
+        /// The number of its last irreversible block.
+        package var irreversible: UInt32
+        /// Its recent heads and irreversible blocks, latest first.
+        package var recentBlocks: [BlockID]
+
+        package init(isHealthy: Bool, chainID: Checksum256, irreversible: UInt32, recentBlocks: [BlockID]) {
+            (self.isHealthy, self.chainID) = (isHealthy, chainID)
+            (self.irreversible, self.recentBlocks) = (irreversible, recentBlocks)
+        }
+    }
+
+    /// What the other peers need among other producers.
+    package struct Chain: Hashable, Sendable {
+        package static let mostKeys = 16
+
+        /// The peer would follow a log that takes the blocks of some producers only.
+        package var acceptsOtherProducers: Bool
+        /// nil unless nodeos could produce on its head.
+        package var head: ChainHead?
+        /// The finalizer keys of nodeos, as long as it answers.
+        package var finalizerKeys: [FinalizerKey.Fingerprint]
+
+        package init(
+            acceptsOtherProducers: Bool, head: ChainHead? = nil, finalizerKeys: [FinalizerKey.Fingerprint] = []
+        ) {
+            (self.acceptsOtherProducers, self.head, self.finalizerKeys) = (acceptsOtherProducers, head, finalizerKeys)
+        }
+    }
+
+    /// nil until an attached nodeos has answered.
+    package var nodeos: Nodeos?
+    /// nil from the released version 0.1.0.
+    package var chain: Chain?
+
+    package init(nodeos: Nodeos?, chain: Chain?) { (self.nodeos, self.chain) = (nodeos, chain) }
+
+    package init(withoutNodeos replica: Replica) {
+        chain = Chain(acceptsOtherProducers: replica.options.producers == .several || replica.isWitness)
+    }
+}
+
+/// What the other peers have been told of the things that cannot wait for the next report.
+struct ReportedState {
+    fileprivate var couldTakeOver = false
+    fileprivate var head: BlockID?
+}
+
+extension NodeosGuard {
+    /// - Parameter votingKeys: the finalizer keys with which the p2p gate has seen nodeos vote.
+    package func report(votingKeys: [FinalizerKey], _ facts: Facts) -> GuardReport {
+        var report = GuardReport(withoutNodeos: facts.replica)
+        report.nodeos = status.chainID.map {
+            // A peer with `is_active_raft_cluster: false` must not be chosen as a successor.
+            GuardReport.Nodeos(
+                isHealthy: couldTakeOver(facts) && !facts.replica.isForbidden(), chainID: $0,
+                irreversible: status.irreversible?.blockNumber ?? 0, recentBlocks: recentBlocks.latestFirst)
+        }
+        guard status.isReachable else { return report }
+        report.chain?.head = chainHead(facts)
+        report.chain?.finalizerKeys = ((finalizer.map { [$0.settings.key] } ?? []) + votingKeys).map(\.fingerprint)
+        return report
+    }
+
+    mutating func noteReportToAll(_ facts: Facts) { reported.couldTakeOver = couldTakeOver(facts) }
+
+    mutating func reportWhatCannotWait(_ facts: Facts) {
+        // Otherwise, for up to a second, leadership could go to a peer whose nodeos has just ended.
+        if couldTakeOver(facts) != reported.couldTakeOver { actions.append(.sendReport(to: nil)) }
+        guard let leader = facts.replica.raft.leader, leader != facts.id, status.head != reported.head else { return }
+        // An activation needs the heads of a quorum, and each second that it waits costs a sole producer two blocks.
+        guard facts.state.region.activity == .standby || isHeadUrgent(facts) else { return }
+        reported.head = status.head
+        actions.append(.sendReport(to: leader))
+    }
+
+    mutating func keep(_ report: GuardReport?, of peer: PeerID) {
+        let hasOtherKeys = report?.chain?.finalizerKeys != peers[peer]?.chain?.finalizerKeys
+        peers[peer] = report
+        guard hasOtherKeys else { return }
+        actions.append(.setPeerFinalizerKeys(Set(peers.values.flatMap { $0.chain?.finalizerKeys ?? [] })))
+    }
+}
+
+extension Replica {
+    /// Keeps what the choice of a successor needs. A witness has no guard, and chooses successors, too.
+    /// - Parameter report: nil if the link to that peer is down.
+    package mutating func keep(_ report: GuardReport?, of peer: PeerID) {
+        peersWithHealthyNodeos.remove(peer)
+        if report?.nodeos?.isHealthy == true { peersWithHealthyNodeos.insert(peer) }
+    }
+}

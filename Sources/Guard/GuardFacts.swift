@@ -1,0 +1,48 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import ProducerHA
+import Raft
+
+extension NodeosGuard {
+    /// What others own and the guard decides on. Take it anew for each step and each question, and never keep it: the
+    /// lease can end at any time.
+    package struct Facts {
+        /// A peer to which this one has a link.
+        package struct Link {
+            let peer: PeerID
+            /// By how much its clock is ahead of this machine's; nil until that is measured.
+            let clockOffset: Duration?
+
+            package init(to peer: PeerID, clockOffset: Duration?) {
+                (self.peer, self.clockOffset) = (peer, clockOffset)
+            }
+        }
+
+        var replica: Replica
+        /// The clock of leases.
+        var now: Instant
+        /// In milliseconds since 1970.
+        var wallClock: Int64
+        var links: [Link]
+        var latestVotes: LatestVotes
+        var groupObstacle: CanProduceReason?
+
+        package init(_ replica: consuming Replica, links: [Link], latestVotes: LatestVotes, now: Instant, wallClock: Int64) {
+            (self.links, self.latestVotes, self.now, self.wallClock) = (links, latestVotes, now, wallClock)
+            groupObstacle = replica.obstacle(at: now)
+            self.replica = replica
+        }
+
+        var state: GroupState { _read { yield replica.state } }
+        var id: PeerID { replica.raft.id }
+        var isLeader: Bool { replica.raft.role == .leader }
+        var others: [PeerID] { replica.raft.members.others(than: id) }
+        var quorum: Int { replica.raft.members.quorum }
+        /// A new group waits for nodeos to report the chain's head.
+        var needsChain: Bool { replica.need != nil }
+        /// This peer's log has entries that are not committed yet.
+        var isCommitting: Bool { replica.raft.commitIndex < replica.raft.lastIndex }
+        /// This group makes the guarded blocks, or is changing to or from that state.
+        var isActive: Bool { state.head != nil && state.region.activity != .standby }
+    }
+}

@@ -1,0 +1,59 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import Keys
+import ProducerHA
+import Raft
+
+// Gives `SignatureGate` its facts, and passes what it learns to the other parts of the guard.
+
+extension NodeosGuard {
+    package var hasSignatureGate: Bool { signer != nil }
+
+    /// The digest that the gate has signed for a block that is not committed yet.
+    package var outstandingDigest: Checksum256? { signer?.permit.outstanding?.digest }
+
+    /// Whether the gate made this signature, and its block is not committed yet.
+    package func isOutstanding(_ signature: Signature) -> Bool { signer?.permit.outstanding?.has(signature) ?? false }
+
+    package func isSignerFailing(at now: Instant) -> Bool { signer?.isFailing(at: now) ?? false }
+
+    /// nodeos writes a key in either of two forms.
+    static func spellings(of keys: [PublicKey]) -> Set<String> { Set(keys.flatMap { [$0.text, "\($0)"] }) }
+
+    mutating func handle(_ event: SignatureGate.Event, _ facts: Facts) {
+        if case .keysChanged(let keys) = event { soleCheck.ownKeys = Self.spellings(of: keys) }
+        driveSigner(event, facts)
+    }
+
+    mutating func driveSigner(_ event: SignatureGate.Event, _ facts: Facts) {
+        let obstacle = obstacleToProducing(facts).map(SigningObstacle.init)
+        let moment = SignatureGate.Facts(obstacle: obstacle, isCommitting: facts.isCommitting, now: facts.now)
+        for action in signer?.step(event, moment) ?? [] {
+            switch action {
+            case .sign(let request): actions.append(.sign(request))
+            case .respond(let request, let response):
+                actions.append(.respond(to: request, response))
+                sawRequest(wasSigned: response.signature != nil, facts)
+            case .askForHead(let question): driveControl(.confirm(question), facts)
+            case .newConnection: driveControl(.signing(.newConnection), facts)
+            case .queueOrderWasJudged: tell(.queueOrderWasJudged)
+            case .unusedSignature(let digest): tell(.unusedSignature(digest))
+            }
+        }
+    }
+
+    /// A request shows that nodeos does not hang and, if it is refused, how far a pause has progressed.
+    private mutating func sawRequest(wasSigned: Bool, _ facts: Facts) {
+        overdue.sawSigningRequest(wasSigned: wasSigned, at: facts.now)
+        if wasSigned { lastSignedAt = facts.wallClock }
+        driveControl(.signing(wasSigned ? .signed : .refused), facts)
+    }
+
+    mutating func followWithPermit(_ status: NodeosStatus, _ facts: Facts) {
+        if status.isPortClosed { signer?.nodeosMayHaveRestarted() }
+        if let pausedAt = status.pausedAt, pausedAt == facts.state.head?.block.id { signer?.confirmedPaused() }
+        let waitsForItsTurn = status.isReadyToProduce && status.hasHead(ofOtherThan: producers)
+        if waitsForItsTurn, let question = signer?.confirmWhileIdle() { driveControl(.confirm(question), facts) }
+    }
+}

@@ -1,0 +1,37 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import Gate
+import ProducerHA
+import Raft
+
+// The guard's facts, and what several parts of the peer ask the guard.
+
+extension Group {
+    func guardFacts(latestVotes: LatestVotes) -> NodeosGuard.Facts {
+        let linked = links?.links.compactMap { peer, link in
+            link.connectedSince == nil ? nil : NodeosGuard.Facts.Link(to: peer, clockOffset: link.clockOffset)
+        }
+        return NodeosGuard.Facts(
+            replica, links: linked ?? [], latestVotes: latestVotes, now: Clock.now(),
+            wallClock: Clock.unixMilliseconds())
+    }
+}
+
+extension NodeosAttachment {
+    var latestVotes: LatestVotes { p2p?.latestVotes ?? LatestVotes() }
+    var facts: NodeosGuard.Facts { group.guardFacts(latestVotes: latestVotes) }
+
+    var status: NodeosStatus { nodeosGuard.status }
+    var turns: OwnTurns { nodeosGuard.turns }
+    var isAmongOthers: Bool { nodeosGuard.isAmongOthers }
+    var peerChains: [PeerID: GuardReport.Chain] { nodeosGuard.peers.compactMapValues(\.chain) }
+    var isHealthy: Bool { nodeosGuard.isHealthy(facts) }
+    var isOrphaned: Bool { nodeosGuard.isOrphaned(facts) }
+    var turnEndsIn: Duration? { nodeosGuard.turnEndsIn(facts) }
+    var report: GuardReport { nodeosGuard.report(votingKeys: p2p?.ownFinalizerKeys ?? [], facts) }
+
+    func mayShow(_ id: BlockID, madeBy producer: Name?, at slot: BlockTimestamp?) -> Bool {
+        nodeosGuard.mayShow(id, madeBy: producer, at: slot, facts)
+    }
+}

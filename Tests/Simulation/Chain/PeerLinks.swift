@@ -1,0 +1,121 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import Guard
+import Raft
+
+// Stands in for the p2p gate's sockets: the messages that wait on each link for the guard's verdict.
+
+extension Peer {
+    struct Links {
+        var votes = P2PVotes()
+        var held: Set<BlockID> = []
+        /// By port: what nodeos has sent, and the gate has not judged yet.
+        var backlogs: [UInt64: [P2PMessage]] = [:]
+        var runs: [ProofQueue.Ticket: (blocks: [Block], port: Port)] = [:]
+        var heldVotes: [ProofQueue.Ticket: (vote: Vote, port: Port)] = [:]
+        var lastTicket: ProofQueue.Ticket = 0
+        /// The peer has started, or nodeos has ended, since the links were last made.
+        var awaitsNodeos = true
+        var nodeosIsBackSince: Time?
+    }
+
+    /// After a start of either, the gate waits up to 5 s for nodeos to be ready.
+    var acceptsLinks: Bool {
+        guard !process.isStopped, nodeosGuard.status.chainID != nil else { return false }
+        guard links.awaitsNodeos else { return true }
+        let since = links.nodeosIsBackSince ?? run.timeline.time
+        links.nodeosIsBackSince = since
+        links.awaitsNodeos = !nodeosGuard.takesBlocksFromOutside && run.timeline.time - since < milliseconds(5000)
+        return !links.awaitsNodeos
+    }
+
+    func nodeosEnded(hadLinks: Bool) {
+        (links.awaitsNodeos, links.nodeosIsBackSince) = (true, nil)
+        let request = nodeos.production.signing
+        after(Machine.loopback) { peer in
+            if let request { peer.nodeosGaveUp(on: request) }
+            if hadLinks { peer.handle(.p2p(.linksLost)) }
+        }
+    }
+
+    func passIn(_ message: P2PMessage, over port: Port) {
+        switch message {
+        case .block(let block):
+            if case .drop(let reason) = judge(incoming: block, over: port) {
+                return note { "keeps \(block) out: \(reason.rawValue)" }
+            }
+            shelve(block)
+        case .vote(let vote):
+            links.votes.received(vote.parsed, signatureEnd: vote.signatureEnd, link: port.number, at: now)
+        case .handshake, .request, .transaction: break
+        }
+        nodeos.receive(message, over: port)
+    }
+
+    func passOut(_ message: P2PMessage, over port: Port) {
+        links.backlogs[port.number, default: []].append(message)
+        readBacklog(of: port)
+    }
+
+    /// Messages keep their order behind a run of blocks. Votes wait aside.
+    func readBacklog(of port: Port) {
+        while port.isRead, !links.runs.values.contains(where: { $0.port === port }),
+            let message = links.backlogs[port.number]?.first
+        {
+            let blocks = links.backlogs[port.number]?.prefix { $0.block != nil }.compactMap(\.block) ?? []
+            links.backlogs[port.number]?.removeFirst(max(1, blocks.count))
+            links.lastTicket += 1
+            switch message {
+            case .block:
+                links.runs[links.lastTicket] = (blocks, port)
+                handle(.p2p(.outgoing(blocks.map(\.asNodeosHasIt), links.lastTicket)))
+            case .vote(let vote):
+                _ = links.votes.sent(vote.parsed, signatureEnd: vote.signatureEnd, link: port.number, at: now)
+                links.heldVotes[links.lastTicket] = (vote, port)
+                handle(.p2p(.naming(vote.block.id, links.lastTicket)))
+            case .handshake, .request, .transaction: publish(message, over: port)
+            }
+        }
+    }
+
+    func carryOut(_ verdict: ProofQueue.Verdict) {
+        switch verdict {
+        case .judged(let ticket, let verdicts):
+            guard let (blocks, port) = links.runs.removeValue(forKey: ticket) else { break }
+            for (block, verdict) in zip(blocks, verdicts) {
+                if verdict == .pass { publish(.block(block), over: port) } else { hold(block) }
+            }
+            if links.backlogs[port.number]?.isEmpty == false { after(0) { $0.readBacklog(of: port) } }
+        case .failed(let ticket, _):
+            guard let port = links.runs.removeValue(forKey: ticket)?.port else { break }
+            links.backlogs[port.number] = nil
+            port.close()
+        case .named(let ticket, let mayLeave):
+            guard let (vote, port) = links.heldVotes.removeValue(forKey: ticket), mayLeave else { break }
+            publish(.vote(vote), over: port)
+        }
+    }
+
+    private func hold(_ block: Block) {
+        guard links.held.insert(block.id).inserted else { return }
+        note { "holds \(block) back" }
+        handle(.p2p(.held(block.bytes)))
+    }
+
+    /// Sends a committed block to the nodes that can use it.
+    func release(_ block: Block) {
+        for port in nodeos.ports {
+            guard let other = port.far?.nodeos, !other.has(block) else { continue }
+            if links.held.contains(block.id) || block.parent.map(other.has) == true {
+                publish(.block(block), over: port)
+            }
+        }
+    }
+
+    private func publish(_ message: P2PMessage, over port: Port) {
+        guard port.isUp else { return }
+        run.checkers.leaves(message, from: host)
+        port.transmit(message)
+    }
+}

@@ -1,0 +1,87 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import Guard
+import ProducerHA
+import Raft
+import Simulation
+
+/// A time in which a nodeos outside the group makes a sole producer's blocks. The group must neither compete with it, nor
+/// continue anywhere but at its last block.
+enum Interlude: Sendable {
+    /// It has produced before the group existed.
+    case formerProducer(until: Time)
+    /// All peers die. One machine goes on alone, and the others return without reaching it.
+    case survivor(from: Time, othersReturnAt: Time, until: Time)
+
+    var time: Range<Time> {
+        switch self {
+        case .formerProducer(let end): 0..<end
+        case .survivor(let start, _, let end): start..<end
+        }
+    }
+}
+
+extension ChainPlan {
+    /// There is no other fault, so that the chain has no other reason to fork.
+    mutating func drawInterlude(_ random: inout SplitMix64) {
+        (faults, badTimes, group.spares, group.settingsDiffer) = ([], nil, 0, false)
+        // Between two blocks, so that all committed ones are public.
+        let turn = Turn(containing: BlockTimestamp(at: random.milliseconds(12_000...24_000)))
+        let start = turn.start + signingTime(ofBlock: 3) + milliseconds(200)
+        let back = start + random.milliseconds(2000...6000)
+        interlude = random.pick([
+            .formerProducer(until: start),
+            .survivor(from: start, othersReturnAt: back, until: back + random.milliseconds(8000...16_000)),
+        ])
+    }
+}
+
+extension GuardedRun {
+    /// How long the group may take to continue the chain after the other nodeos has stopped.
+    private static let takeOverTime = milliseconds(8000)
+
+    func beginPlainNodeos() {
+        guard let spare else { return }
+        guard let interlude = plan.interlude else { return spare.stop() }
+        disturbed = interlude.time.lowerBound..<interlude.time.upperBound + Self.takeOverTime
+        timeline.after(interlude.time.upperBound) { spare.production.isPaused = true }
+        guard case .survivor(let start, let back, let end) = interlude else {
+            return checkers.count("former producers")
+        }
+        checkers.count("survivors")
+        spare.production.isPaused = true
+        spare.startBlock()
+        timeline.after(start) { [self] in
+            let survivor = chain.random.pick(machines.compactMap { $0?.host })
+            for host in machines.indices {
+                group.kill(host)
+                group.start(host, after: (host == survivor ? end : back) - start)
+            }
+            spare.resume()
+        }
+    }
+
+    func stoodByForSurvivor() {
+        checkers.stoodBy(hasOtherNodeosProduced: chain.lastBlockOfPlainNodeos != nil)
+        guard !keepsRegionStandby else { return }
+        keepsRegionStandby = true
+        timeline.after(milliseconds(500)) { [self] in activateOnceSurvivorHasStopped() }
+    }
+
+    /// What `prodha activate` does.
+    private func activateOnceSurvivorHasStopped() {
+        let leader = group.leader.flatMap { machines[$0]?.peer }
+        let region = leader?.process.replica?.state.region
+        keepsRegionStandby = region?.activity != .active
+        guard keepsRegionStandby else { return }
+        timeline.after(milliseconds(500)) { [self] in activateOnceSurvivorHasStopped() }
+        guard let region, let spare, !spare.isRunning || spare.production.isPaused else { return }
+        let change = RegionChange(expects: region.epoch, epoch: region.epoch + 1, activity: .active, isPaused: false)
+        leader?.whenRunning {
+            let deadline = $0.now + Activation.usualLimit
+            $0.handle(
+                .request(.activate(Activation(change, isForced: false, hasProducerEnded: false, deadline: deadline))))
+        }
+    }
+}
