@@ -103,7 +103,7 @@ fuzz: packages
 lint:
 	$(SWIFT) format lint --strict --parallel --recursive $(CODE)
 	@Tests/Simulation/Bugs/find.py --check
-	@Tests/lint-sources $(filter-out Sources/Operations Sources/Checks,$(wildcard Sources/*))
+	@Tests/lint-sources Sources
 	@! grep -rnE 'try!|Thread\.sleep' Sources || (echo 'Sources must not use these' && false)
 	@! grep -rnE '\.(connect|bind)\(host:|ResolvingHost|gethostbyname|getaddrinfo\([^n]' Sources --exclude-dir=Names \
 	    || (echo 'Only Sources/Names may look up a name' && false)

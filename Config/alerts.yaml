@@ -120,6 +120,14 @@ groups:
           summary: "region {{ $labels.region }}: two groups"
           description: "prodha doctor has the finding. Expected: all peers have the data of the same group."
           action: "choose the group that goes on; stop the other one's peers, empty their data directories, and start them again"
+      - alert: ProdhaPeerRunsTwice
+        expr: max by (region) (prodha_check_failed{check="one_process"} and on (region, peer) prodha_is_leader == 1) == 1
+        for: 0s
+        labels: {severity: critical}
+        annotations:
+          summary: "region {{ $labels.region }}: runs twice"
+          description: "prodha doctor has the finding. Expected: no copy of a peer runs beside it."
+          action: "on the copy, and not on its machine: systemctl disable --now prodha@{{ $labels.peer }}; stop the copy's nodeos, too"
       - alert: ProdhaNothingProduces
         expr: max by (region) (prodha_check_failed{check="region_active"} and on (region, peer) prodha_is_leader == 1) == 1
         for: 1m
@@ -176,6 +184,14 @@ groups:
           summary: "region {{ $labels.region }}: no successor"
           description: "prodha doctor has the finding. Expected: a peer besides the leader is ready to take over."
           action: "mend the findings of the followers: prodha doctor"
+      - alert: ProdhaSinglePointOfFailure
+        expr: max by (region) (prodha_check_failed{check="independent"} and on (region, peer) prodha_is_leader == 1) == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "region {{ $labels.region }}: single point of failure"
+          description: "prodha doctor has the finding. Expected: no machine has the only finalizer key, or a relay, keosd or broker that the others need."
+          action: "give the other machines what only this one has; prodha doctor names it"
       - alert: ProdhaNodeosVersionsDiffer
         expr: max by (region) (prodha_check_failed{check="nodeos_versions"} and on (region, peer) prodha_is_leader == 1) == 1
         for: 24h
@@ -191,7 +207,7 @@ groups:
         annotations:
           summary: "region {{ $labels.region }}: lists differ"
           description: "prodha doctor has the finding. Expected: all nodeos have the same whitelists and blacklists."
-          action: "compare them: curl -X POST NODEOS/v1/producer/get_whitelist_blacklist"
+          action: "compare what each nodeos answers at /v1/producer/get_whitelist_blacklist"
       - alert: ProdhaPeerStopping
         expr: prodha_check_failed{check="running"} == 1
         for: 1m
@@ -199,7 +215,7 @@ groups:
         annotations:
           summary: "peer {{ $labels.region }}/{{ $labels.peer }}: shutting down"
           description: "prodha doctor has the finding. Expected: the peer is not shutting down."
-          action: "systemctl start prodha@{{ $labels.peer }}"
+          action: "on its machine: systemctl start prodha@{{ $labels.peer }}"
       - alert: ProdhaGroupSuperseded
         expr: prodha_check_failed{check="group_current"} == 1
         for: 1m
@@ -215,7 +231,7 @@ groups:
         annotations:
           summary: "peer {{ $labels.region }}/{{ $labels.peer }}: disk blocked"
           description: "prodha doctor has the finding. Expected: the disk takes writes."
-          action: "free some space or repair the disk; the peer then continues by itself"
+          action: "on its machine, free some space or repair the disk of data_dir; the peer then continues by itself"
       - alert: ProdhaNoVote
         expr: prodha_check_failed{check="vote"} == 1
         for: 10m
@@ -239,7 +255,7 @@ groups:
         annotations:
           summary: "peer {{ $labels.region }}/{{ $labels.peer }}: file says false"
           description: "prodha doctor has the finding. Expected: the peer's file lets it produce."
-          action: "write is_active_raft_cluster: true into its file, then: systemctl reload prodha@{{ $labels.peer }}"
+          action: "on its machine, write is_active_raft_cluster: true into its file, then: systemctl reload prodha@{{ $labels.peer }}"
       - alert: ProdhaMaintenance
         expr: prodha_check_failed{check="maintenance"} == 1
         for: 12h
@@ -279,7 +295,7 @@ groups:
         annotations:
           summary: "peer {{ $labels.region }}/{{ $labels.peer }}: nodeos down"
           description: "prodha doctor has the finding. Expected: nodeos answers."
-          action: "start nodeos, and compare its address with nodeos.http"
+          action: "on its machine, start nodeos, or restart it if it hangs; if it runs, correct nodeos.http in its file, then: systemctl restart prodha@{{ $labels.peer }}. If nodeos does not start, its log says why: for example a full disk, a full state database, or a dirty database, which needs a snapshot or --replay-blockchain"
       - alert: ProdhaNodeosWrong
         expr: prodha_check_failed{check="nodeos_fits"} == 1
         for: 1m
@@ -287,7 +303,7 @@ groups:
         annotations:
           summary: "peer {{ $labels.region }}/{{ $labels.peer }}: wrong nodeos"
           description: "prodha doctor has the finding. Expected: nodeos is of a supported version, and on the chain that the file describes."
-          action: "correct nodeos.http, write nodeos.producers as prodha status advises, or run Spring 1.x, Leap 4 or Leap 5"
+          action: "correct nodeos.http or nodeos.producers, or run Spring 1.x, Leap 4 or Leap 5"
       - alert: ProdhaNodeosDiverged
         expr: prodha_check_failed{check="nodeos_branch"} == 1
         for: 1m
@@ -295,7 +311,7 @@ groups:
         annotations:
           summary: "peer {{ $labels.region }}/{{ $labels.peer }}: diverged"
           description: "prodha doctor has the finding. Expected: nodeos is on the group's branch."
-          action: "if this lasts, restore nodeos from a snapshot of the chain"
+          action: "if this lasts, restore nodeos on its machine from a snapshot of the chain"
       - alert: ProdhaNodeosBehind
         expr: prodha_check_failed{check="nodeos_head"} == 1
         for: 1m
@@ -304,6 +320,14 @@ groups:
           summary: "peer {{ $labels.region }}/{{ $labels.peer }}: nodeos behind"
           description: "prodha doctor has the finding. Expected: nodeos is at the chain's head."
           action: "wait until nodeos has caught up; if this lasts, check its p2p links and its load"
+      - alert: ProdhaP2PNodeUnreached
+        expr: prodha_check_failed{check="p2p_node"} == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "peer {{ $labels.region }}/{{ $labels.peer }}: p2p port closed"
+          description: "prodha doctor has the finding. Expected: the gate reaches nodeos's p2p port."
+          action: "on its machine, write nodeos's p2p-listen-endpoint into nodeos.p2p.node in its file, then: systemctl restart prodha@{{ $labels.peer }}"
       - alert: ProdhaNoP2PLinks
         expr: prodha_check_failed{check="p2p_links"} == 1
         for: 1m
@@ -311,7 +335,7 @@ groups:
         annotations:
           summary: "peer {{ $labels.region }}/{{ $labels.peer }}: no p2p link"
           description: "prodha doctor has the finding. Expected: nodeos has p2p links that need no other peer."
-          action: "list nodes outside the group in nodeos.p2p.peers, then: systemctl reload prodha@{{ $labels.peer }}"
+          action: "on its machine, list nodes outside the group in nodeos.p2p.peers in its file, then: systemctl reload prodha@{{ $labels.peer }}"
       - alert: ProdhaP2PPeerDown
         expr: prodha_check_failed{check="p2p_peers"} == 1
         for: 10m
@@ -319,7 +343,7 @@ groups:
         annotations:
           summary: "peer {{ $labels.region }}/{{ $labels.peer }}: p2p peer down"
           description: "prodha doctor has the finding. Expected: all of nodeos.p2p.peers are linked."
-          action: "start that node, or take it out of nodeos.p2p.peers; if the local nodeos closes links, give it max-clients = 0"
+          action: "start that node; or on its machine, take it out of nodeos.p2p.peers in its file, then: systemctl reload prodha@{{ $labels.peer }}. If the local nodeos closes the link, give it max-clients = 0"
       - alert: ProdhaLinkPastGate
         expr: prodha_check_failed{check="p2p_gate"} == 1
         for: 1m
@@ -327,7 +351,7 @@ groups:
         annotations:
           summary: "peer {{ $labels.region }}/{{ $labels.peer }}: link past gate"
           description: "prodha doctor has the finding. Expected: nodeos has no p2p link past the gate."
-          action: "remove p2p-peer-address from nodeos's file and command line, let it listen for p2p on loopback only, and restart it"
+          action: "on its machine, remove p2p-peer-address from nodeos's file and command line, let it listen for p2p on loopback only, and restart nodeos; stop a node that dials it from the same machine"
       - alert: ProdhaSignerFails
         expr: prodha_check_failed{check="signer"} == 1
         for: 1m
@@ -335,7 +359,7 @@ groups:
         annotations:
           summary: "peer {{ $labels.region }}/{{ $labels.peer }}: cannot sign"
           description: "prodha doctor has the finding. Expected: every key of the signer makes a test signature."
-          action: "start keosd and unlock its wallet, or compare nodeos.signer with nodeos's signature-provider"
+          action: "on its machine, start keosd and unlock its wallet; or correct nodeos.signer in its file, then: systemctl reload prodha@{{ $labels.peer }}"
       - alert: ProdhaWrongKey
         expr: prodha_check_failed{check="producer_key"} == 1
         for: 30s
@@ -343,7 +367,7 @@ groups:
         annotations:
           summary: "peer {{ $labels.region }}/{{ $labels.peer }}: wrong key"
           description: "prodha doctor has the finding. Expected: the signer's keys satisfy the producer's active, pending and registered authority."
-          action: "add that key to nodeos.signer.keys and to nodeos's signature-provider, or register the signer's key: cleos system regproducer"
+          action: "on its machine, add that key to nodeos.signer.keys in its file, then: systemctl reload prodha@{{ $labels.peer }}; give nodeos a signature-provider for it, and restart nodeos"
       - alert: ProdhaFinalizerKey
         expr: prodha_check_failed{check="finalizer_key"} == 1
         for: 1m
@@ -367,23 +391,31 @@ groups:
         annotations:
           summary: "peer {{ $labels.region }}/{{ $labels.peer }}: clock off"
           description: "prodha doctor has the finding. Expected: the clock is within 250 ms of most peers' clocks."
-          action: "timedatectl set-ntp true"
+          action: "on its machine: timedatectl set-ntp true"
       - alert: ProdhaNodeosUnwell
         expr: prodha_check_failed{check="nodeos_obeys"} == 1
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "peer {{ $labels.region }}/{{ $labels.peer }}: nodeos stuck"
-          description: "prodha doctor has the finding. Expected: nodeos pauses and produces when it is told to."
-          action: "read nodeos's log, and restart it if it hangs"
+          description: "prodha doctor has the finding. Expected: nodeos pauses and produces on request."
+          action: "on its machine, read nodeos's log, and restart it if it hangs"
       - alert: ProdhaDiskNearlyFull
         expr: prodha_check_failed{check="disk_space"} == 1
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "peer {{ $labels.region }}/{{ $labels.peer }}: disk nearly full"
-          description: "prodha doctor has the finding. Expected: the disk has 1 GiB or a tenth of its size free."
-          action: "free some space on the disk of the data directory"
+          description: "prodha doctor has the finding. Expected: the disks of data_dir and nodeos.data_dirs are more than 5 % from the share at which nodeos stops."
+          action: "free some space on that disk"
+      - alert: ProdhaStateNearlyFull
+        expr: prodha_check_failed{check="state_space"} == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "peer {{ $labels.region }}/{{ $labels.peer }}: state nearly full"
+          description: "prodha doctor has the finding. Expected: nodeos's state database has a tenth of its size free, besides its guard."
+          action: "on its machine, raise chain-state-db-size-mb in nodeos's config.ini, and restart nodeos"
       - alert: ProdhaCertificateExpires
         expr: prodha_check_failed{check="certificates"} == 1
         for: 0s
@@ -391,7 +423,7 @@ groups:
         annotations:
           summary: "peer {{ $labels.region }}/{{ $labels.peer }}: certificate"
           description: "prodha doctor has the finding. Expected: the certificates and their authorities are valid for 14 more days."
-          action: "make new ones with prodha certificate, then: systemctl reload prodha@{{ $labels.peer }}"
+          action: "make new ones with prodha certificate, install them on its machine, then: systemctl reload prodha@{{ $labels.peer }}"
       - alert: ProdhaFilesDiffer
         expr: prodha_check_failed{check="files"} == 1
         for: 10m
@@ -407,5 +439,5 @@ groups:
         annotations:
           summary: "peer {{ $labels.region }}/{{ $labels.peer }}: queue fails"
           description: "prodha doctor has the finding. Expected: the message queue can be consumed."
-          action: "check the broker and the keys under amqp"
+          action: "start the broker, or correct the keys under amqp in its file"
 # end of the checks

@@ -21,7 +21,7 @@ extension Target {
     }
 }
 
-private func report(_ answer: HTTPAnswer, from target: PeerTarget) -> [PeerReport] {
+private func report(_ answer: HTTPAnswer, from target: PeerTarget) -> [StatusReply] {
     do throws(PeerFailure) {
         let status = try Inspector.status(in: answer, from: target)
         check(status.schemaVersion == .current, "version \(status.schemaVersion)")
@@ -31,15 +31,15 @@ private func report(_ answer: HTTPAnswer, from target: PeerTarget) -> [PeerRepor
         let at = UTCInstant(unixMilliseconds: 1_790_000_000_000)
         let others = status.neighbours
         check(others.count <= ClusterView.maxReported, "\(others.count) peers by hearsay")
-        return [PeerReport(target: target, outcome: .success(PeerAnswer(status: status, at: at, roundTrip: 3)))]
-            + others.map { PeerReport(target: $0, outcome: .failure(.refused)) }
+        return [StatusReply(target: target, outcome: .success(PeerAnswer(status: status, at: at, roundTrip: 3)))]
+            + others.map { StatusReply(target: $0, outcome: .failure(.refused)) }
     } catch {
-        return [PeerReport(target: target, outcome: .failure(error))]
+        return [StatusReply(target: target, outcome: .failure(error))]
     }
 }
 
 /// - Parameter choice: of the form; one at a time, since each takes long.
-private func show(_ reports: [PeerReport], _ choice: UInt8) {
+private func show(_ reports: [StatusReply], _ choice: UInt8) {
     let view = ClusterView(Inspection(reports: reports, quorumInFile: ["east": 2]))
     checkNoControls(view.verdict.rawValue)
     switch choice {

@@ -16,6 +16,15 @@ extension StatusDocument {
         /// The peers that run with the data of another group than this peer's.
         @Nullable public var peersOfOtherGroups: [Int]?
         @Nullable public var disk: Disk?
+        /// The disks of `nodeos.data_dirs`. One that cannot be measured has the size 0.
+        @Nullable public var nodeosDisks: [Disk]?
+        /// `nodeos.disk_threshold`, in percent.
+        @Nullable public var diskThreshold: Int?
+        /// The path of the configuration file, for remedies.
+        @Nullable public var file: String?
+        @Nullable public var links: [PeerLink]?
+        /// The programs that this peer calls at another address than loopback.
+        @Nullable public var services: [Service]?
         /// By how much this machine's clock is ahead of most peers' clocks, at least.
         @Nullable public var clockOffsetMS: Milliseconds?
         /// The authorities that have issued this peer's certificates.
@@ -27,12 +36,88 @@ extension StatusDocument {
         public init(service: String) { self.service = service }
     }
 
-    /// The file system of the data directory.
+    /// What a peer has seen on the peers' port of one other peer.
+    public struct PeerLink: Codable, Hashable, Sendable {
+        public var peer: Int
+        /// The other end of the link; null without a link.
+        @Nullable public var address: String?
+        /// Why there is no link.
+        @Nullable public var problem: String?
+        /// The addresses of two processes that both run as that peer; usually empty.
+        public var copies: [String]
+
+        public init(peer: Int, address: String? = nil, problem: String? = nil, copies: [String] = []) {
+            self.peer = peer
+            self.address = address
+            self.problem = problem
+            self.copies = copies
+        }
+    }
+
+    public struct Service: Codable, Hashable, Sendable {
+        public struct Kind: Word {
+            public let rawValue: String
+            public init(rawValue: String) { self.rawValue = rawValue }
+
+            public static let nodeos: Self = "nodeos"
+            public static let keosd: Self = "keosd"
+            public static let broker: Self = "broker"
+        }
+
+        public var kind: Kind
+        public var address: String
+
+        public init(_ kind: Kind, at address: String) {
+            self.kind = kind
+            self.address = address
+        }
+    }
+
+    /// The other end of a p2p link that carries blocks.
+    public struct LinkedNode: Codable, Hashable, Sendable {
+        /// A status lists this many at most.
+        public static let limit = 24
+
+        public var nodeID: String
+        public var address: String
+
+        public init(nodeID: String, address: String) {
+            self.nodeID = nodeID
+            self.address = address
+        }
+    }
+
+    /// The chain's active finalizer policy.
+    public struct FinalizerPolicy: Codable, Hashable, Sendable {
+        public struct Entry: Codable, Hashable, Sendable {
+            /// The start of the key, which keeps the status small.
+            public var keyStart: String
+            public var weight: UInt64
+
+            public init(publicKey: String, weight: UInt64) {
+                keyStart = String(publicKey.prefix(24))
+                self.weight = weight
+            }
+        }
+
+        public var threshold: UInt64
+        public var finalizers: [Entry]
+
+        public init(threshold: UInt64, finalizers: [Entry]) {
+            self.threshold = threshold
+            self.finalizers = finalizers
+        }
+    }
+
+    /// The room in a file system, or in nodeos's state database.
     public struct Disk: Codable, Hashable, Sendable {
         public var freeBytes: UInt64
         public var totalBytes: UInt64
+        /// The directory that was measured.
+        @Nullable public var path: String?
 
-        public init(freeBytes: UInt64, totalBytes: UInt64) {
+        public init(freeBytes: UInt64, totalBytes: UInt64, path: String? = nil) {
+            self.path = path
             self.freeBytes = freeBytes
             self.totalBytes = totalBytes
         }
@@ -71,6 +156,14 @@ extension StatusDocument {
         /// The start of nodeos's p2p node id, and of those at the other end of the gate's links that carry blocks.
         @Nullable public var nodeID: String?
         public var linkedNodes: [String] = []
+        @Nullable public var linkedAddresses: [LinkedNode]?
+        /// Those of `nodeos.p2p.peers` whose last attempt to link ended because the chain ids differ.
+        @Nullable public var peersOfOtherChains: [String]?
+        /// `nodeos.p2p.node`, while the gate cannot connect to it.
+        @Nullable public var unreachedNode: String?
+        /// Null unless nodeos has `db_size_api_plugin`. The last value stays while nodeos is down.
+        @Nullable public var stateDatabase: Disk?
+        @Nullable public var finalizerPolicy: FinalizerPolicy?
         /// The gate listens for other nodes, or dials some.
         public var expectsLinks = false
         /// Null unless nodeos has `net_api_plugin`.

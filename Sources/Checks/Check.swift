@@ -2,12 +2,13 @@
 //
 // Checks answers two questions: will the producer's next turn be made, and would it be made if any one machine died now?
 // `PeerChecks.swift` and `GroupChecks.swift` are the table. A check is a pure function of status documents, so a peer
-// (for `/health/ready`, its metrics and its log) and the commands (`status`, `doctor`) reach the same verdict.
+// (for `/health/ready`, its metrics and its log) and the commands reach the same verdict. `CommandChecks.swift` has the
+// rows about a switch and about a file. `Causes.swift` finds out which findings follow from others.
 
 import API
 
 /// One row of the table.
-public struct Check: Sendable {
+public struct Check: Hashable, Sendable {
     public enum Severity: String, CaseIterable, Comparable, Sendable {
         /// Worth knowing. The verdict stays well.
         case note
@@ -26,10 +27,16 @@ public struct Check: Sendable {
         case passed
         /// The check does not apply, or its facts cannot be had, for this reason.
         case skipped(String)
-        /// What was found.
-        case failed(String)
+        /// Never empty.
+        case found([Symptom])
 
-        init(finding: String?) { self = finding.map(Self.failed) ?? .passed }
+        init(_ symptoms: [Symptom]) { self = symptoms.isEmpty ? .passed : .found(symptoms) }
+        init(finding: String?) { self = finding.map { .failed($0) } ?? .passed }
+
+        static func failed(_ symptom: Symptom) -> Self { .found([symptom]) }
+        static func failed(_ text: String, remedy: String? = nil) -> Self { .failed(Symptom(text, remedy: remedy)) }
+        static func it(_ text: String, remedy: String? = nil) -> Self { .failed(Symptom(.it, text, remedy: remedy)) }
+        static func its(_ text: String, remedy: String? = nil) -> Self { .failed(Symptom(.its, text, remedy: remedy)) }
     }
 
     /// The Prometheus alert of a check.
@@ -54,15 +61,17 @@ public struct Check: Sendable {
     public let label: String
     /// What holds while the check passes.
     public let promise: String
-    /// `{peer}` stands for the peer's id, and `{service}` for its systemd unit.
+    /// For symptoms without a remedy of their own. `Whereabouts` has the placeholders.
     let remedyTemplate: String
     /// Nil if only a command, which asks all peers, can make the check, or if it is a note for `doctor` alone.
     public let alert: Alert?
+    /// The findings from which a failure of this check follows. The first one that is there counts.
+    let causes: [Cause]
     let evaluate: @Sendable (Facts) -> Outcome
 
     init(
         _ name: String, _ severity: Severity, label: String, promise: String, remedy: String, alert: Alert?,
-        evaluate: @escaping @Sendable (Facts) -> Outcome
+        explainedBy causes: [Cause] = [], evaluate: @escaping @Sendable (Facts) -> Outcome
     ) {
         self.name = name
         self.severity = severity
@@ -70,70 +79,51 @@ public struct Check: Sendable {
         self.promise = promise
         remedyTemplate = remedy
         self.alert = alert
+        self.causes = causes
         self.evaluate = evaluate
     }
 
+    /// What `status` and `doctor` check.
     public static var all: [Check] { ofGroup + ofPeer }
 
-    public func remedy(peer: String, service: String? = nil) -> String {
-        remedyTemplate.replacing("{service}", with: service ?? "prodha@{peer}").replacing("{peer}", with: peer)
-    }
+    /// The remedy for no peer in particular, for alerts and the manual.
+    public func remedy(peer: String) -> String { Whereabouts(peer: peer).fill(remedyTemplate) }
+
+    public static func == (a: Self, b: Self) -> Bool { a.name == b.name }
+    public func hash(into hasher: inout Hasher) { hasher.combine(name) }
 }
 
 /// The outcome of one check, for one peer or for the group.
-public struct CheckResult: Sendable {
+public struct CheckResult: Hashable, Sendable {
     public let check: Check
     /// Nil for a check of the group.
     public let peer: Int?
     public let outcome: Check.Outcome
-    private let service: String?
+    public internal(set) var findings: [Finding] = []
 
     init(_ check: Check, _ facts: Facts, isOfPeer: Bool) {
+        let peer = isOfPeer ? facts.status.peer.id : nil
         self.check = check
-        peer = isOfPeer ? facts.status.peer.id : nil
+        self.peer = peer
         outcome = check.evaluate(facts)
-        service = isOfPeer ? facts.status.evidence?.service : nil
+        guard case .found(let symptoms) = outcome else { return }
+        findings = symptoms.map { symptom in
+            let subject = symptom.peer ?? peer
+            return Finding(check, symptom.about(subject), at: facts.whereabouts(of: subject ?? facts.status.peer.id))
+        }
     }
 
-    public var finding: Finding? {
-        guard case .failed(let text) = outcome else { return nil }
-        let remedy = check.remedy(
-            peer: peer.map(String.init) ?? "ID", service: service.map { shell("\($0.prefix(200))") })
-        return Finding(check: check, peer: peer, text: printable(text, limit: Finding.longest), remedy: remedy)
-    }
-}
+    /// The gravest one.
+    public var finding: Finding? { findings.max { $0.severity < $1.severity } }
 
-/// A check that failed.
-public struct Finding: Sendable {
-    /// In characters. Only a peer that is not a prodha sends more, so no advice is cut off.
-    public static let longest = 4000
-
-    public let check: Check
-    /// Nil for a finding about the group.
-    public let peer: Int?
-    public let text: String
-    public let remedy: String
-
-    /// "peer 2's nodeos does not answer".
-    public var sentence: String { sentence(about: peer.map { [$0] } ?? []) }
-
-    /// The finding of these peers, which all have the same.
-    public func sentence(about peers: [Int]) -> String {
-        guard !peers.isEmpty else { return text }
-        let names = peerNames(peers)
-        if text.hasPrefix("it ") { return (peers.count == 1 ? names : "each of \(names)") + text.dropFirst(2) }
-        guard text.hasPrefix("its ") else { return "\(names): \(text)" }
-        return (peers.count == 1 ? "\(names)'s" : "on \(names), the") + text.dropFirst(3)
-    }
+    /// A finding that is milder than its check wakes nobody.
+    public var raisesAlert: Bool { findings.contains { $0.severity >= check.severity } }
 }
 
 extension [CheckResult] {
     /// The gravest first, and otherwise in the order of the table.
-    public var findings: [Finding] {
-        let all = compactMap(\.finding)
-        return Check.Severity.allCases.reversed().flatMap { severity in all.filter { $0.check.severity == severity } }
-    }
+    public var findings: [Finding] { flatMap(\.findings).sorted { $0.severity > $1.severity } }
 
     /// The one reason why the peer could not take over; nil if it is ready.
-    public var obstacle: Finding? { findings.first { $0.check.severity >= .fault } }
+    public var obstacle: Finding? { findings.first { $0.severity >= .fault } }
 }

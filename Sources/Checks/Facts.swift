@@ -4,15 +4,17 @@ import API
 
 /// Everything that a check may look at.
 public struct Facts: Sendable {
-    /// What only a command knows, because it has asked all peers at the same time. Each list holds problems.
+    /// What only a command knows, because it has asked all peers at the same time.
     public struct Survey: Sendable {
-        public var alarms: [String] = []
-        public var production: [String] = []
-        public var localPeer: [String] = []
-        public var quorum: [String] = []
-        public var silentPeers: [String] = []
-        public var agreement: [String] = []
-        public var regions: [String] = []
+        public var alarms: [Symptom] = []
+        public var production: [Symptom] = []
+        public var localPeer: [Symptom] = []
+        public var quorum: [Symptom] = []
+        public var silentPeers: [SilentPeer] = []
+        public var agreement: [Symptom] = []
+        public var timings: [Symptom] = []
+        public var abandonedBlock: [Symptom] = []
+        public var regions: [Symptom] = []
         /// The command has asked other regions, too, and reports by itself if none is active.
         public var hasOtherRegions = false
 
@@ -36,15 +38,28 @@ public struct Facts: Sendable {
     public var peerResults: [CheckResult] { Check.ofPeer.map { CheckResult($0, self, isOfPeer: true) } }
     public var groupResults: [CheckResult] { Check.ofGroup.map { CheckResult($0, self, isOfPeer: false) } }
 
+    /// Those of the group and of every peer, with their causes.
+    public var findings: [Finding] { Assessment(self).findings }
+
     var all: [StatusDocument] { [status] + others }
 
     /// The same facts, about each peer in turn.
     var ofEachPeer: [Facts] {
-        all.map { own in Facts(own, others: all.filter { $0.peer.id != own.peer.id }, now: now) }
+        all.map { own in Facts(own, others: all.filter { $0.peer.id != own.peer.id }, now: now, survey: survey) }
     }
 
     /// The region is meant to make blocks now.
     var isInService: Bool { status.production.regionActive && !status.production.paused }
+
+    /// The group is being set up: neither it nor another region has been active yet.
+    var isNew: Bool {
+        !status.production.regionActive && status.production.activatedEpoch == 0
+            && (status.regions ?? []).allSatisfy { $0.report?.activatedEpoch ?? 0 == 0 }
+    }
+
+    var isAmongOthers: Bool { all.contains { $0.evidence?.chain?.amongOthers == true } }
+
+    func isInMaintenance(_ peer: Int) -> Bool { status.maintenance?.contains { $0.peer == peer } == true }
 
     // MARK: - Preconditions of checks. Each skips the check if its facts are missing.
 
@@ -62,9 +77,8 @@ public struct Facts: Sendable {
         withNodeos { nodeos in withEvidence { $0.chain.map { check(nodeos, $0) } ?? .skipped("not known yet") } }
     }
 
-    func withSurvey(_ problems: (Survey) -> [String]) -> Check.Outcome {
-        guard let problems = survey.map(problems) else { return .skipped("only a command can check it") }
-        return problems.isEmpty ? .passed : .failed(problems.joined(separator: "; "))
+    func withSurvey(_ symptoms: (Survey) -> [Symptom]) -> Check.Outcome {
+        survey.map { Check.Outcome(symptoms($0)) } ?? .skipped("only a command can check it")
     }
 }
 
@@ -84,8 +98,14 @@ public enum Margin {
     /// nodeos's time arrives with a delay, so a small difference means nothing, and a late clock even less.
     static let nodeosClock = -5000.0...1000.0
     public static let certificate = Milliseconds(14 * 86_400_000)
-    /// A disk is nearly full if it has less than this, and less than a tenth of its size.
-    static let diskBytes: UInt64 = 1 << 30
+    /// nodeos's default `resource-monitor-space-threshold`, in percent.
+    static let diskThreshold = 90
+    /// How many percent earlier the warning comes, as in nodeos's own log.
+    static let diskWarning = 5
+    /// nodeos's default `chain-state-db-guard-size-mb`: it stops when less is free.
+    static let stateGuardBytes: UInt64 = 128 << 20
+    /// With this many links to nodes outside the group, one more may fail.
+    static let outsideLinks = 2
     /// An older report of another region may no longer be true.
     static let regionReport = Milliseconds(5000)
     /// Attempts in a row after which a p2p peer counts as down. The first one may only have met a restart.

@@ -5,63 +5,121 @@ import API
 // The checks of a region as a whole.
 
 extension Check {
-    public static let ofGroup: [Check] = [oneGroup] + surveyed + chain + redundancy
+    public static let ofGroup: [Check] = [oneGroup, oneProcess] + surveyed + chain + redundancy
 
     /// Peers that lose their data begin a group of their own if they are a quorum and reach nobody who has it.
     private static let oneGroup = Check(
         "one_group", .critical, label: "two groups", promise: "all peers have the data of the same group",
         remedy:
             "choose the group that goes on; stop the other one's peers, empty their data directories, and start them again",
-        alert: Alert("ProdhaTwoGroups", "critical", after: "30s")
+        alert: Alert("ProdhaTwoGroups", "critical", after: "30s"), explainedBy: [.anywhere("group_current")]
     ) { facts in
         let reporter = facts.all.first { $0.evidence?.peersOfOtherGroups?.isEmpty == false }
         guard let reporter, let others = reporter.evidence?.peersOfOtherGroups else { return .passed }
+        let chain = reporter.nodeos?.chainID
+        let foreign = others.filter { chain != nil && facts.status(of: $0)?.nodeos?.chainID ?? chain != chain }
+        guard foreign.isEmpty else {
+            return .failed(
+                "\(peerNames(foreign)) and peer \(reporter.peer.id) belong to groups of different chains",
+                remedy:
+                    "delete no data; correct the addresses under peers in their files, so that each chain's group has ports of its own"
+            )
+        }
         let verb = others.count == 1 ? "has" : "have"
         return .failed("there are two groups: \(peerNames(others)) \(verb) other data than peer \(reporter.peer.id)")
     }
 
+    private static let oneProcess = Check(
+        "one_process", .critical, label: "runs twice", promise: "no copy of a peer runs beside it",
+        remedy: "on the copy, and not on {host}: systemctl disable --now {service}; stop the copy's nodeos, too",
+        alert: Alert("ProdhaPeerRunsTwice", "critical", after: "0s")
+    ) { facts in
+        Outcome(
+            facts.members.compactMap { peer in
+                facts.links(to: peer).first { !$0.copies.isEmpty }.map { link in
+                    Symptom(.it, "runs twice, at \(enumeration(link.copies.map(host))): one is a copy of the other")
+                        .about(peer)
+                }
+            })
+    }
+
     /// A command finds these by comparing the peers' answers. Prometheus has rules of its own for that.
     private static let surveyed: [Check] = [
+        safety, production, quorum, localPeer, peersAnswer, peersAgree,
         Check(
-            "safety", .critical, label: "alarm", promise: "one peer at most may produce, and nobody else has the key",
-            remedy: "look again; if it stays, stop every nodeos that has the producer's key but the leader's",
+            "timings", .fault, label: "timings too short",
+            promise: "a round trip to a quorum is short enough for an election",
+            remedy:
+                "write a longer election_timeout_lower_bound_ms and leadership_expiry_ms into every file, and restart the peers",
             alert: nil
-        ) { $0.withSurvey(\.alarms) },
+        ) { $0.withSurvey(\.timings) },
         Check(
-            "production", .critical, label: "cannot produce",
-            promise: "the leader may produce, or the region is standby",
-            remedy: "mend the leader's findings; after a pause: prodha resume", alert: nil
-        ) { $0.withSurvey(\.production) },
-        quorum, localPeer,
-        Check(
-            "peers_answer", .fault, label: "peer down", promise: "every peer answers",
-            remedy: "on its machine: systemctl start {service}", alert: nil
-        ) { $0.withSurvey(\.silentPeers) },
-        Check(
-            "peers_agree", .fault, label: "disagreement", promise: "the peers agree on the group and its state",
-            remedy: "look again; if it stays: prodha validate --live", alert: nil
-        ) { $0.withSurvey(\.agreement) },
-        Check(
-            "region_switch", .fault, label: "switch",
-            promise: "no switch is open, and a standby region could take over",
-            remedy: "end an open switch with prodha failover --resume or --rollback; else mend the findings", alert: nil
-        ) { $0.withSurvey(\.regions) },
+            "abandoned_block", .fault, label: "abandoned block",
+            promise: "a running nodeos can go on from the committed block",
+            remedy: "bring back the peer that made the committed block, or restore this nodeos from a snapshot",
+            alert: nil
+        ) { $0.withSurvey(\.abandonedBlock) },
+        regionSwitch,
     ]
+
+    public static let safety = Check(
+        "safety", .critical, label: "alarm", promise: "one peer at most may produce, and nobody else has the key",
+        remedy: "look again; if it stays, stop every nodeos that has the producer's key but the leader's", alert: nil
+    ) { $0.withSurvey(\.alarms) }
+
+    /// Its symptom involves the peers that could be to blame.
+    public static let production = Check(
+        "production", .critical, label: "cannot produce", promise: "the leader may produce, or the region is standby",
+        remedy: "look again; if it stays, the reason is on {host}, in: journalctl -u {service}", alert: nil,
+        explainedBy: [
+            .split, .anywhere("safety", "quorum", "timings", "abandoned_block"),
+            Cause(scope: .leader, checks: Cause.obstacles),
+            .oneInvolved("disk_writes", "peers_answer", "peer_links", "file_allows"),
+        ]
+    ) { $0.withSurvey(\.production) }
 
     public static let quorum = Check(
         "quorum", .critical, label: "no quorum", promise: "a quorum of the peers answers",
         remedy: "start the missing peers; if their machines are certainly off, and not only cut off: prodha survive",
-        alert: nil
-    ) { $0.withSurvey(\.quorum) }
+        alert: nil, explainedBy: [.split, .oneInvolved("peers_answer")]
+    ) { facts in
+        if let survey = facts.survey { return Outcome(survey.quorum) }
+        return facts.lacksQuorum
+            ? .failed(
+                Symptom("fewer than the quorum of \(facts.status.raft.quorumSize) answer", involving: facts.members))
+            : .passed
+    }
 
     public static let localPeer = Check(
         "local_peer", .fault, label: "peer down", promise: "this machine's peer runs",
-        remedy: "if it does not start, the reason is in: journalctl -u {service}", alert: nil
+        remedy: "systemctl start {service}; if it ends again, the reason is in: journalctl -u {service}", alert: nil
     ) { $0.withSurvey(\.localPeer) }
+
+    /// A restart also helps a process that hangs.
+    static let restartRemedy =
+        "on {host}: systemctl restart {service}; if that machine is off or cut off, bring it back"
+
+    public static let peersAnswer = Check(
+        "peers_answer", .fault, label: "peer down", promise: "every peer answers", remedy: restartRemedy, alert: nil,
+        explainedBy: [.own("local_peer", "one_process"), .anywhere("group_current", "one_group")]
+    ) { facts in Outcome(facts.silentPeers.map { facts.symptom(of: $0).about($0.id) }) }
+
+    public static let peersAgree = Check(
+        "peers_agree", .fault, label: "disagreement", promise: "the peers agree on the group and its state",
+        remedy: "look again; if it stays: prodha validate --live", alert: nil,
+        explainedBy: [.split, .oneInvolved("in_quorum", "disk_writes", "peer_links", "log")]
+    ) { $0.withSurvey(\.agreement) }
+
+    public static let regionSwitch = Check(
+        "region_switch", .fault, label: "not ready for a switch",
+        promise: "no switch is open, and a standby region could take over",
+        remedy: "prodha failover --resume goes on with an open switch, and --rollback undoes it", alert: nil,
+        explainedBy: [Cause(scope: .oneInvolved, checks: nil)]
+    ) { $0.withSurvey(\.regions) }
 
     public static let regionActive = Check(
         "region_active", .critical, label: "nothing produces", promise: "a region is active",
-        remedy: "when no other nodeos produces with the key: prodha activate",
+        remedy: "when no other nodeos produces with the key: prodha activate{region}",
         alert: Alert("ProdhaNothingProduces", "critical")
     ) { facts in
         facts.withEvidence { _ in
@@ -71,7 +129,14 @@ extension Check {
             if production.reason == .groupSuperseded { return .skipped("a survivor continues the group") }
             let others = facts.status.regions ?? []
             if facts.survey?.hasOtherRegions == true { return .skipped("other regions were asked") }
-            if others.isEmpty { return .failed("the only region is standby, so nothing produces") }
+            if others.isEmpty {
+                let start =
+                    "prodha activate, if no other nodeos produces with the key; to take over from one: prodha activate --take-over, with its p2p address"
+                return .failed(
+                    Symptom(
+                        "the only region is standby, so nothing produces", remedy: facts.isNew ? start : nil,
+                        isExpected: facts.isNew))
+            }
             return others.allSatisfy {
                 $0.report?.state == .standby && $0.ageMS.map { $0 <= Margin.regionReport } == true
             }
@@ -81,7 +146,8 @@ extension Check {
 
     public static let blocksMade = Check(
         "blocks_made", .critical, label: "no blocks", promise: "a scheduled producer has made a block within 3 minutes",
-        remedy: "read the log of the leader's nodeos", alert: nil
+        remedy: "read the log of the leader's nodeos, on {host}", alert: nil,
+        explainedBy: Cause.ofLostBlocks + [.anywhere("chain_advances")]
     ) { facts in
         guard facts.status.production.canProduce else { return .skipped("no peer may produce") }
         // A producer that has just entered the schedule may not have had a turn yet.
@@ -100,20 +166,30 @@ extension Check {
         Check(
             "chain_advances", .critical, label: "chain stands still", promise: "the chain's head is recent",
             remedy: "check the p2p links of every nodeos, and compare the head with a node outside",
-            alert: Alert("ProdhaHeadIsOld", "critical", after: "30s")
+            alert: Alert("ProdhaHeadIsOld", "critical", after: "30s"),
+            explainedBy: [.anywhere("group_current")]
+                + (Cause.ofLostBlocks + [.anywhere("quorum", "region_active")]).map { $0.when { !$0.isAmongOthers } }
+                + [.eachInvolved("p2p_links", "clock")]
         ) { facts in
             let chains = facts.all.compactMap(\.liveChain)
             guard let age = chains.compactMap(\.headAgeMS).min() else { return .skipped("no nodeos answers") }
             let isShared = chains.contains(where: \.amongOthers)
             guard isShared || !facts.status.production.paused else { return .skipped("the region is paused") }
             let limit = facts.isInService && !isShared ? Margin.ownHead : Margin.sharedHead
-            return age > limit ? .failed("the chain stands still: its head is \(span(age.value)) old") : .passed
+            let witnesses = facts.all.filter { $0.liveChain != nil }.map(\.peer.id)
+            return age > limit
+                ? .failed(Symptom("the chain stands still: its head is \(span(age.value)) old", involving: witnesses))
+                : .passed
         },
         Check(
             "chain_final", .critical, label: "no finality", promise: "blocks become irreversible",
             remedy:
                 "compare the head with a node outside: the group may be on a fork of its own, or finalizers are down",
-            alert: Alert("ProdhaNoFinality", "critical")
+            alert: Alert("ProdhaNoFinality", "critical"),
+            explainedBy: [
+                Cause(scope: .leader, checks: ["p2p_links", "finalizer_votes"]),
+                .anywhere("finalizer_active").when { !$0.isAmongOthers },
+            ]
         ) { facts in
             let moving = facts.all.compactMap(\.liveChain).filter { $0.headAgeMS ?? 0 <= Margin.sharedHead }
             // A nodeos that has just started has not seen the standstill.
@@ -125,7 +201,8 @@ extension Check {
         },
         Check(
             "last_turn", .critical, label: "turn missed", promise: "the chain has kept blocks of the last turn",
-            remedy: "prodha history says why", alert: Alert("ProdhaLastTurnEmpty", after: "0s")
+            remedy: "prodha history says why", alert: Alert("ProdhaLastTurnEmpty", after: "0s"),
+            explainedBy: Cause.ofLostBlocks + [.anywhere("chain_advances")]
         ) { facts in
             guard facts.isInService, facts.status.nodeos?.scheduled != false,
                 let turn = facts.status.evidence?.chain?.turns.last
@@ -149,7 +226,9 @@ extension Check {
             promise: "the producer's active finalizer key is on a living machine, and votes",
             remedy:
                 "set nodeos.finalizer in every file, or activate the leader's key: cleos push action eosio actfinkey",
-            alert: Alert("ProdhaFinalizerSilent")
+            alert: Alert("ProdhaFinalizerSilent"),
+            // While the group produces, the key should have moved, so this finding has a remedy of its own.
+            explainedBy: [.anywhere("group_current", "quorum")]
         ) { facts in
             guard let active = facts.all.lazy.compactMap(\.liveChain?.activeFinalizers).first, !active.isEmpty else {
                 return .skipped("the producer is no finalizer")
@@ -161,7 +240,8 @@ extension Check {
     private static let redundancy: [Check] = [
         Check(
             "successor", .fault, label: "no successor", promise: "a peer besides the leader is ready to take over",
-            remedy: "mend the findings of the followers: prodha doctor", alert: Alert("ProdhaNoSuccessor", "critical")
+            remedy: "mend the findings of the followers: prodha doctor", alert: Alert("ProdhaNoSuccessor", "critical"),
+            explainedBy: [Cause(scope: .eachInvolved, checks: nil)]
         ) { facts in
             facts.withEvidence { _ in
                 let leader = facts.status.raft.leaderID
@@ -169,9 +249,24 @@ extension Check {
                 let isAnyReady = facts.ofEachPeer.contains {
                     $0.status.peer.id != leader && $0.status.peer.witness != true && $0.peerResults.obstacle == nil
                 }
-                return isAnyReady ? .passed : .failed("no peer is ready to take over")
+                if isAnyReady { return .passed }
+                guard facts.members.count > facts.status.raft.quorumSize else {
+                    return .failed(
+                        "no peer can take over in a group of \(facts.members.count)",
+                        remedy: "add a machine: prodha member add")
+                }
+                let witnesses = facts.all.flatMap(\.peers).filter { $0.witness == true }.map(\.id)
+                let spares = facts.members.filter { $0 != leader && !witnesses.contains($0) }
+                return .failed(Symptom("no peer is ready to take over", involving: spares))
             }
         },
+        Check(
+            "independent", .warning, label: "single point of failure",
+            promise: "no machine has the only finalizer key, or a relay, keosd or broker that the others need",
+            remedy: "give the other machines what only this one has; prodha doctor names it",
+            alert: Alert("ProdhaSinglePointOfFailure", after: "10m"),
+            explainedBy: [.anywhere("finalizer_key")]
+        ) { Outcome($0.singlePointsOfFailure) },
         Check(
             "nodeos_versions", .note, label: "versions differ", promise: "all nodeos have the same version",
             remedy: "finish the upgrade", alert: Alert("ProdhaNodeosVersionsDiffer", "info", after: "24h")
@@ -179,7 +274,7 @@ extension Check {
         },
         Check(
             "nodeos_lists", .note, label: "lists differ", promise: "all nodeos have the same whitelists and blacklists",
-            remedy: "compare them: curl -X POST NODEOS/v1/producer/get_whitelist_blacklist",
+            remedy: "compare what each nodeos answers at /v1/producer/get_whitelist_blacklist",
             alert: Alert("ProdhaNodeosListsDiffer", "info", after: "1h")
         ) { facts in
             facts.difference(in: \.blockLists) {
@@ -198,7 +293,7 @@ extension Facts {
         for status in all {
             if let found = status.liveChain.flatMap(value) { peers[found, default: []].append(status.peer.id) }
         }
-        guard !peers.isEmpty else { return .skipped("no nodeos has told") }
+        guard !peers.isEmpty else { return .skipped("no nodeos has reported it") }
         let camps = peers.sorted { $0.key < $1.key }.map {
             "\(peerNames($1.sorted())) \($1.count == 1 ? "has" : "have") \($0)"
         }

@@ -2,18 +2,31 @@
 
 import API
 
+/// What would happen if some peers' machines were lost now.
+public enum Survival: Hashable, Sendable {
+    /// What would stop although blocks go on.
+    public enum Duty: String, Sendable { case votes, finality, queue }
+
+    case survives
+    case stops(because: String)
+    case impaired([Duty], because: String)
+    case unknown(because: String)
+}
+
 extension Facts {
-    /// Why the group would make no blocks if these peers were lost now; nil if it would go on.
-    public func obstacle(toLosing lost: Set<Int>) -> String? {
+    public func survival(ofLosing lost: Set<Int>) -> Survival {
         let left = ofEachPeer.filter { !lost.contains($0.status.peer.id) }
         let voters = Set(left.map(\.status).filter(\.canVote).map(\.peer.id))
         let quorum = status.raft.quorumSize
-        guard voters.count >= quorum else { return "\(quorum) votes are needed and \(voters.count) would be left" }
+        guard voters.count >= quorum else {
+            return .stops(because: "\(quorum) votes are needed and \(voters.count) would be left")
+        }
         let candidates = left.filter { $0.status.peer.witness != true }
-        guard !candidates.isEmpty else { return "only witnesses would be left" }
+        guard !candidates.isEmpty else { return .stops(because: "only witnesses would be left") }
         // A peer in maintenance leads if no other can, and the links that matter are counted here.
         let harmless = [Check.maintenance.name, Check.spareQuorum.name]
         var reasons: [String] = []
+        var able: [StatusDocument] = []
         for candidate in candidates {
             let linked = candidate.status.peers.count { $0.connected && voters.contains($0.id) }
             if let obstacle = candidate.peerResults.filter({ !harmless.contains($0.check.name) }).obstacle {
@@ -21,10 +34,16 @@ extension Facts {
             } else if linked + 1 < quorum {
                 reasons.append("peer \(candidate.status.peer.id) would have no links to a quorum")
             } else {
-                return nil
+                able.append(candidate.status)
             }
         }
-        return reasons.joined(separator: "; ")
+        guard !able.isEmpty else { return .stops(because: reasons.joined(separator: "; ")) }
+        let needs = dependencies(of: able, on: lost)
+        if let fatal = needs.first(where: { $0.duty == nil }) { return .stops(because: fatal.text) }
+        if !needs.isEmpty {
+            return .impaired(needs.compactMap(\.duty), because: needs.map(\.text).joined(separator: "; "))
+        }
+        return doubt(about: able, losing: lost).map { .unknown(because: $0) } ?? .survives
     }
 }
 

@@ -27,7 +27,7 @@ final class Exchange {
                 fail(.noAnswer(after: call.timeout))
             } else {
                 let within = "\(call.timeout.nanoseconds / 1_000_000) ms"
-                fail(.cannotConnect("\(call.url.place): no connection within \(within)"))
+                fail(.cannotConnect(.init(call.url.place, "no connection within \(within)", kind: .timedOut)))
             }
         }
     }
@@ -95,7 +95,9 @@ final class ClientConnection: ChannelInboundHandler {
     func start(_ exchange: Exchange, isReused: Bool) {
         idleTimer.take()?.cancel()
         guard !exchange.isOver else { return close() }
-        guard let context else { return exchange.fail(.cannotConnect("\(url.place): the connection closed at once")) }
+        guard let context else {
+            return exchange.fail(.cannotConnect(.init(url.place, "the connection closed at once")))
+        }
         self.exchange = exchange
         self.isReused = isReused
         head = nil
@@ -170,8 +172,8 @@ final class ClientConnection: ChannelInboundHandler {
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
         switch security?.failure(error) {
-        case .certificateRefused(let reason): return fail(.cannotConnect("\(url.place): \(reason)"))
-        case .handshake(let reason) where isInHandshake: return fail(.cannotConnect("\(url.place): \(reason)"))
+        case .certificateRefused(let reason): return fail(.cannotConnect(.init(url.place, reason)))
+        case .handshake(let reason) where isInHandshake: return fail(.cannotConnect(.init(url.place, reason)))
         case .handshake, nil: break
         }
         switch error {
@@ -194,7 +196,7 @@ final class ClientConnection: ChannelInboundHandler {
     private func closedBeforeAnswer() {
         guard let exchange else { return }
         guard !isInHandshake else {
-            return fail(.cannotConnect("\(url.place): it hung up while TLS was being set up"))
+            return fail(.cannotConnect(.init(url.place, "it hung up while TLS was being set up")))
         }
         if isReused, head == nil, exchange.call.repetition == .harmless, let again = exchange.connectAgain {
             // The server closed the connection while it was idle. The next connection is a new one, so this happens

@@ -52,7 +52,7 @@ public enum HTTPClientError: Error, Hashable, Sendable, CustomStringConvertible 
     /// Nothing was sent: the URL cannot be used.
     case badURL(String)
     /// Nothing was sent: there was no connection.
-    case cannotConnect(String)
+    case cannotConnect(ConnectFailure)
     /// Nothing was sent: a peer that should have forwarded the call did not.
     case notPassedOn(String)
     /// The request was sent, at least in part, and no complete response came in time. Outcome unknown.

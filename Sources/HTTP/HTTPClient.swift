@@ -63,7 +63,7 @@ public final class HTTPClient: Sendable {
                 cancellation.succeed(())
             }
         } catch {
-            throw error as? HTTPClientError ?? .cannotConnect("\(call.url.place): \(error)")
+            throw error as? HTTPClientError ?? .cannotConnect(.init(call.url.place, "\(error)"))
         }
     }
 
@@ -116,7 +116,7 @@ public final class HTTPClient: Sendable {
             case .success: connection.value.start(exchange, isReused: false)
             // The first attempt, on a connection that was already open, may have reached the server.
             case .failure where exchange.isSent: exchange.fail(.closedEarly)
-            case .failure(let error): exchange.fail(.cannotConnect("\(url.place): \(plainReason(error))"))
+            case .failure(let error): exchange.fail(.cannotConnect(.init(url.place, error: error)))
             }
         }
     }

@@ -51,7 +51,7 @@ final class Connection: ChannelInboundHandler {
     /// The group in this side's greeting.
     private var greetedGroup: GroupID?
 
-    private var lastHeard = NIODeadline.now()
+    private(set) var lastHeard = NIODeadline.now()
     private var lastPing: (stamp: NIODeadline, wallClock: Int64)?
     private(set) var roundTrip: Duration?
     private(set) var clockOffset: Duration?
@@ -186,7 +186,10 @@ final class Connection: ChannelInboundHandler {
                 return refuse(.removed(theirs.sender))
             }
             // A peer that does not belong here gets no greeting. The groups are compared below.
-            if let mismatch = links.settings.mismatch(with: theirs, role: role, group: nil) { return refuse(mismatch) }
+            if let mismatch = links.settings.mismatch(with: theirs, role: role, group: nil) {
+                links.turnedAway(self, greeting: theirs)
+                return refuse(mismatch)
+            }
             guard let greeting = links.owner?.makeGreeting(to: theirs.sender) else { return end("this peer stops") }
             if let mismatch = links.settings.mismatch(with: theirs, role: role, group: greeting.group) {
                 return refuse(mismatch)

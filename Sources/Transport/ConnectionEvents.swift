@@ -32,12 +32,21 @@ extension PeerLinks {
         displaced.end("more than \(settings.limits.maxStrangers) connections wait to greet")
     }
 
+    /// An incoming greeting does not fit. One with this group's data comes from a member all the same.
+    func turnedAway(_ connection: Connection, greeting: Greeting) {
+        guard let remote = remotes[greeting.sender], let group = greeting.group,
+            group == owner?.makeGreeting(to: greeting.sender).group
+        else { return }
+        remote.copyWatch.visited(by: .init(session: greeting.session, address: connection.remoteAddress), at: .now())
+    }
+
     /// Both sides have accepted the greetings.
     func linked(_ connection: Connection, to peer: PeerID, greeting: Greeting) {
         strangers.removeAll { $0 === connection }
         // The peer may be a leader that joined with an entry that this peer does not have yet.
         if remotes[peer] == nil { add(peer, HostPort(host: connection.remoteAddress, port: 0)) }
         guard let remote = remotes[peer] else { return }
+        remote.copyWatch.linked(with: .init(session: greeting.session, address: connection.remoteAddress), at: .now())
         if let older = remote.connection {
             logThrottled(
                 .warning, kind: "\(peer) again",

@@ -20,6 +20,10 @@ public struct LinkStatus: Hashable, Sendable {
     public var lastFailure: String?
     /// The peer runs with the data of another group, so there is no link.
     public var isOfAnotherGroup = false
+    /// The other end of the link; nil without a link.
+    public var address: String?
+    /// The addresses of two processes that both run as this peer; usually empty.
+    public var copies: [String] = []
 }
 
 public enum TransportError: Error, Hashable, CustomStringConvertible {

@@ -338,6 +338,8 @@ public final class PeerLinks {
         eventLoop.preconditionInEventLoop()
         return remotes.mapValues { remote in
             var status = remote.status
+            status.address = remote.connection?.remoteAddress
+            status.copies = remote.copyWatch.copies(lastHeard: remote.connection?.lastHeard, at: .now())
             if let connection = remote.connection {
                 status.roundTrip = connection.roundTrip
                 status.clockOffset = connection.clockOffset

@@ -35,6 +35,7 @@ final class RemotePeer {
     /// The addresses that its name had when it became known.
     var expectedFrom: [ClientOrigin] = []
     var status = LinkStatus()
+    var copyWatch = CopyWatch()
     /// When one side last refused the other because their groups differ.
     var metOtherGroupAt: NIODeadline?
 

@@ -6,6 +6,7 @@ import NIOCore
 import NIOPosix
 import NIOSSL
 import Names
+import POSIX
 import Vocabulary
 
 /// Asks a peer for its status over the peers' port, for a command on a machine whose own peer is down. The APIs of the
@@ -47,7 +48,8 @@ public enum StatusInquiry {
         connected.whenFailure { error in
             let causes = (error as? NIOConnectionError)?.connectionErrors.map(\.error) ?? [error]
             let isRefused = !causes.isEmpty && causes.allSatisfy { ($0 as? IOError)?.errnoCode == ECONNREFUSED }
-            answer.fail(isRefused ? Failure.refused : .cannotConnect("\(causes.first ?? error)"))
+            let reason = (causes.first as? IOError).map { errorText($0.errnoCode) }
+            answer.fail(isRefused ? Failure.refused : .cannotConnect(reason ?? "\(causes.first ?? error)"))
         }
         return answer.futureResult.always { _ in
             timer.cancel()

@@ -44,6 +44,9 @@ struct FailoverCommand: ClientCommand, SessionCommand {
     @Flag(help: "With --force: blocks that only the old region has may be lost.")
     var acceptLoss = false
 
+    @Flag(help: "Begin a planned switch although peers of the new region have faults.")
+    var acceptFaults = false
+
     @Flag(help: "Rehearse: switch there and back, and measure the times.")
     var drill = false
 
@@ -86,7 +89,7 @@ struct FailoverCommand: ClientCommand, SessionCommand {
     var request: FailoverRequest {
         FailoverRequest(
             force ? .forced : drill ? .drill : resume ? .resume : rollback ? .rollBack : .planned, region: region,
-            isDryRun: dryRun, confirmation: confirm, acceptsLoss: acceptLoss, isNow: now)
+            isDryRun: dryRun, confirmation: confirm, acceptsLoss: acceptLoss, isNow: now, acceptsFaults: acceptFaults)
     }
 
     func confirmation(region _: String) -> Confirmation? { dryRun ? nil : .switch(request) }

@@ -183,7 +183,7 @@ struct ValidateCommand: Command, SessionCommand {
     }
 
     private func show(_ check: LiveCheck) throws {
-        for finding in check.findings { try print("\(check.region): \(finding)") }
+        for line in check.lines { try print(line) }
         if !check.isReachable { return try print("\(check.region): no peer gave a status") }
         for file in check.outdated {
             try print("\(file.file): older than the members of the group (\(file.difference)); write instead:")

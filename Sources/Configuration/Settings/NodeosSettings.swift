@@ -85,6 +85,9 @@ public struct NodeosSettings: FileObject, Hashable, Sendable {
     public var http: ServiceURL?
     public var producerHTTP: ServiceURL?
     public var producers = Producers.all
+    public var dataDirectories: [String] = []
+    /// In percent.
+    public var diskThreshold: Int?
     public var p2p: P2P?
     public var signer: Signer?
     public var finalizer: Finalizer?
@@ -97,6 +100,13 @@ public struct NodeosSettings: FileObject, Hashable, Sendable {
         FileKey(
             "producers", \.producers, .producers, defaultText: "all",
             "The producers whose blocks the group guards, on a chain with other producers, too."),
+        FileKey(
+            "data_dirs", \.dataDirectories, .list(of: .text("path", like: "/var/lib/nodeos")), is: .reloaded,
+            "A directory on each disk that nodeos writes to, so that prodha warns before nodeos stops for lack of room."
+        ),
+        FileKey(
+            "disk_threshold", \.diskThreshold, .integer(6...99, unit: "percent"), is: .reloaded, defaultText: "90",
+            "How full a disk is when nodeos stops itself: its `resource-monitor-space-threshold`."),
         FileKey("p2p", \.p2p, .object, "The p2p gate."),
         FileKey("signer", \.signer, .object, "The signature gate."),
         FileKey(

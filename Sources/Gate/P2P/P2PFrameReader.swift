@@ -175,6 +175,9 @@ struct P2PFrame: Sendable {
     /// Whether a go_away has the reason `duplicate`.
     var reportsDuplicate: Bool { goAwayReason == 2 }
 
+    /// Whether a go_away has the reason `wrong_chain`.
+    var reportsWrongChain: Bool { goAwayReason == 3 }
+
     /// The content of a vote; nil if it is malformed.
     var vote: FinalizerVote? { content.withUnsafeReadableBytes { try? FinalizerVote(parsing: $0) } }
 

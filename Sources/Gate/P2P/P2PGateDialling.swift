@@ -26,6 +26,8 @@ final class P2PGatePeer {
     var pause: Duration
     var failures = 0
     var lastFailure: String?
+    /// The last attempt failed for that reason.
+    var isOfAnotherChain = false
 
     init(_ endpoint: P2PEndpoint, pause: Duration) {
         address = endpoint.address
@@ -95,7 +97,8 @@ extension P2PGate {
             peer.failures = 0
             wait(peer, limits.duplicatePause)
         } else {
-            redial(peer, reason: reason)
+            redial(peer, reason: link.isOfAnotherChain ? "it is on another chain" : reason)
+            peer.isOfAnotherChain = link.isOfAnotherChain
         }
     }
 
@@ -105,6 +108,7 @@ extension P2PGate {
         guard isRunning else { return }
         peer.failures += 1
         peer.lastFailure = reason
+        peer.isOfAnotherChain = false
         warn(kind: peer.address.description, "p2p: no link to peer \(peer.address): \(reason)")
         guard settings.node != nil else {
             peer.state = .idle

@@ -44,6 +44,8 @@ final class P2PLink {
     private(set) var upSince: NIODeadline?
     /// One of the two nodes already has a link to the other (go_away, `duplicate`).
     var isDuplicate = false
+    /// One of the two nodes has said so (go_away, `wrong_chain`).
+    var isOfAnotherChain = false
     /// From the other node's first handshake.
     var outsideNodeID: P2PNodeID?
 

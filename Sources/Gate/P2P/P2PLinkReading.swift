@@ -122,6 +122,7 @@ extension P2PLink {
         // The node must get what it asks for, even a second time.
         if frame.type == .request || frame.type == .syncRequest { expectedCopies.removeAll() }
         if frame.type == .goAway, frame.reportsDuplicate { isDuplicate = true }
+        if frame.type == .goAway, frame.reportsWrongChain { isOfAnotherChain = true }
         return message.isRewritten ? .replace(frame.bytes) : .pass
     }
 
@@ -164,6 +165,7 @@ extension P2PLink {
             return .pass
         case .goAway:
             if frame.reportsDuplicate { isDuplicate = true }
+            if frame.reportsWrongChain { isOfAnotherChain = true }
             return .pass
         case .chainSize, .time, .notice, .request, .syncRequest, .blockNack, .producerGossip: return .pass
         case .unknown: return .swallow

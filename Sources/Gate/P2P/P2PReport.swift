@@ -14,8 +14,16 @@ struct P2PReport: Sendable {
     var nodeosClockOffset: Int64?
     var localNode: String?
     var outsideNodes: (all: [String], withBlocks: [String]) = ([], [])
+    var linkEvidence = P2PLinkEvidence()
     var finalizers: [StatusDocument.Finalizer] = []
     var ownFinalizerKeys: [FinalizerKey] = []
+}
+
+/// What the checks need to know about the gate's links.
+public struct P2PLinkEvidence: Hashable, Sendable {
+    public var working: [StatusDocument.LinkedNode] = []
+    public var peersOfOtherChains: [String] = []
+    public var reachesNodeos = true
 }
 
 extension P2PGate {
@@ -29,6 +37,12 @@ extension P2PGate {
         return P2PReport(
             status: status, turnedAway: turnedAway, nodeosClockOffset: nodeosClockOffset, localNode: localNodeID?.short,
             outsideNodes: (links.compactMap(\.outsideNodeID?.short), working.compactMap(\.outsideNodeID?.short)),
+            linkEvidence: P2PLinkEvidence(
+                working: working.compactMap { link in
+                    link.outsideNodeID.map { .init(nodeID: $0.short, address: link.outsideAddress) }
+                },
+                peersOfOtherChains: peers.filter(\.isOfAnotherChain).map(\.address.description),
+                reachesNodeos: nodeos.isReachable || nodeos.isFirstWait || nodeos.backSince != nil),
             finalizers: votes.own.map { $0.status(at: now()) }, ownFinalizerKeys: votes.own.map(\.key))
     }
 }

@@ -29,6 +29,7 @@ struct FileProbe: Sendable {
     private(set) var files: StatusDocument.Files?
     private(set) var authorities: [StatusDocument.Certificate] = []
     private(set) var disk: StatusDocument.Disk?
+    private(set) var nodeosDisks: [StatusDocument.Disk] = []
     /// The contents of the files when the peer read them, by key.
     private var loaded: [String: Checksum256] = [:]
     private var last: (input: Input, stamps: [String: [Int]])?
@@ -36,10 +37,9 @@ struct FileProbe: Sendable {
     init(_ origin: Origin) { self.origin = origin }
 
     mutating func run(_ input: Input) {
-        var space = statvfs()
-        if statvfs(input.running.dataDirectory, &space) == 0, space.f_blocks > 0 {
-            let unit = UInt64(space.f_frsize)
-            disk = .init(freeBytes: UInt64(space.f_bavail) &* unit, totalBytes: UInt64(space.f_blocks) &* unit)
+        disk = Self.disk(of: input.running.dataDirectory) ?? disk
+        nodeosDisks = input.running.nodeos.dataDirectories.map {
+            Self.disk(of: $0) ?? .init(freeBytes: 0, totalBytes: 0, path: $0)
         }
         if let last, last.input == input, last.stamps.allSatisfy({ Self.stamp($0.key) == $0.value }) { return }
         let named = input.running.namedFiles
@@ -50,6 +50,17 @@ struct FileProbe: Sendable {
         authorities = Self.authorities(of: input.running)
         files = compare(input, stamps: &stamps)
         last = (input, stamps)
+    }
+
+    /// As in nodeos's resource monitor, the blocks that are reserved for root do not count as free.
+    private static func disk(of path: String) -> StatusDocument.Disk? {
+        var space = statvfs()
+        // What systemd puts in the place of a hidden directory has no permissions, and lies on another file system.
+        var status = stat()
+        guard stat(path, &status) == 0, status.st_mode & 0o777 != 0, statvfs(path, &space) == 0, space.f_blocks > 0
+        else { return nil }
+        let unit = UInt64(space.f_frsize)
+        return .init(freeBytes: UInt64(space.f_bavail) &* unit, totalBytes: UInt64(space.f_blocks) &* unit, path: path)
     }
 
     private func compare(_ input: Input, stamps: inout [String: [Int]]) -> StatusDocument.Files? {

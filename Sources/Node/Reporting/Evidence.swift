@@ -28,10 +28,30 @@ extension PeerSnapshot {
         evidence.peersOfOtherGroups = links.filter(\.value.isOfAnotherGroup).map(\.key.value).sorted()
         evidence.clockOffsetMS = ClockLead.of(links: links).map { Milliseconds($0) }
         evidence.disk = probes.files.disk
+        evidence.nodeosDisks = probes.files.nodeosDisks
+        evidence.diskThreshold = configuration.nodeos.diskThreshold
+        evidence.file = configuration.file
+        evidence.links = links.sorted { $0.key < $1.key }.map { peer, link in
+            let problem = link.address == nil ? link.lastFailure.map { printable($0, limit: 300) } : nil
+            return .init(peer: peer.value, address: link.address, problem: problem, copies: link.copies)
+        }
+        evidence.services = configuration.remoteServices
         evidence.authorities = probes.files.authorities
         evidence.files = probes.files.files
         evidence.chain = nodeos?.evidence
         return evidence
+    }
+}
+
+extension Configuration {
+    fileprivate var remoteServices: [StatusDocument.Service] {
+        var all: [(StatusDocument.Service.Kind, HostPort?)] = [
+            (.nodeos, nodeos.http?.endpoint), (.broker, amqp?.address.endpoint),
+        ]
+        for case .keosd(let url) in nodeos.signer?.keys.map(\.source) ?? [] where url.unixSocket == nil {
+            all.append((.keosd, url.endpoint))
+        }
+        return all.compactMap { kind, address in address.flatMap { $0.isLoopback ? nil : .init(kind, at: "\($0)") } }
     }
 }
 
@@ -84,6 +104,9 @@ extension NodeosAttachment {
         guard let p2p, let gate = settings.p2p else { return chain }
         chain.nodeID = p2p.localNode
         chain.linkedNodes = p2p.outsideNodes.withBlocks
+        chain.linkedAddresses = Array(p2p.linkEvidence.working.prefix(StatusDocument.LinkedNode.limit))
+        chain.peersOfOtherChains = p2p.linkEvidence.peersOfOtherChains
+        chain.unreachedNode = p2p.linkEvidence.reachesNodeos ? nil : gate.node?.description
         chain.expectsLinks = !gate.peers.isEmpty || !gate.listeners.isEmpty
         // nodeos passes a vote on only over the links from which it did not come.
         if probe?.hasOtherFinalizers == true, isAmongOthers, chain.linkedNodes.count > 1 {
@@ -99,7 +122,7 @@ struct CheckGauges: MetricValue {
 
     func samples(_ name: String, _ labels: String) -> String {
         (facts.groupResults + facts.peerResults).filter { $0.check.alert != nil }.map { result in
-            let value = result.finding == nil ? 0 : 1
+            let value = result.raisesAlert ? 1 : 0
             return
                 "\(name){\(labels),check=\"\(result.check.name)\",level=\"\(result.check.severity.rawValue)\"} \(value)\n"
         }.joined()

@@ -314,7 +314,8 @@ final class TransactionService {
             release($0, since: term, revealsTrace: revealsTrace)
         }.recover { error in
             switch error as? HTTPClientError {
-            case .badURL(let text), .cannotConnect(let text), .notPassedOn(let text): .notTaken("nodeos: \(text)")
+            case .cannotConnect(let failure): .notTaken("nodeos: \(failure)")
+            case .badURL(let text), .notPassedOn(let text): .notTaken("nodeos: \(text)")
             default: .unknown("nodeos: \(error)")
             }
         }.nonisolated()

@@ -51,13 +51,13 @@ public struct ActRun {
         if view.isDenied {
             return outcome(
                 .denied, reason: "unauthorized",
-                "nothing was done: \(view.headline); \(CredentialChoice.hint)")
+                "nothing was done: \(view.synopsis); \(CredentialChoice.hint)")
         }
         if region == nil || region?.verdict == .unreachable {
-            return outcome(.unreachable, reason: "unreachable", "nothing was done: \(view.headline)")
+            return outcome(.unreachable, reason: "unreachable", "nothing was done: \(view.synopsis)")
         }
         return outcome(
-            .refused, reason: obstacle?.name ?? "no_leader", "nothing was done: \(obstacle?.text ?? view.headline)"
+            .refused, reason: obstacle?.name ?? "no_leader", "nothing was done: \(obstacle?.text ?? view.synopsis)"
         )
     }
 }

@@ -55,7 +55,7 @@ public final class ActRunner: Sendable {
             if let outcome = attempt(act, at: view, regionName, &run) { return outcome }
             guard clock.now < run.deadline else { return run.giveUp(view) }
             progress(
-                run.mayBeApplied ? "finding out whether it was done" : "waiting: \(run.obstacle?.text ?? view.headline)"
+                run.mayBeApplied ? "finding out whether it was done" : "waiting: \(run.obstacle?.text ?? view.synopsis)"
             )
             Pause.until(clock.now + .milliseconds(Self.pauseMS))
         }
@@ -91,7 +91,7 @@ public final class ActRunner: Sendable {
         if !run.isConfirmed, region.up > 0 { return confirm(act, in: region, run: &run) }
         // A request to a leader that did not answer just now would only time out.
         guard let leader = region.leader, leader.isSelfDeclared, let target = region.target(of: leader.id) else {
-            run.obstacle = ("no_leader", region.headline)
+            run.obstacle = ("no_leader", region.synopsis)
             return nil
         }
         if let peer = act.peerThatMustNotLead, region.peer(named: peer) == leader.id {

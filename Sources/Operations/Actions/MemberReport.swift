@@ -19,7 +19,7 @@ extension Report<RegionMembers> {
     }
 
     private func table(_ group: RegionMembers) -> String {
-        guard let members = group.members else { return warningLines(group.region.headline).printedLines }
+        guard let members = group.members else { return warningLines(group.region.synopsis).printedLines }
         let heading =
             "\(printable(group.region.label)): \(counted(members.members.count, "peer")), \(members.quorumText)"
         let listing = Listing(

@@ -11,9 +11,6 @@ extension RegionView {
     /// The peers that seem to be down, but run with the data of another group.
     var peersOfOtherGroups: [Int] { Set(answers.flatMap { $0.status.evidence?.peersOfOtherGroups ?? [] }).sorted() }
 
-    /// Peers that do not answer here have gone on without those that do.
-    var isContinuedElsewhere: Bool { !obsoletePeers.isEmpty || !peersOfOtherGroups.isEmpty }
-
 }
 
 extension ActRunner {
@@ -22,12 +19,12 @@ extension ActRunner {
         let view = inspector.clusterView()
         if view.isDenied {
             throw CommandError(
-                "nothing was done: \(view.headline); \(CredentialChoice.hint)", name: "unauthorized", exitCode: 77)
+                "nothing was done: \(view.synopsis); \(CredentialChoice.hint)", name: "unauthorized", exitCode: 77)
         }
         guard let region = view.region(named: name) else { throw view.unknown(name ?? "") }
         run.region = region.name
         guard region.up > 0 else {
-            throw CommandError("nothing was done: \(region.headline)", name: "unreachable", exitCode: 69)
+            throw CommandError("nothing was done: \(region.synopsis)", name: "unreachable", exitCode: 69)
         }
         return region
     }
@@ -63,7 +60,7 @@ extension ActRunner {
         while clock.now < deadline, !Invocation.current.isStopped {
             if let region = inspector.clusterView().region(named: name) {
                 if isDone(region) { return true }
-                progress("waiting: \(region.headline)")
+                progress("waiting: \(region.synopsis)")
             }
             Pause.until(clock.now + .milliseconds(Self.pauseMS))
         }

@@ -39,7 +39,7 @@ public struct BundleCollector: Sendable {
         inspection.reports = inspection.reports.map { $0.scrubbed(scrubber) }
         let view = ClusterView(inspection)
         guard view.verdict != .unreachable else {
-            let message = "no bundle was made: \(view.headline)"
+            let message = "no bundle was made: \(view.synopsis)"
             throw view.isDenied ? .denied(message) : .unreachable(message)
         }
         let answered = inspection.reports.filter { $0.answer != nil }
@@ -133,7 +133,7 @@ public struct BundleCollector: Sendable {
     }
 
     private func reason(_ error: any Error, _ peer: PeerView) -> String {
-        let failure = PeerFailure(error, place: peer.report.target.api?.place ?? "", timeoutMS: inspector.timeoutMS)
+        let failure = PeerFailure(error, timeoutMS: inspector.timeoutMS)
         // This failure's message would begin with "not a status".
         if case .garbage(let what) = failure { return what }
         return failure.message

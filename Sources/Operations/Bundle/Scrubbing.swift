@@ -50,7 +50,8 @@ extension LogEntryDocument {
 extension PeerFailure {
     func scrubbed(_ scrubber: Scrubber) -> PeerFailure {
         switch self {
-        case .refused, .noAnswer, .brokenOff, .otherSchemaVersion, .notListed: self
+        case .refused, .noAnswer, .brokenOff, .otherSchemaVersion, .notListed, .unlinked: self
+        case .portUnreachable(let text): .portUnreachable(scrubber.scrubbed(text))
         case .cannotConnect(let text): .cannotConnect(scrubber.scrubbed(text))
         case .garbage(let what): .garbage(scrubber.scrubbed(what))
         case .httpError(let status, let name, let message):
@@ -62,17 +63,19 @@ extension PeerFailure {
     }
 }
 
-extension PeerReport {
+extension StatusReply {
     /// An answer that scrubbing makes malformed becomes a failure.
-    func scrubbed(_ scrubber: Scrubber) -> PeerReport {
-        guard var answer else { return PeerReport(target: target, outcome: outcome.mapError { $0.scrubbed(scrubber) }) }
+    func scrubbed(_ scrubber: Scrubber) -> StatusReply {
+        guard var answer else {
+            return StatusReply(target: target, outcome: outcome.mapError { $0.scrubbed(scrubber) })
+        }
         do {
             answer.status.group = answer.known
             answer.status = try answer.status.scrubbed(scrubber)
             answer.known = answer.status.group.take() ?? []
-            return PeerReport(target: target, outcome: .success(answer))
+            return StatusReply(target: target, outcome: .success(answer))
         } catch {
-            return PeerReport(target: target, outcome: .failure(.garbage("\(error)")))
+            return StatusReply(target: target, outcome: .failure(.garbage("\(error)")))
         }
     }
 }

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
+import Checks
 
 /// The result of `prodha failover`. This file also renders it, and the plan, as text, JSON and TSV.
 public struct FailoverOutcome: Hashable, Sendable {
@@ -47,7 +48,7 @@ public struct FailoverOutcome: Hashable, Sendable {
     public var region: String?
     /// The id of the switch in the logs. Nil if none has begun.
     public var id: String?
-    public var findings: [Preflight.Finding] = []
+    public var findings: [Finding] = []
     public var plan: FailoverPlan?
     public var steps: [FinishedStep] = []
     public var proof: Proof?
@@ -65,7 +66,7 @@ public struct FailoverOutcome: Hashable, Sendable {
         let steps: [Tree] = steps.map { ["step": $0.step, "region": $0.region, "took_ms": $0.tookMS] }
         return [
             "schema_version": 1, "outcome": kind.rawValue, "reason": reason, "message": message,
-            "exit_code": kind.exitCode, "region": region, "switch": id, "findings": findings.map(\.document),
+            "exit_code": kind.exitCode, "region": region, "switch": id, "findings": findings.map(\.documentInSwitch),
             "plan": plan?.document, "steps": steps, "proof": proof?.document,
             "proof_of_return": proofOfReturn?.document,
         ]
@@ -78,18 +79,21 @@ public struct FailoverOutcome: Hashable, Sendable {
     }
 }
 
-extension Preflight.Finding {
+extension Finding {
     /// "! west is paused, so it would not produce" and, below it, what would make it pass.
-    var lines: [String] {
+    fileprivate var lines: [String] {
         switch severity {
-        case .refusal: ["! refused: \(what)", "  to make it pass: \(remedy)"]
-        case .warning: ["! \(what)", "  \(remedy)"]
-        case .note: ["- \(what)"]
+        case .fault, .critical: ["! refused: \(text)", "  to make it pass: \(remedy)"]
+        case .warning: ["! \(text)", "  \(remedy)"]
+        case .note: ["- \(text)"]
         }
     }
 
-    var document: Tree {
-        ["severity": severity.rawValue, "name": name, "region": region, "what": what, "remedy": remedy]
+    fileprivate var documentInSwitch: Tree {
+        [
+            "severity": severity >= .fault ? "refusal" : severity.rawValue, "name": check.name, "region": region,
+            "what": text, "remedy": remedy,
+        ]
     }
 }
 

@@ -25,11 +25,14 @@ public struct FailoverRequest: Hashable, Sendable {
     public var acceptsLoss: Bool
     /// Does not wait for the end of the producer's turn.
     public var isNow: Bool
+    /// Begins although peers of the new region have faults.
+    public var acceptsFaults: Bool
 
     public init(
         _ purpose: Purpose, region: String?, isDryRun: Bool = false, confirmation: String? = nil,
-        acceptsLoss: Bool = false, isNow: Bool = false
+        acceptsLoss: Bool = false, isNow: Bool = false, acceptsFaults: Bool = false
     ) {
+        self.acceptsFaults = acceptsFaults
         self.isNow = isNow
         self.purpose = purpose
         self.region = region
@@ -54,6 +57,7 @@ public struct FailoverRequest: Hashable, Sendable {
         case .resume, .rollBack:
             if isDryRun { return "--dry-run goes with a new switch, not with --resume or --rollback" }
             if confirmation != nil { return "--confirm goes with a new switch, not with --resume or --rollback" }
+            if acceptsFaults { return "--accept-faults goes with a new switch, not with --resume or --rollback" }
             if acceptsLoss { return "--accept-loss goes with a new switch, not with --resume or --rollback" }
         }
         if purpose == .forced, !acceptsLoss, !isDryRun {

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
+import Checks
 import Failover
 
 /// Runs `prodha failover`: checks the regions, shows the plan, asks for confirmation, and starts a `SwitchRun`. It
@@ -10,6 +11,8 @@ public final class FailoverRunner {
     /// How long it also waits for the nodeos of that region's leader. That one can miss the block that arrives while it
     /// pauses, and fetches it only when another one follows.
     static let followMS: Int64 = 10_000
+    /// How long a switch waits for faults of the new region to pass. Peers that have just started are well within seconds.
+    static let faultsMS: Int64 = 5000
 
     let inspector: Inspector
     let who: String
@@ -55,11 +58,11 @@ public final class FailoverRunner {
         if view.isDenied {
             return FailoverOutcome(
                 .denied, reason: "unauthorized",
-                "nothing was done: \(view.headline); \(CredentialChoice.hint)")
+                "nothing was done: \(view.synopsis); \(CredentialChoice.hint)")
         }
         if view.verdict == .unreachable {
             return FailoverOutcome(
-                .unreachable, reason: "unreachable", "nothing was done: \(view.headline)")
+                .unreachable, reason: "unreachable", "nothing was done: \(view.synopsis)")
         }
         var request = request
         if let name = request.region, let (group, site) = view.group(withSite: name) {
@@ -78,8 +81,14 @@ public final class FailoverRunner {
 
     private func begin(_ request: FailoverRequest, _ view: ClusterView) -> FailoverOutcome {
         let region = request.region ?? ""
-        var request = request
-        var preflight = Preflight(view.regions, to: region, kind: request.kind)
+        var (request, view) = (request, view)
+        var preflight = Preflight(view.regions, to: region, kind: request.kind, acceptsFaults: request.acceptsFaults)
+        let deadline = timing.now() + Self.faultsMS
+        while preflight.needsConsent, timing.now() < deadline, !Invocation.current.isStopped {
+            timing.pause(500)
+            view = inspector.clusterView()
+            preflight = Preflight(view.regions, to: region, kind: request.kind)
+        }
         if request.purpose == .planned, request.acceptsLoss, preflight.isUndecided {
             // No region produces, so only the operator can decide which one continues.
             request.purpose = .forced
@@ -87,7 +96,7 @@ public final class FailoverRunner {
         }
         guard let to = preflight.to else {
             return FailoverOutcome(
-                .usage, reason: "unknown_region", preflight.refusals.map(\.what).joined())
+                .usage, reason: "unknown_region", preflight.refusals.map(\.text).joined())
         }
         if preflight.isActiveAlready {
             let rest = to.openSwitch.map { "; \($0.text) has not ended: prodha failover --resume ends it" } ?? ""
@@ -101,12 +110,13 @@ public final class FailoverRunner {
         outcome.findings = preflight.findings
         outcome.plan = FailoverPlan(preflight, view.regions)
         guard preflight.passes else {
-            outcome.kind = preflight.refusals.contains { $0.name == "denied" } ? .denied : .refused
-            outcome.reason = preflight.refusals.first?.name
+            outcome.kind = preflight.refusals.contains { $0.check == .denied } ? .denied : .refused
+            outcome.reason = preflight.refusals.first?.check.name
             outcome.message =
                 "refused, nothing was done: "
-                + preflight.refusals.map { "\($0.what) (to make it pass: \($0.remedy))" }.joined(
+                + preflight.refusals.map { "\($0.text) (to make it pass: \($0.remedy))" }.joined(
                     separator: "; ")
+            if preflight.needsConsent { outcome.message += ". To switch all the same, give --accept-faults" }
             return outcome
         }
         if request.isDryRun { return outcome }
@@ -219,7 +229,8 @@ public final class FailoverRunner {
             if interruptions() > 0 {
                 return incompleteDrill(there, to: old, view, "not_back", "interrupted before the way back began")
             }
-            let preflight = Preflight(view.regions, to: old, kind: .drill)
+            // The region has just produced with whatever faults it has.
+            let preflight = Preflight(view.regions, to: old, kind: .drill, acceptsFaults: true)
             let height = view.region(named: old)?.leaderStatus?.nodeos?.head?.blockNum ?? .max
             let follows = height >= there.proof?.first.blockNum ?? 0 || timing.now() >= followDeadline
             if preflight.passes, follows {
@@ -229,7 +240,7 @@ public final class FailoverRunner {
             guard timing.now() < deadline else {
                 let why =
                     "\(old) was not ready within \(span(Double(Self.readyMS))): "
-                    + preflight.refusals.map(\.what).joined(separator: "; ")
+                    + preflight.refusals.map(\.text).joined(separator: "; ")
                 return incompleteDrill(there, to: old, view, "not_ready", why)
             }
             timing.pause(500)

@@ -45,7 +45,7 @@ extension FailoverRunner {
         case .timedOut(let last, let hasSent):
             return FailoverOutcome(
                 hasSent ? .unknown : .failed, reason: "not_activated",
-                "\(region.label) does not say that it was activated again (\(last)); prodha status tells, and prodha "
+                "\(region.label) does not say that it was activated again (\(last)); see prodha status and prodha "
                     + "history", region: region.label)
         }
     }
@@ -108,7 +108,7 @@ extension FailoverRunner {
 
     /// The highest obtainable block of the lost region, if it is above the new region's head. With nodeos it is nil,
     /// because the daemon then finds the base itself.
-    private func forcedBase(_ new: RegionView, of old: RegionView?) -> CommittedBlock? {
+    private func forcedBase(_ new: RegionView, of old: RegionView?) -> LoggedBlock? {
         guard new.peers.allSatisfy({ $0.status?.nodeos == nil }), let old else { return nil }
         let own = new.head?.blockNum ?? 0
         // If the old region still supplies its last block, nothing is lost.

@@ -1,8 +1,11 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
+import Checks
 
 /// Checks, from one round of statuses, whether a region could take over now. `prodha failover` uses it before it
 /// begins, and `prodha status` to show whether a standby region is ready.
+///
+/// What is wrong within one region comes from its findings. The rules here are about the two regions together.
 public struct Preflight: Sendable {
     /// How far a nodeos of the new region may lag: ten seconds of blocks, which it catches up on in less than one.
     public static let reach: Int64 = 20
@@ -11,25 +14,6 @@ public struct Preflight: Sendable {
     public static let maxClockOffset = 1000.0
     /// A region counts as alive if it was heard within this time. Peers poll other regions once a second.
     public static let recentlyHeard = Milliseconds(5_000)
-
-    public enum Severity: String, Hashable, Sendable {
-        /// The switch would fail or be unsafe.
-        case refusal
-        /// The switch can proceed, but the operator should look at this.
-        case warning
-        case note
-    }
-
-    public struct Finding: Hashable, Sendable {
-        public var severity: Severity
-        /// A stable name for scripts.
-        public var name: String
-        /// Nil if the finding concerns several regions.
-        public var region: String?
-        public var what: String
-        /// What would make it pass; empty for a note.
-        public var remedy: String
-    }
 
     /// The name of the region that is to take over.
     public let target: String
@@ -43,17 +27,20 @@ public struct Preflight: Sendable {
     /// The target is active, and no other region is.
     public private(set) var isActiveAlready = false
 
-    public var refusals: [Finding] { findings.filter { $0.severity == .refusal } }
+    public var refusals: [Finding] { findings.filter { $0.severity >= .fault } }
     public var passes: Bool { refusals.isEmpty && !isActiveAlready }
     /// No region is active, or several are: a planned switch has none to take over from.
-    var isUndecided: Bool { refusals.contains { ["none_active", "several_active"].contains($0.name) } }
+    var isUndecided: Bool { refusals.contains { [.noneActive, .severalActive].contains($0.check) } }
+    /// Nothing refuses the switch but faults of the new region, which the operator can accept.
+    private(set) var needsConsent = false
 
-    public init(_ regions: [RegionView], to target: String, kind: SwitchKind) {
+    /// - Parameter acceptsFaults: the faults of the new region's peers are only warnings, as in a forced switch.
+    public init(_ regions: [RegionView], to target: String, kind: SwitchKind, acceptsFaults: Bool = false) {
         self.target = target
         self.kind = kind
         guard let new = regions.first(where: { $0.name == target }) else {
             let error = CommandError.unknownRegion(target, known: regions.compactMap(\.name))
-            refuse(error.name, nil, "\(error)", "name one that is there")
+            add(.unknownRegion, nil, "\(error)", "name one that is there")
             return
         }
         to = new
@@ -63,8 +50,8 @@ public struct Preflight: Sendable {
         isActiveAlready = isActive && active.isEmpty
         guard !others.isEmpty else {
             guard !isActiveAlready else { return }
-            refuse(
-                "one_region", nil, "\(target) is the only region that is known here",
+            add(
+                .oneRegion, nil, "\(target) is the only region that is known here",
                 "give --config with a file that lists the regions, not --peer")
             return
         }
@@ -74,6 +61,7 @@ public struct Preflight: Sendable {
         checkGroup(new)
         checkTarget(new)
         compare(new, others)
+        addFaults(of: new, areAccepted: acceptsFaults || kind == .forced)
     }
 
     /// The record with which this switch begins.
@@ -86,17 +74,26 @@ public struct Preflight: Sendable {
     }
 
     private mutating func add(
-        _ severity: Severity, _ name: String, _ region: RegionView?, _ what: String, _ remedy: String
+        _ check: Check, _ region: RegionView?, _ what: String, _ remedy: String, as severity: Check.Severity? = nil
     ) {
-        findings.append(Finding(severity: severity, name: name, region: region?.name, what: what, remedy: remedy))
+        findings.append(Finding(check, Symptom(what, remedy: remedy, severity: severity), region: region?.name))
     }
 
-    private mutating func refuse(_ name: String, _ region: RegionView?, _ what: String, _ remedy: String) {
-        add(.refusal, name, region, what, remedy)
+    /// Lists one of the region's own findings, once.
+    private mutating func adopt(_ finding: Finding, of region: RegionView, as severity: Check.Severity) {
+        let symptom = Symptom("\(region.label): \(finding.sentence)", remedy: finding.remedy, severity: severity)
+        let adopted = Finding(finding.check.inSwitch, symptom, region: region.name)
+        guard let index = findings.firstIndex(where: adopted.isLike) else { return findings.append(adopted) }
+        findings[index].severity = max(findings[index].severity, severity)
     }
 
-    private mutating func warn(_ name: String, _ region: RegionView?, _ what: String, _ remedy: String) {
-        add(.warning, name, region, what, remedy)
+    private mutating func addFaults(of new: RegionView, areAccepted: Bool) {
+        // Another refusal is the reason that scripts get, and the faults may only follow from it.
+        let refuses = refusals.isEmpty && !areAccepted
+        for fault in new.obstaclesToActivation() {
+            adopt(fault, of: new, as: refuses ? .fault : .warning)
+            needsConsent = refuses
+        }
     }
 
     // MARK: - Who is active
@@ -108,11 +105,11 @@ public struct Preflight: Sendable {
         let what = "\(running.text) has begun and not ended"
         let remedy = "see it through with prodha failover --resume, or undo it with --rollback"
         if kind != .forced {
-            refuse("switch_running", region, "\(what), as the log of \(region.label) has it", remedy)
+            add(.switchRunning, region, "\(what), as the log of \(region.label) has it", remedy)
         } else if running.to == target || running.from == target {
-            warn("switch_taken_over", region, what, "it is taken over, or closed, by this one")
+            add(.switchTakenOver, region, what, "it is taken over, or closed, by this one")
         } else {
-            refuse("switch_running", region, "\(what), and does not concern \(target)", remedy)
+            add(.switchRunning, region, "\(what), and does not concern \(target)", remedy)
         }
     }
 
@@ -122,8 +119,8 @@ public struct Preflight: Sendable {
         if isActiveAlready { return nil }
         let all = active + (isActive ? [new] : [])
         if all.count > 1 {
-            refuse(
-                "several_active", nil, "\(all.count) regions are active: \(enumeration(all.map(\.label)))",
+            add(
+                .severalActive, nil, "\(all.count) regions are active: \(enumeration(all.map(\.label)))",
                 "see prodha status; the one with the lower epoch of activation stops by itself, and of equal ones "
                     + "prodha failover --region NAME --accept-loss says which goes on")
             return nil
@@ -132,8 +129,8 @@ public struct Preflight: Sendable {
             if let lost = others.first(where: { $0.isActive == nil }) {
                 checkReach(lost, heardBy: new)
             } else {
-                refuse(
-                    "none_active", nil, "no region is active, so there is none to take over from",
+                add(
+                    .noneActive, nil, "no region is active, so there is none to take over from",
                     shell("prodha failover --region \(target) --accept-loss")
                         + " starts it from the last block that is known")
             }
@@ -141,16 +138,16 @@ public struct Preflight: Sendable {
         }
         checkGroup(old)
         if old.head == nil {
-            refuse("no_block", old, "\(old.label) has no block yet", "wait for its first block")
+            add(.noBlock, old, "\(old.label) has no block yet", "wait for its first block")
         }
         if let pause = old.pause {
-            warn(
-                "old_paused", old, "\(old.label) is paused \(pause.attribution())",
+            add(
+                .oldPaused, old, "\(old.label) is paused \(pause.attribution())",
                 "\(target) will produce nevertheless")
         }
         if let theirs = new.head?.blockNum, let ours = old.head?.blockNum, theirs > ours {
-            refuse(
-                "head_ahead", new, "\(new.label) holds block \(theirs) and \(old.label) has come to block \(ours) only",
+            add(
+                .headAhead, new, "\(new.label) holds block \(theirs) and \(old.label) has come to block \(ours) only",
                 "wait until \(old.label) has passed block \(theirs)")
         }
         checkHearing(new, of: old)
@@ -167,10 +164,10 @@ public struct Preflight: Sendable {
             new.isActive == true && new.activatedEpoch != nil && region.activatedEpoch == new.activatedEpoch
         }
         for region in active where region.hasLiveLeader && !isEqual(region) {
-            refuse(
-                "reachable", region, "\(region.label) is active, and its leader answers and has a quorum",
+            add(
+                .reachable, region, "\(region.label) is active, and its leader answers and has a quorum",
                 "use a planned switch, which loses nothing: \(shell("prodha failover --region \(target)")); where that is refused "
-                    + "too, put right what it names, or stop the daemons of \(region.label) first")
+                    + "too, mend what it names or give --accept-faults, or stop the daemons of \(region.label) first")
         }
         checkNodeos(new, nil)
         guard let old = others.max(by: { $0.lastActivated(new) < $1.lastActivated(new) }) else { return nil }
@@ -183,7 +180,7 @@ public struct Preflight: Sendable {
     // MARK: - One group
 
     private mutating func refuseToken(_ region: RegionView) {
-        refuse("denied", region, "the peers of \(region.label) answer and refuse the token", "show one that they take")
+        add(.denied, region, "the peers of \(region.label) answer and refuse the token", CredentialChoice.remedy)
     }
 
     /// Checks that the region answers and has a leader.
@@ -198,7 +195,7 @@ public struct Preflight: Sendable {
                         : "reach it; if it is lost: "
                             + shell("prodha failover --region \(target) --force --accept-loss")
                 } else { "bring its peers up, or reach them" }
-            return refuse("unreachable", region, "no peer of \(region.label) gives a status", remedy)
+            return add(.unreachable, region, "no peer of \(region.label) gives a status", remedy)
         }
         checkLeader(region)
     }
@@ -206,27 +203,15 @@ public struct Preflight: Sendable {
     private mutating func checkGroup(_ region: RegionView) {
         checkReach(region)
         guard region.up > 0 else { return }
-        for alarm in region.alarms { refuse("alarm", region, "\(region.label): \(alarm)", "see prodha status") }
-        for disagreement in region.disagreements {
-            switch disagreement.subject {
-            case .quorum, .members:
-                refuse(
-                    "configuration_differs", region, "\(region.label): \(disagreement.sentence)",
-                    "put the files right: prodha validate --live")
-            case .leader, .term, .epoch, .regionState:
-                warn("peers_disagree", region, "\(region.label): \(disagreement.sentence)", "look again in a moment")
-            }
+        for finding in region.findings where [.alarm, .peerMissing, .peerBehind].contains(finding.check.inSwitch) {
+            adopt(finding, of: region, as: finding.check.inSwitch.severity)
         }
-        for peer in region.peers {
-            if let failure = peer.report.failure {
-                warn(
-                    "peer_missing", region,
-                    "\(peer.name) of \(region.label) gives no status: \(printable(failure.message, limit: 80))",
-                    "bring it up, or reach it")
-            } else if let lag = peer.lag, lag > ClusterView.maxLag {
-                warn(
-                    "peer_behind", region, "\(peer.name) of \(region.label) is \(lag) entries behind", "let it catch up"
-                )
+        for disagreement in region.disagreements {
+            let what = "\(region.label): \(disagreement.sentence)"
+            if disagreement.isAboutFiles {
+                add(.configurationDiffers, region, what, "correct the files: prodha validate --live")
+            } else {
+                add(.peersDisagree, region, what, "look again in a moment")
             }
         }
     }
@@ -234,14 +219,14 @@ public struct Preflight: Sendable {
     private mutating func checkLeader(_ region: RegionView) {
         let remedy = "see which of its peers are down or cannot reach each other: prodha status"
         guard let leader = region.leader, leader.isSelfDeclared else {
-            return refuse("no_leader", region, "no peer of \(region.label) says that it leads", remedy)
+            return add(.noLeader, region, "no peer of \(region.label) says that it leads", remedy)
         }
         guard region.hasLiveLeader else {
-            return refuse("no_quorum", region, "peer \(leader.id) leads \(region.label) and holds no lease", remedy)
+            return add(.noQuorum, region, "peer \(leader.id) leads \(region.label) and holds no lease", remedy)
         }
         if let quorum = region.quorum, region.up < quorum {
-            refuse(
-                "few_answer", region,
+            add(
+                .fewAnswer, region,
                 "\(region.up) of the peers of \(region.label) \(region.up == 1 ? "gives" : "give") a status, and its "
                     + "quorum is \(quorum)", "reach the APIs of more of its peers")
         }
@@ -250,8 +235,8 @@ public struct Preflight: Sendable {
     private mutating func checkTarget(_ new: RegionView) {
         guard new.leaderStatus?.production.paused == true else { return }
         let pause = new.pause.map { " \($0.attribution())" } ?? ""
-        refuse(
-            "paused", new, "\(new.label) is paused\(pause), so it would not produce",
+        add(
+            .paused, new, "\(new.label) is paused\(pause), so it would not produce",
             shell("prodha resume --region \(target)"))
     }
 
@@ -259,15 +244,15 @@ public struct Preflight: Sendable {
         // Older versions do not report what they have heard.
         guard let heard = region.heard else { return }
         guard let entry = heard.first(where: { $0.name == other.name }) else {
-            warn(
-                "region_not_listed", region, "the peers of \(region.label) do not know of \(other.label)",
+            add(
+                .regionNotListed, region, "the peers of \(region.label) do not know of \(other.label)",
                 "list it under regions in their files")
             return
         }
         let age = entry.age.map { "for \(span($0.value))" } ?? "yet"
         if entry.isRecent { return }
-        warn(
-            "region_not_heard", region, "\(region.label) has not heard \(other.label) \(age)",
+        add(
+            .regionNotHeard, region, "\(region.label) has not heard \(other.label) \(age)",
             "check that its peers reach the APIs that the files name, and with https trust their certificates "
                 + "(api.tls.ca_file)")
     }
@@ -279,24 +264,29 @@ public struct Preflight: Sendable {
         let oldNodeos = (old?.peers ?? []).compactMap { peer in peer.status?.nodeos }
         guard !attached.isEmpty else {
             if oldNodeos.isEmpty {
-                add(.note, "no_nodeos", new, "no nodeos is attached to \(new.label), so no chain is compared", "")
+                add(.noNodeos, new, "no nodeos is attached to \(new.label), so no chain is compared", "", as: .note)
             } else {
-                refuse(
-                    "no_nodeos", new, "no peer of \(new.label) has a nodeos, and those of \(old?.label ?? "?") have",
+                add(
+                    .noNodeos, new, "no peer of \(new.label) has a nodeos, and those of \(old?.label ?? "?") have",
                     "attach them: nodeos.http in the files")
             }
             return
         }
         checkChains(new, attached.map(\.1), oldNodeos)
         let head = old?.head.map { Int64($0.blockNum) }
-        let troubles = attached.compactMap { peer, nodeos in nodeos.trouble(head: head).map { "\(peer.name)'s \($0)" } }
+        let faults = new.findings.filter { $0.check.inSwitch == .nodeosNotReady }.uniqued(by: \.peer)
+        let distant = attached.filter { peer, _ in !faults.contains { $0.peer == peer.id } }.compactMap {
+            peer, nodeos in
+            nodeos.gap(to: head).map { "\(peer.name)'s \($0)" }
+        }
+        let troubles = distant + faults.map(\.sentence)
         let ready = attached.count - troubles.count
         let quorum = new.quorumOrMajority
         if ready < quorum {
             // If no nodeos reports trouble, some peers are down or have no nodeos.
             let why = troubles.isEmpty ? "" : ": " + troubles.joined(separator: "; ")
-            refuse(
-                "nodeos_not_ready", new,
+            add(
+                .nodeosNotReady, new,
                 troubles.count == 1 && attached.count >= quorum
                     ? "\(new.label): \(troubles[0])"
                     : "\(counted(max(0, ready), "nodeos", "nodeos")) of \(new.label) stand ready, and the quorum is "
@@ -304,7 +294,7 @@ public struct Preflight: Sendable {
                 "bring them up and let them catch up; one that does not, or is on another branch, must be restarted from a "
                     + "snapshot")
         } else {
-            for trouble in troubles { warn("nodeos_not_ready", new, "\(new.label): \(trouble)", "let it catch up") }
+            for gap in distant { add(.nodeosNotReady, new, "\(new.label): \(gap)", "let it catch up", as: .warning) }
         }
         checkKeys(new, attached, oldNodeos, quorum)
     }
@@ -316,8 +306,8 @@ public struct Preflight: Sendable {
         guard chains.count > 1 else { return }
         let mine = Set(newNodeos.compactMap(\.chainID)).sorted().map { printable(String($0.prefix(16))) }
         let theirs = Set(oldNodeos.compactMap(\.chainID)).sorted().map { printable(String($0.prefix(16))) }
-        refuse(
-            "chains_differ", new,
+        add(
+            .chainsDiffer, new,
             "the nodeos are not all of one chain: \(new.label) has \(enumeration(mine))"
                 + (theirs.isEmpty ? "" : ", the old region \(enumeration(theirs))"),
             "attach nodeos of the same chain")
@@ -328,8 +318,8 @@ public struct Preflight: Sendable {
         _ quorum: Int
     ) {
         if new.peers.contains(where: { $0.status?.production.reason == .nodeosSignerFailed }) {
-            refuse(
-                "signer_failed", new, "no signature can be made in \(new.label)",
+            add(
+                .signerFailed, new, "no signature can be made in \(new.label)",
                 "see what the status of its nodeos says: the key, or the keosd behind it")
         }
         let keys = attached.compactMap(\.1.signer?.keys)
@@ -338,8 +328,8 @@ public struct Preflight: Sendable {
         guard !without.isEmpty else {
             let newKeys = Set(keys.filter(oldKeys.isDisjoint).joined()).sorted().map { printable($0, limit: 64) }
             if !oldKeys.isEmpty, !newKeys.isEmpty {
-                warn(
-                    "keys_differ", new,
+                add(
+                    .keysDiffer, new,
                     "\(new.label) signs with \(enumeration(newKeys)), which the old region does not",
                     "check that the chain takes that key from the producer")
             }
@@ -350,7 +340,7 @@ public struct Preflight: Sendable {
             + "gate is configured"
         let isGateUnused = keys.isEmpty && oldKeys.isEmpty && !oldNodeos.isEmpty
         let isFatal = attached.count - without.count < quorum && !isGateUnused
-        add(isFatal ? .refusal : .warning, "no_key", new, what, "configure nodeos.signer in their files")
+        add(.noKey, new, what, "configure nodeos.signer in their files", as: isFatal ? .fault : .warning)
     }
 
     // MARK: - Across regions
@@ -361,15 +351,16 @@ public struct Preflight: Sendable {
             region.peers.compactMap { peer in peer.report.answer.map { ("\(peer.name) of \(region.label)", $0) } }
         }
         if let text = versionDifference(answers, naming: enumeration) {
-            warn("versions_differ", nil, text, "finish the update")
+            add(.versionsDiffer, nil, text, "finish the update")
         }
         if let clocks = ClockSpread(answers), clocks.apart > LiveCheck.maxClockOffset {
-            let severity: Severity = clocks.apart > Self.maxClockOffset ? .refusal : .warning
-            add(severity, "clocks_differ", nil, clocks.text, "synchronize their clocks")
+            add(
+                .clocksDiffer, nil, clocks.text, "synchronize their clocks",
+                as: clocks.apart > Self.maxClockOffset ? .fault : .warning)
         }
         for region in others where region.name != from?.label && region.up == 0 {
-            warn(
-                "region_silent", region,
+            add(
+                .regionSilent, region,
                 "no peer of \(region.label) gives a status, so whether it is active is unknown",
                 "reach it")
         }
@@ -377,15 +368,10 @@ public struct Preflight: Sendable {
 }
 
 extension StatusDocument.Nodeos {
-    /// Why this nodeos is not ready to continue from the given block, or nil if it is.
-    fileprivate func trouble(head number: Int64?) -> String? {
-        if !reachable { return "nodeos does not answer" }
-        switch condition {
-        case "wrong_chain": return "nodeos is on another chain"
-        case "diverged": return "nodeos is on another branch"
-        default: break
-        }
-        guard let number, let mine = head else { return head == nil ? "nodeos has not said its head yet" : nil }
+    /// What lies between this nodeos and the other region's head; nil if it can go on from there.
+    fileprivate func gap(to number: Int64?) -> String? {
+        if condition == .diverged { return "nodeos is on another branch" }
+        guard let number, let mine = head else { return head == nil ? "nodeos has not reported its head yet" : nil }
         let distance = number - Int64(mine.blockNum)
         return distance > Preflight.reach ? "chain is \(grouped(distance)) blocks behind" : nil
     }

@@ -18,7 +18,7 @@ struct RegionGroup: Sendable {
 
     /// The peers' answers to one round of status requests.
     struct Look: Sendable {
-        var reports: [PeerReport] = []
+        var reports: [StatusReply] = []
 
         /// The peer that holds the lease, if one answered.
         var leader: (target: PeerTarget, status: StatusDocument)? {
@@ -115,7 +115,7 @@ struct RegionGroup: Sendable {
             self.block = block
         }
 
-        func take(_ report: PeerReport) {
+        func take(_ report: StatusReply) {
             look.reports.append(report)
             guard isEnough || look.reports.count == expected else { return }
             promise.take()?.succeed(look)
@@ -152,19 +152,19 @@ struct RegionGroup: Sendable {
     }
 
     /// Fetches the block with this number and id.
-    func block(_ wanted: BlockReference, from peers: [PeerTarget]? = nil) -> CommittedBlock? {
+    func block(_ wanted: BlockReference, from peers: [PeerTarget]? = nil) -> LoggedBlock? {
         let found = block("id=\(wanted.blockID)", from: peers)?.block
         return found?.reference == wanted ? found : nil
     }
 
     /// Fetches a block from the first of the peers that has it.
     /// - Parameter query: `num=12`, or `id=...`.
-    func block(_ query: String, from peers: [PeerTarget]? = nil) -> (block: CommittedBlock, source: PeerTarget)? {
+    func block(_ query: String, from peers: [PeerTarget]? = nil) -> (block: LoggedBlock, source: PeerTarget)? {
         for target in peers ?? targets {
             guard
                 let document = try? inspector.document(
                     Endpoints.block, query: query, of: target, maxBytes: Inspector.maxBlockBytes),
-                let block = CommittedBlock(document)
+                let block = LoggedBlock(document)
             else { continue }
             return (block, target)
         }
@@ -173,7 +173,7 @@ struct RegionGroup: Sendable {
 }
 
 /// A block fetched from a peer, with two fields of its header.
-struct CommittedBlock: Hashable, Sendable {
+struct LoggedBlock: Hashable, Sendable {
     var reference: BlockReference
     /// A packed signed_block.
     var bytes: [UInt8]

@@ -11,13 +11,13 @@ struct SwitchReader {
     let groups: [Side: RegionGroup]
     let inspector: Inspector
     /// The blocks fetched so far.
-    var blocks: [BlockReference: CommittedBlock] = [:]
+    var blocks: [BlockReference: LoggedBlock] = [:]
     /// The answers of the latest round.
     private(set) var looks: [Side: RegionGroup.Look] = [:]
     /// The block from which the new region continued.
     private(set) var base: BlockReference?
     /// The block after `base`, and the peer that supplied it. A follower is independent of the block's producer.
-    private(set) var first: (block: CommittedBlock, source: PeerTarget, isIndependent: Bool)?
+    private(set) var first: (block: LoggedBlock, source: PeerTarget, isIndependent: Bool)?
 
     mutating func read(for engine: RegionSwitch) -> (from: Reading, to: Reading) {
         let waitForOld = groups[.from]?.startLook(untilHeld: nil)
@@ -78,7 +78,7 @@ struct SwitchReader {
             return nil
         }
         let number = base.blockNum + 1
-        func firstBlock(from peers: [PeerTarget]) -> (block: CommittedBlock, source: PeerTarget)? {
+        func firstBlock(from peers: [PeerTarget]) -> (block: LoggedBlock, source: PeerTarget)? {
             let found = groups[.to]?.block("num=\(number)", from: peers)
             return found?.block.reference.blockNum == number && found?.block.previous == base.blockID ? found : nil
         }

@@ -26,7 +26,7 @@ struct SwitchJob {
     /// The switch was seen in a region's log, so it can be resumed.
     var isSeen = false
     /// For a forced switch: the block to continue from, and what is known about the lost region.
-    var base: CommittedBlock?
+    var base: LoggedBlock?
     var givenUp: GivenUpRegion?
 
     /// The highest epoch that any peer has reported for any region.

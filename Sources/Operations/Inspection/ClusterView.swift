@@ -30,12 +30,15 @@ public struct ClusterView: Hashable, Sendable {
                 name: name, reports: inspection.reports.filter { $0.target.region == name },
                 quorumInFile: name.flatMap { inspection.quorumInFile[$0] })
         }
-        for index in regions.indices where regions[index].name == inspection.localPeer?.region {
-            regions[index].localPeer = inspection.localPeer
+        for index in regions.indices where regions.count > 1 || inspection.localPeer != nil {
+            if regions[index].name == inspection.localPeer?.region { regions[index].localPeer = inspection.localPeer }
+            regions[index].hasOtherRegions = regions.count > 1
+            regions[index].assess()
         }
+        // Whether a region is ready follows from its findings, and is one of them.
         for index in regions.indices where regions.count > 1 {
-            regions[index].hasOtherRegions = true
-            regions[index].readiness = Readiness(of: regions[index], among: regions)
+            regions[index].readiness = SwitchReadiness(of: regions[index], among: regions)
+            if regions[index].readiness?.isReady == false { regions[index].assess() }
         }
     }
 
@@ -58,10 +61,11 @@ public struct ClusterView: Hashable, Sendable {
         return alarms
     }
 
+    var isAllStandby: Bool { regions.count > 1 && regions.allSatisfy { $0.isActive == false } }
+
     /// Problems across regions.
     public var concerns: [String] {
-        let isAllStandby = regions.count > 1 && regions.allSatisfy { $0.isActive == false }
-        return regions.compactMap(\.openSwitch?.unended).uniqued()
+        regions.compactMap(\.openSwitch?.unended).uniqued()
             + (isAllStandby ? ["no region is active, so nothing produces"] : [])
     }
 
@@ -93,12 +97,6 @@ public struct ClusterView: Hashable, Sendable {
         case .degraded: 2
         case .unreachable: isDenied ? 77 : 69
         }
-    }
-
-    /// A summary of all regions in one sentence.
-    public var headline: String {
-        let alarm = alarms.map { "ALARM: \($0)" }
-        return (alarm + regions.map(\.headline) + concerns).joined(separator: "; ")
     }
 
     /// Finds a region, ignoring case. Nil selects the region of the configuration file or of the given peer.

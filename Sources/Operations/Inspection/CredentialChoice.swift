@@ -25,6 +25,8 @@ public struct Credentials: Sendable {
 public struct CredentialChoice: Hashable, Sendable {
     /// A hint for an operator whose request was rejected.
     static let hint = "the credentials come from PRODHA_TOKEN, PRODHA_TOKEN_FILE or --cert"
+    static let remedy =
+        "set PRODHA_TOKEN or PRODHA_TOKEN_FILE to a token from the peers' api.token_file, or give --cert"
 
     public var authorityFile: String?
     public var certificateFile: String?

@@ -28,6 +28,9 @@ struct Disagreement: Hashable, Sendable {
     /// The rule that settles the disagreement, if there is one.
     var note: String?
 
+    /// It does not pass by itself.
+    var isAboutFiles: Bool { subject == .quorum || subject == .members }
+
     var sentence: String {
         let sides = camps.map { camp in
             let verb = camp.peers.count + (camp.file ? 1 : 0) == 1 ? "says" : "say"

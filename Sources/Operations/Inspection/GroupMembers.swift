@@ -13,7 +13,7 @@ extension StatusDocument {
     var hasChangedMembers: Bool { raft.membersIndex ?? 0 > 0 }
 }
 
-extension [PeerReport] {
+extension [StatusReply] {
     /// The members after the latest change that any peer has applied. Nil if they never changed.
     var changedMembers: MembersDocument? {
         compactMap(\.answer?.status).filter(\.hasChangedMembers)

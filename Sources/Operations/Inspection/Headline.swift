@@ -2,44 +2,105 @@
 import API
 import Checks
 
-/// The sentence above the status table. It names every problem of the group, and the gravest of each peer.
-extension RegionView {
-    /// "east is producing, peer 2 leads, 2 of 3 up, peer 1 unreachable (connection refused)".
-    public var headline: String {
-        if up == 0 {
-            let caveat = "so whether it produces is unknown"
-            let summary =
-                isDenied
-                ? "\(label) refuses the token, \(caveat)"
-                : name == nil ? "nothing is known" : "\(label) is unreachable, \(caveat)"
-            guard let localPeerConcern else { return ([summary] + missing).joined(separator: ", ") }
-            let state = hasUnaskedPeer ? "whether \(label) produces is unknown here" : summary
-            return ([state, localPeerConcern] + missing).joined(separator: ", ")
+/// The sentence above the status table: the state, and the root causes. It says as much as fits two lines of 80 columns.
+private enum Detail: CaseIterable, Comparable {
+    case sentences
+    /// Each cause in two or three words.
+    case labels
+    /// The first cause alone, without the leader and the number of peers.
+    case firstLabel
+    /// Also the states and alarms are cut short.
+    case least
+
+    static func fitting(_ headline: (Detail) -> String) -> String {
+        func fits(_ text: String) -> Bool { wrapped(text, width: 80).count <= 2 }
+        for detail in allCases {
+            let text = headline(detail)
+            if fits(text) { return text }
         }
-        let (first, namesLeader) = clause
-        var parts = [first]
-        if !namesLeader { parts.append(leaderClause) }
-        if let upText { parts.append(upText) }
-        if !maintenance.isEmpty { parts.append("\(peerNames(maintenance.map(\.peer))) in maintenance") }
-        parts += missing
-        // The first clause may already say that there are no blocks.
-        parts += concerns(with: gravestFindings).filter { !($0.hasPrefix("no block for") && first.contains($0)) }
-        let disputed = disagreements.map(\.subject.text)
-        if !disputed.isEmpty { parts.append("they disagree about \(enumeration(disputed))") }
-        if let readiness, !readiness.isReady { parts.append(readiness.text) }
-        if !uncontrolled.isEmpty { parts.append("no nodeos is attached to \(peerNames(uncontrolled))") }
-        return (alarms.map { "ALARM: \($0)" } + [parts.joined(separator: ", ")]).joined(separator: "; ")
+        var words = headline(.least).prefix(160).split(separator: " ")
+        while !fits(words.joined(separator: " ") + " ...") { words.removeLast() }
+        return words.joined(separator: " ") + " ..."
     }
 
-    private var gravestFindings: [Finding] {
-        let all = listedFindings.filter { $0.check.severity >= .warning }
-        // The first clause already gives the reason why the leader cannot produce.
-        let isTold = { (finding: Finding) in
-            finding.peer == leader?.id && state.reason == .nodeosUnreachable
-                && finding.check.name == Check.nodeosAnswers.name
+    func shortened(_ text: String) -> String {
+        let lines = wrapped(text, width: 70)
+        return self == .least && lines.count > 1 ? lines[0] + " ..." : text
+    }
+
+    func alarms(_ all: [String]) -> [String] {
+        all.prefix(self == .sentences ? all.count : 1).map { "ALARM: " + shortened($0) }
+    }
+}
+
+extension ClusterView {
+    /// A summary of all regions in one sentence.
+    public var headline: String { Detail.fitting(sentence) }
+
+    /// The headline at any length, for messages that have no table below them.
+    public var synopsis: String { sentence(.sentences) }
+
+    private func sentence(_ detail: Detail) -> String {
+        let open = regions.contains { $0.openSwitch != nil } ? ["a switch has not ended"] : []
+        let idle = isAllStandby ? ["no region is active, so nothing produces"] : []
+        let alarms = detail.alarms(alarms + regions.flatMap(\.alarms))
+        return (alarms + regions.map { $0.summary(detail) } + open + idle).joined(separator: "; ")
+    }
+}
+
+extension RegionView {
+    /// "east is producing, peer 2 leads, 2 of 3 up, peer 1 unreachable (connection refused)".
+    public var headline: String { Detail.fitting(sentence) }
+
+    /// See `ClusterView.synopsis`.
+    public var synopsis: String { sentence(.sentences) }
+
+    private func sentence(_ detail: Detail) -> String {
+        (detail.alarms(alarms) + [summary(detail)]).joined(separator: "; ")
+    }
+
+    fileprivate func summary(_ detail: Detail) -> String {
+        var causes = causes(detail)
+        if detail >= .firstLabel, causes.count > 1 { causes = [causes[0], "and \(causes.count - 1) more"] }
+        guard up > 0 else { return ([unreachableClause] + causes).joined(separator: ", ") }
+        let (first, namesLeader) = clause
+        let numbers = detail >= .firstLabel ? [] : [namesLeader ? nil : leaderClause, upText].compactMap(\.self)
+        return ([detail.shortened(first)] + numbers + causes).joined(separator: ", ")
+    }
+
+    private var unreachableClause: String {
+        if stoppedLocalPeer != nil, hasUnaskedPeer { return "whether \(label) produces is unknown here" }
+        let caveat = "so whether it produces is unknown"
+        if isDenied { return "\(label) refuses the token, \(caveat)" }
+        return name == nil ? "nothing is known" : "\(label) is unreachable, \(caveat)"
+    }
+
+    private func causes(_ detail: Detail) -> [String] {
+        let roots = findings.rootCauses.filter { $0.severity >= .warning && !isInClause($0) }
+        var causes = roots.merged.flatMap { shared -> [String] in
+            switch shared.first.check {
+            case .peersAnswer where !shared.first.isExpected:
+                missing(peers.filter { shared.peers.contains($0.id ?? -1) }, detail)
+            case .localPeer: ["this machine's \(peerNames(shared.peers)) does not run"]
+            case .maintenance: ["\(peerNames(shared.peers)) in maintenance"]
+            case .peersAgree where strays.isEmpty:
+                ["they disagree about \(enumeration(disagreements.map(\.subject.text)))"]
+            default: [detail == .sentences ? shared.sentence : shared.label]
+            }
         }
-        let ofPeers = all.filter { $0.peer != nil }.grouped(by: \.peer).map { $0.elements[0] }
-        return ofPeers.filter { !isTold($0) } + all.filter { $0.peer == nil }
+        if up == 0 { causes += missing(peers.filter { stoppedLocalPeer == nil || $0.id != localPeer?.id }, detail) }
+        if !uncontrolled.isEmpty { causes.append("no nodeos is attached to \(peerNames(uncontrolled))") }
+        return causes.uniqued()
+    }
+
+    /// Whether another part of the headline says it.
+    private func isInClause(_ finding: Finding) -> Bool {
+        switch finding.check {
+        case .safety, .production, .blocksMade: true
+        case .regionSwitch: openSwitch != nil
+        case .nodeosAnswers: finding.peer == leader?.id && state.reason == .nodeosUnreachable
+        default: false
+        }
     }
 
     private var leaderClause: String {
@@ -70,7 +131,7 @@ extension RegionView {
         case .stopped(let reason): return ("\(cannot): \(leads) \(printable(reason.clause, limit: 60))", true)
         case .unknown:
             let follows = leader.map { "peer \($0.id) leads, as others say, but does not answer itself" }
-            return ("whether \(label) produces is unknown: \(follows ?? "nobody can tell")", true)
+            return ("whether \(label) produces is unknown: \(follows ?? "no peer names a leader")", true)
         case .unreachable: return ("\(label) is unreachable", true)
         }
     }
@@ -81,9 +142,7 @@ extension RegionView {
             return "\(label) may produce, but is not in the chain's schedule"
         }
         if isSeenProducing { return "\(label) is producing" }
-        // The group's findings quote this clause, so only the leader's own can be used here.
-        let leadersFindings = peers.filter { $0.id == leader?.id }.flatMap { results(of: $0).findings }
-        let hasFault = leadersFindings.contains { $0.check.severity >= .fault }
+        let hasFault = peers.contains { $0.isLeader && results(of: $0).obstacle != nil }
         // Between two turns no block is due.
         if nextTurnIn != nil, !hasFault, quiet.map({ $0 <= Margin.quiet }) == true, lastTurns.last?.made != 0 {
             return "\(label) \(lastTurns.isEmpty ? "waits for its turn" : "is producing")"
@@ -94,8 +153,9 @@ extension RegionView {
     }
 
     /// The peers that returned no status, grouped by reason.
-    var missing: [String] {
+    private func missing(_ peers: [PeerView], _ detail: Detail) -> [String] {
         func reason(_ peer: PeerView) -> String? {
+            guard detail == .sentences else { return peer.report.failure?.adjective }
             let heard = peer.heardBy.isEmpty ? "" : ", though other peers hear it"
             // This text is the program's own, and says what to do.
             let limit = if case .cannotBeCalled = peer.report.failure { 200 } else { 80 }

@@ -82,7 +82,7 @@ public final class Inspector: Sendable {
     /// Peers answer at different moments, so around a hand-over both the old and the new leader can say that they may
     /// produce. That is an alarm only if they still say so after both have answered. A claim stands if its peer does not
     /// answer again.
-    private func askRivalsAgain(_ reports: [PeerReport]) -> EventLoopFuture<[PeerReport]> {
+    private func askRivalsAgain(_ reports: [StatusReply]) -> EventLoopFuture<[StatusReply]> {
         let producers = reports.filter { $0.answer?.status.production.canProduce == true }
         let holders = reports.filter { $0.answer?.status.raft.lease.held == true }
         let sharesLease = holders.grouped(by: \.answer?.status.peer.region).contains { $0.elements.count > 1 }
@@ -96,7 +96,7 @@ public final class Inspector: Sendable {
     }
 
     /// Adds reports for the members that joined a group after the configuration file was written.
-    private func askNewMembers(_ reports: [PeerReport]) -> EventLoopFuture<[PeerReport]> {
+    private func askNewMembers(_ reports: [StatusReply]) -> EventLoopFuture<[StatusReply]> {
         let members = reports.compactMap(\.answer?.status).filter(\.hasChangedMembers).flatMap(\.neighbours)
         var new: [PeerTarget] = []
         for member in members where !(reports.map(\.target) + new).contains(where: member.isSamePeer) {
@@ -106,16 +106,16 @@ public final class Inspector: Sendable {
         return ask(new).map { reports + $0 }
     }
 
-    private func ask(_ targets: [PeerTarget]) -> EventLoopFuture<[PeerReport]> {
+    private func ask(_ targets: [PeerTarget]) -> EventLoopFuture<[StatusReply]> {
         EventLoopFuture.whenAllSucceed(targets.map { ask($0) }, on: eventLoop)
     }
 
     /// Asks the seed and the peers that its first answer listed. The reports are sorted by id.
-    private func askGroup(of seed: PeerTarget) -> EventLoopFuture<[PeerReport]> {
+    private func askGroup(of seed: PeerTarget) -> EventLoopFuture<[StatusReply]> {
         let first = ask(discovered.value.first { $0.api == seed.api } ?? seed)
         let known = ask(discovered.value.filter { $0.api != seed.api })
         return first.flatMap { [self] report in
-            let first = PeerReport(target: report.identifiedTarget, outcome: report.outcome)
+            let first = StatusReply(target: report.identifiedTarget, outcome: report.outcome)
             var others = known
             if report.target.id == nil, let neighbours = report.answer?.status.neighbours {
                 discovered.value = [first.target] + neighbours
@@ -131,12 +131,12 @@ public final class Inspector: Sendable {
     /// Asks one peer for its status directly, and also through a relay if that fails or is slow. The first status wins;
     /// if both routes fail, the report has the direct route's failure, unless the relay refused the token. Must be called
     /// on the event loop.
-    func ask(_ target: PeerTarget, timeoutMS: Int64? = nil) -> EventLoopFuture<PeerReport> {
+    func ask(_ target: PeerTarget, timeoutMS: Int64? = nil) -> EventLoopFuture<StatusReply> {
         let timeoutMS = timeoutMS ?? self.timeoutMS
         let router = router.value
-        let result = eventLoop.makePromise(of: PeerReport.self)
+        let result = eventLoop.makePromise(of: StatusReply.self)
         var isAnswered = false
-        func accept(_ report: PeerReport, isRelayed: Bool) {
+        func accept(_ report: StatusReply, isRelayed: Bool) {
             guard !isAnswered, report.answer != nil else { return }
             isAnswered = true
             router.setRoute(to: target, isRelayed: isRelayed)
@@ -187,7 +187,7 @@ public final class Inspector: Sendable {
     private func status(
         of target: PeerTarget, _ timeoutMS: Int64,
         via send: (PeerRouter.Request, PeerTarget) -> EventLoopFuture<HTTPAnswer>
-    ) -> EventLoopFuture<PeerReport> {
+    ) -> EventLoopFuture<StatusReply> {
         let start = NIODeadline.now()
         let request = PeerRouter.Request(path: Endpoints.status.path(query: "group=true"), timeoutMS: timeoutMS)
         return send(request, target).flatMapThrowing { response in
@@ -195,10 +195,10 @@ public final class Inspector: Sendable {
             var status = try Self.status(in: response, from: target)
             let known = status.group.take() ?? []
             let answer = PeerAnswer(status: status, known: known, at: .now, roundTrip: roundTrip)
-            return PeerReport(target: target, outcome: .success(answer))
+            return StatusReply(target: target, outcome: .success(answer))
         }.recover { error in
-            let failure = target.api.map { PeerFailure(error, place: $0.place, timeoutMS: timeoutMS) }
-            return PeerReport(target: target, outcome: .failure(failure ?? .notListed))
+            let failure = target.api.map { _ in PeerFailure(error, timeoutMS: timeoutMS) }
+            return StatusReply(target: target, outcome: .failure(failure ?? .notListed))
         }
     }
 

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import API
+import Checks
 
 /// Names the situations in which the guarantees of Documentation/concepts.md do not hold.
 extension RegionView {
@@ -17,7 +18,7 @@ extension RegionView {
 
     /// Leap leaves its own block for another one of that height only when the other's child arrives. If every nodeos
     /// that runs is in that position, nobody can make the child.
-    var stopOnAbandonedBlock: String? {
+    var stopOnAbandonedBlock: Symptom? {
         let attached = answers.filter { $0.status.nodeos?.reachable == true }
         func waitsForChild(_ peer: PeerAnswer) -> Bool {
             // A nodeos that cannot follow for another reason reports it as its problem.
@@ -30,9 +31,10 @@ extension RegionView {
             attached.allSatisfy(waitsForChild)
         else { return nil }
         let names = peerNames(attached.map(\.id))
-        return
+        return Symptom(
             "the nodeos of \(names) holds an abandoned block \(block), and Leap leaves it only for block \(UInt64(block) + 1), "
-            + "which no running nodeos can make: bring back the peer that made the committed block \(block), or restore "
-            + "this nodeos from a snapshot"
+                + "which no running nodeos can make",
+            remedy: "bring back the peer that made the committed block \(block), or restore this nodeos from a snapshot"
+        )
     }
 }

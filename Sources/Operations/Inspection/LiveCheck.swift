@@ -5,21 +5,6 @@ import Configuration
 
 /// `prodha validate --live`: compares the running peers with a configuration file and with each other.
 public struct LiveCheck: Hashable, Sendable {
-    public struct Finding: CustomStringConvertible, TreeValue, Hashable, Sendable {
-        public var severity: Diagnostic.Severity
-        /// Nil for a finding about several peers.
-        public var peer: Int?
-        public var message: String
-        public var suggestion: String
-
-        public var description: String {
-            "\(severity.rawValue): \(peer.map { "peer \($0) " } ?? "")\(message); \(suggestion)"
-        }
-
-        public var document: Tree {
-            ["severity": severity.rawValue, "peer": peer, "message": message, "suggestion": suggestion]
-        }
-    }
 
     /// The tolerated clock difference, in milliseconds. nodeos timestamps its blocks, and a slot lasts 500 ms.
     public static let maxClockOffset = Margin.clock.value
@@ -31,6 +16,7 @@ public struct LiveCheck: Hashable, Sendable {
     /// No peer returned a status, and at least one rejected the token.
     public var isDenied: Bool
     public private(set) var outdated: [OutdatedFile] = []
+    private let answers: [PeerAnswer]
     private let group: MembersDocument?
 
     /// - Parameters:
@@ -40,26 +26,28 @@ public struct LiveCheck: Hashable, Sendable {
     public init(_ directory: PeerDirectory, _ configuration: Configuration?, _ inspection: Inspection) {
         region = directory.regionName
         let reports = inspection.reports.filter { $0.target.region == directory.regionName }
-        let answers = reports.compactMap(\.answer)
+        answers = reports.compactMap(\.answer)
         isReachable = !answers.isEmpty
-        isDenied = answers.isEmpty && reports.contains { $0.failure?.isDenial == true }
+        isDenied = !isReachable && reports.contains { $0.failure?.isDenial == true }
         group = reports.changedMembers
         for report in reports {
             guard let failure = report.failure else { continue }
             add(
-                .warning, report.target.id, "gave no status, so it was not compared: \(printable(failure.message))",
+                .peerMissing, report.target.id, "gave no status, so it was not compared: \(printable(failure.message))",
                 "see prodha status")
         }
         for answer in answers { compare(answer, directory, configuration) }
         timings = TimingAdvice(answers.map(\.status))
         if let timings, timings.isUrgent {
-            add(.warning, nil, timings.text, "write them into every file, and restart the peers one after the other")
+            add(
+                .fileTimings, nil, timings.text, "write them into every file, and restart the peers one after the other"
+            )
         }
         if let text = versionDifference(answers.map { ($0.id, $0) }, naming: peerNames) {
-            add(.warning, nil, text, "finish the update")
+            add(.versionsDiffer, nil, text, "finish the update")
         }
         if let clocks = ClockSpread(answers.map { ("peer \($0.id)", $0) }), clocks.apart > Self.maxClockOffset {
-            add(.warning, nil, clocks.text, "synchronize their clocks")
+            add(.clocksDiffer, nil, clocks.text, "synchronize their clocks")
         }
         compareState(answers, configuration)
         compareMembers(directory)
@@ -70,8 +58,12 @@ public struct LiveCheck: Hashable, Sendable {
         if let file = group.flatMap({ OutdatedFile(directory, $0) }) { outdated.append(file) }
     }
 
-    private mutating func add(_ severity: Diagnostic.Severity, _ peer: Int?, _ message: String, _ suggestion: String) {
-        findings.append(Finding(severity: severity, peer: peer, message: message, suggestion: suggestion))
+    private mutating func add(_ check: Check, _ peer: Int?, _ text: String, _ remedy: String) {
+        let whereabouts = answers.first { $0.id == peer }.map {
+            Facts($0.status, others: [], now: $0.at).whereabouts(of: $0.id)
+        }
+        findings.append(
+            Finding(check, Symptom(peer == nil ? .sentence : .it, text, remedy: remedy).about(peer), at: whereabouts))
     }
 
     private mutating func compare(_ answer: PeerAnswer, _ directory: PeerDirectory, _ configuration: Configuration?) {
@@ -79,25 +71,27 @@ public struct LiveCheck: Hashable, Sendable {
         let status = answer.status
         if group == nil, status.raft.quorumSize != directory.quorumSize {
             add(
-                .error, id, "runs with the quorum \(status.raft.quorumSize), the file says \(directory.quorumSize)",
+                .fileQuorum, id,
+                "runs with the quorum \(status.raft.quorumSize), the file says \(directory.quorumSize)",
                 "the files cannot change it once a group has run: correct the file")
         }
         let members = Set(answer.members)
         let listed = Set(directory.peers.map(\.id))
         if group == nil, members != listed {
             add(
-                .error, id, "runs with the peers \(idList(members)), the file lists \(idList(listed))",
+                .fileMembers, id, "runs with the peers \(idList(members)), the file lists \(idList(listed))",
                 "the files cannot change them once a group has run: correct the file, and use prodha member")
         }
         for peer in directory.peers {
             let address = peer.id == id ? status.peer.address : status.peers.first { $0.id == peer.id }?.address
             guard let address, address != peer.address.description else { continue }
             add(
-                .warning, id, "runs with \(printable(address)) for peer \(peer.id), the file says \(peer.address)",
-                "restart it if the file is right")
+                .fileAddresses, id,
+                "runs with \(printable(address)) for peer \(peer.id), the file says \(peer.address)",
+                "if the file is right, on {host}: systemctl restart {service}")
         }
         if let finding = Check.files.finding(in: status, at: answer.at) {
-            add(.warning, id, "does not run with its files: \(finding.text)", finding.remedy)
+            findings.append(finding)
         }
         guard let configuration, configuration.selfID == id else { return }
         if let running = status.nodeos?.signer?.keys,
@@ -105,14 +99,14 @@ public struct LiveCheck: Hashable, Sendable {
             Set(running) != Set(written)
         {
             add(
-                .warning, id,
+                .fileKeys, id,
                 "signs with \(printable(enumeration(running), limit: 1000)), the file says \(enumeration(written))",
-                "restart it if the file is right")
+                "if the file is right, on {host}: systemctl restart {service}")
         }
         let expiry = Milliseconds(configuration.leadershipExpiry)
         if status.raft.lease.expiryMS != expiry {
             add(
-                .warning, id,
+                .fileTimings, id,
                 "runs with leadership_expiry_ms \(Int(status.raft.lease.expiryMS.value)), the file says \(Int(expiry.value))",
                 "timings take effect at the next start")
         }
@@ -129,12 +123,12 @@ public struct LiveCheck: Hashable, Sendable {
             + "is_active_raft_cluster \(configuration.isActive)"
         guard state.regionActive else {
             return add(
-                .warning, nil, text, "the group decides, not the file; correct the file so that nobody is misled")
+                .fileActivity, nil, text, "the group decides, not the file; correct the file so that nobody is misled")
         }
         // After `prodha activate` the files may stay as they are. The peer knows whether its `false` counts.
         let own = answers.first { $0.id == configuration.selfID }?.status.evidence
         guard own?.forbiddenByFile != false else { return }
-        add(.warning, nil, text, "that keeps the peer from producing; correct the file, and reload")
+        add(.fileActivity, nil, text, "that keeps the peer from producing; correct the file, and reload")
     }
 
     /// 0 everything matches, 2 something differs, 69 no peer answers, 77 the token is rejected.
@@ -143,9 +137,22 @@ public struct LiveCheck: Hashable, Sendable {
     public var document: Tree {
         [
             "region": region, "reachable": isReachable, "timings": timings?.document, "outdated_files": outdated,
-            "findings": findings,
+            "findings": findings.map { finding -> Tree in
+                [
+                    "severity": finding.level.rawValue, "check": finding.check.name, "peer": finding.peer,
+                    "message": finding.predicate, "suggestion": finding.remedy,
+                ]
+            },
         ]
     }
+
+    /// One for each finding.
+    public var lines: [String] { findings.map { "\(region): \($0.level.rawValue): \($0.sentence); \($0.remedy)" } }
+}
+
+extension Finding {
+    /// The severity in the terms of `prodha validate`.
+    var level: Diagnostic.Severity { severity >= .fault ? .error : .warning }
 }
 
 /// The largest difference between the clocks of two peers.

@@ -65,21 +65,55 @@ struct PeerPorts: Hashable, Sendable {
         return address.withSockAddr { bind(descriptor, $0, socklen_t($1)) } == 0
     }
 
+    /// The peer, if its API has refused the connection only because it listens on the loopback of another machine.
+    private func hiddenPeer(of report: StatusReply, local: LocalPeer?) -> Peer? {
+        guard report.target.region == region, report.failure == .refused, configuration.apiListen.isLoopback else {
+            return nil
+        }
+        return configuration.peers.first {
+            $0.id == report.target.id && $0.id != local?.id && !$0.api.endpoint.isLoopback
+        }
+    }
+
+    /// Replaces the refusals of such APIs by what the peers' ports show. A status from there is not used: its peer has no
+    /// link to those that answered, and may belong to another group by now.
+    func examineRefusals(_ reports: [StatusReply], local: LocalPeer?, timeoutMS: Int64, on eventLoop: any EventLoop)
+        -> EventLoopFuture<[StatusReply]>
+    {
+        let identity = configuration.tls.flatMap { try? TLSIdentity($0) }
+        let answers: [EventLoopFuture<StatusReply>] = reports.map { report in
+            guard let peer = hiddenPeer(of: report, local: local) else { return eventLoop.makeSucceededFuture(report) }
+            return StatusInquiry.ask(peer.address, as: identity, timeout: .milliseconds(timeoutMS), on: eventLoop)
+                .map { _ in PeerFailure.unlinked }.recover { Self.failure($0, timeoutMS: timeoutMS) }
+                .map { StatusReply(target: report.target, outcome: .failure($0)) }
+        }
+        return EventLoopFuture.whenAllSucceed(answers, on: eventLoop)
+    }
+
+    private static func failure(_ error: any Error, timeoutMS: Int64) -> PeerFailure {
+        switch error as? StatusInquiry.Failure {
+        case .refused: .refused
+        case .declined: .unlinked
+        case .cannotConnect(let reason): .portUnreachable(reason)
+        case .noAnswer, nil: .portUnreachable("no answer within \(timeoutMS) ms")
+        }
+    }
+
     /// Asks the peers of the file's region whose APIs refused the connection, or were silent.
-    func ask(_ reports: [PeerReport], local: LocalPeer?, timeoutMS: Int64, on eventLoop: any EventLoop)
-        -> EventLoopFuture<[PeerReport]>
+    func ask(_ reports: [StatusReply], local: LocalPeer?, timeoutMS: Int64, on eventLoop: any EventLoop)
+        -> EventLoopFuture<[StatusReply]>
     {
         let identity = Result { try configuration.tls.map { try TLSIdentity($0) } }
-        let answers: [EventLoopFuture<PeerReport>] = reports.map { report in
+        let answers: [EventLoopFuture<StatusReply>] = reports.map { report in
             guard report.target.region == region,
                 let peer = configuration.peers.first(where: { $0.id == report.target.id })
             else { return eventLoop.makeSucceededFuture(report) }
             /// Only an API on the loopback of another machine refuses although its peer may run.
-            @Sendable func unasked(_ why: String) -> PeerReport {
+            @Sendable func unasked(_ why: String) -> StatusReply {
                 guard let local, peer.id != local.id, configuration.apiListen.isLoopback, !peer.api.endpoint.isLoopback
                 else { return report }
                 let text = "its API listens on loopback only, and \(why); run this on another machine of the group"
-                return PeerReport(target: report.target, outcome: .failure(.cannotBeCalled(text)))
+                return StatusReply(target: report.target, outcome: .failure(.cannotBeCalled(text)))
             }
             guard case .success(let identity) = identity else {
                 return eventLoop.makeSucceededFuture(unasked("this user cannot read the peers' certificate"))
@@ -90,11 +124,15 @@ struct PeerPorts: Hashable, Sendable {
                     let status = try StatusDocument(json: json)
                     guard status.peer.id == peer.id, status.peer.region == region else { return report }
                     let roundTrip = Milliseconds(nanoseconds: (NIODeadline.now() - start).nanoseconds)
-                    return PeerReport(
+                    return StatusReply(
                         target: report.target,
                         outcome: .success(PeerAnswer(status: status, at: .now, roundTrip: roundTrip)))
                 }.recover { error in
-                    guard case StatusInquiry.Failure.declined(let why) = error else { return report }
+                    guard case StatusInquiry.Failure.declined(let why) = error else {
+                        guard hiddenPeer(of: report, local: local) != nil else { return report }
+                        return StatusReply(
+                            target: report.target, outcome: .failure(Self.failure(error, timeoutMS: timeoutMS)))
+                    }
                     return unasked("its peer port gives no status (\(why))")
                 }
         }
@@ -115,10 +153,8 @@ extension Inspector {
         let local = ports.localPeer(candidateAddresses: (try? wait(for: addresses)) ?? [])
         // If the APIs were silent, the machines probably are, and a second timeout would only delay the answer.
         let isWorthAsking = own.allSatisfy { $0.failure?.isSilence == true } && own.contains { $0.failure == .refused }
-        if isWorthAsking,
-            let reports = try? wait(
-                for: ports.ask(inspection.reports, local: local, timeoutMS: timeoutMS, on: eventLoop))
-        {
+        let ask = isWorthAsking ? ports.ask : ports.examineRefusals
+        if let reports = try? wait(for: ask(inspection.reports, local, timeoutMS, eventLoop)) {
             inspection.reports = reports
         }
         inspection.localPeer = local

@@ -43,7 +43,7 @@ final class PeerRouter {
     }
 
     /// Updates `relays` with the result of a direct status request.
-    func track(_ probe: EventLoopFuture<PeerReport>) {
+    func track(_ probe: EventLoopFuture<StatusReply>) {
         probes += 1
         probe.assumeIsolated().whenSuccess { [self] report in
             probes -= 1

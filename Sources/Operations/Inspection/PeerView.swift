@@ -19,7 +19,7 @@ public struct PeerView: Hashable, Sendable {
         }
     }
 
-    public let report: PeerReport
+    public let report: StatusReply
     public let isLeader: Bool
     /// The peer is a new member without a vote.
     let isJoining: Bool
@@ -32,7 +32,7 @@ public struct PeerView: Hashable, Sendable {
     /// This peer's entry in the status of each other peer.
     private var links: [StatusDocument.OtherPeer] = []
 
-    init(_ report: PeerReport, in region: RegionView) {
+    init(_ report: StatusReply, in region: RegionView) {
         let id = report.target.id
         let best = region.bestCommitIndex ?? 0
         self.report = report

@@ -6,7 +6,7 @@ import Checks
 extension RegionView {
     public var verdict: ClusterView.Verdict {
         if up == 0 { return .unreachable }
-        return findings.contains { $0.check.severity >= .warning } ? .degraded : .well
+        return findings.contains { $0.severity >= .warning } ? .degraded : .well
     }
 
     /// Safety violations.
@@ -60,55 +60,14 @@ extension RegionView {
         return ", but the answers are \(span(Double(last - first))) apart: look again"
     }
 
-    /// Problems that make the region degraded, other than missing answers and disagreements.
+    /// For JSON: the findings that make the region degraded, except those that have members of their own there.
     public var concerns: [String] {
-        concerns(with: listedFindings.filter { $0.check.severity >= .warning })
-    }
-
-    func concerns(with findings: [Finding]) -> [String] {
-        var concerns = [localPeerConcern].compactMap { $0 } + comparisons + findings.merged.map(\.sentence)
-        if !hasQuorum, !answers.isEmpty, let quorum, state.reason != .noQuorum {
-            concerns.append("fewer than the quorum of \(quorum) answer")
-        }
-        return concerns
-    }
-
-    var localPeerConcern: String? {
-        guard let localPeer, peers.first(where: { $0.id == localPeer.id })?.isDown == true else { return nil }
-        return
-            "this machine's peer \(localPeer.id) does not run (start it: \(shell("systemctl start \(localPeer.service)")))"
+        let separate: [Check] = [.safety, .production, .peersAnswer, .peersAgree, .regionSwitch, .maintenance]
+        return strays.map { Finding(.peersAgree, $0).sentence }
+            + findings.filter { $0.severity >= .warning && !separate.contains($0.check) }.merged.map(\.sentence)
     }
 
     func wasRemoved(_ id: Int) -> Bool { changedMembers?.members.contains { $0.id == id } == false }
-
-    /// Problems that show only when the peers' answers are put side by side.
-    var comparisons: [String] {
-        var concerns = [stopOnAbandonedBlock].compactMap { $0 }
-        for answer in answers {
-            let committed = answer.status.raft.commitIndex
-            if wasRemoved(answer.id) {
-                concerns.append("peer \(answer.id) was removed from the group and still runs: disable its service")
-            } else if let best = bestCommitIndex, committed > best {
-                concerns.append("peer \(answer.id), of another term, has committed \(committed - best) entries more")
-            }
-        }
-        if [.noLeader, .noQuorum].contains(state.reason), let latencyConcern { concerns.append(latencyConcern) }
-        return concerns
-    }
-
-    /// Reports that the round trip to a quorum is too long for the configured timings.
-    private var latencyConcern: String? {
-        guard let quorum else { return nil }
-        for answer in answers {
-            guard let time = answer.status.peers.compactMap(\.rttMS).reachingQuorum(of: quorum),
-                time.value * 2 > answer.status.raft.lease.expiryMS.value
-            else { continue }
-            return
-                "a round trip from peer \(answer.id) to a quorum takes \(span(time.value)), too long for these "
-                + "timings: write a longer election_timeout_lower_bound_ms and leadership_expiry_ms into every file"
-        }
-        return nil
-    }
 
     /// The peers whose block producer is controlled neither by prodha nor by another program.
     var uncontrolled: [Int] {
@@ -117,7 +76,9 @@ extension RegionView {
 
     /// Hints for the operator. They do not affect the verdict.
     public var notices: [String] {
-        var notices = outdatedFileNotices + listedFindings.filter { $0.check.severity == .note }.merged.map(\.sentence)
+        // A note without an alert is for `doctor` alone.
+        let notes = findings.rootCauses.filter { $0.severity == .note && $0.check.alert != nil }
+        var notices = outdatedFileNotices + notes.merged.map(\.sentence)
         if !uncontrolled.isEmpty {
             notices.append(
                 "no nodeos is attached to \(peerNames(uncontrolled)), so any with the producer's key makes blocks of its "

@@ -1,7 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
+import Checks
 
-/// The state of one region, derived from its peers' answers. `RegionHealth.swift` finds the problems in it.
+/// The state of one region, derived from its peers' answers. `RegionChecks.swift` finds the problems in it.
 public struct RegionView: Hashable, Sendable {
     public struct Leader: Hashable, Sendable {
         public var id: Int
@@ -53,15 +54,19 @@ public struct RegionView: Hashable, Sendable {
     public private(set) var peers: [PeerView] = []
     public let leader: Leader?
     /// Whether the region could take over now. Nil unless it is standby, answers, and other regions were asked too.
-    public var readiness: Readiness?
+    public var readiness: SwitchReadiness?
     var hasOtherRegions = false
     var localPeer: PeerPorts.LocalPeer?
+    /// The results of all checks; nil if no peer answered. `assess` sets it and `findings`.
+    public internal(set) var assessment: Assessment?
+    /// Everything that `prodha doctor` finds, notes too: the root causes, then their consequences.
+    public internal(set) var findings: [Finding] = []
     let answers: [PeerAnswer]
     let quorumInFile: Int?
     /// Nil while the members are those of the configuration files.
     let changedMembers: MembersDocument?
 
-    init(name: String?, reports: [PeerReport], quorumInFile: Int?) {
+    init(name: String?, reports: [StatusReply], quorumInFile: Int?) {
         self.name = name
         self.quorumInFile = quorumInFile
         answers = reports.compactMap(\.answer)
@@ -72,9 +77,10 @@ public struct RegionView: Hashable, Sendable {
         let unlisted = Set(members).subtracting(reports.compactMap(\.target.id)).sorted()
         let unasked = unlisted.prefix(ClusterView.maxReported).map { id in
             let target = PeerTarget(region: name, id: id, api: nil, origin: .derived)
-            return PeerReport(target: target, outcome: .failure(.notListed))
+            return StatusReply(target: target, outcome: .failure(.notListed))
         }
         peers = (reports + unasked).map { PeerView($0, in: self) }
+        assess()
     }
 
     // MARK: - Group
@@ -90,7 +96,7 @@ public struct RegionView: Hashable, Sendable {
     }
     /// "2 of 3 up". Nil if a peer could not be asked, or if the fault may be this machine's, because the others may well
     /// be up.
-    var upText: String? { hasUnaskedPeer || up == 0 && localPeerConcern != nil ? nil : "\(up) of \(total) up" }
+    var upText: String? { hasUnaskedPeer || up == 0 && stoppedLocalPeer != nil ? nil : "\(up) of \(total) up" }
     /// Enough peers answer, but too many of them came without data to elect a leader.
     var lacksVotes: Bool {
         let voters = answers.filter { $0.status.evidence?.voter ?? true }

@@ -32,7 +32,7 @@ extension Inspector {
                 return RegionHistory(region: region.name, peerID: peer.id, entries: history.all, note: note)
             }
             return RegionHistory(
-                region: region.name, peerID: nil, entries: [], note: region.headline, isDenied: view.isDenied)
+                region: region.name, peerID: nil, entries: [], note: region.synopsis, isDenied: view.isDenied)
         }
     }
 }

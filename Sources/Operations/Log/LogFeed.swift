@@ -90,7 +90,7 @@ extension Inspector {
             guard found.status != nil else { throw unavailable("\(found.name): \(found.failureText)") }
             candidates = [found]
         }
-        var reason = region.headline
+        var reason = region.synopsis
         for peer in candidates {
             let target = peer.report.target
             do {

@@ -39,7 +39,7 @@ extension Inspector {
             }
             return RegionLoss(
                 region: region.name, peerID: best?.peerID, document: best?.document,
-                note: best == nil ? region.headline : nil, isDenied: region.isDenied,
+                note: best == nil ? region.synopsis : nil, isDenied: region.isDenied,
                 givenUp: best == nil ? givenUp(region, view.regions) : nil)
         }
     }

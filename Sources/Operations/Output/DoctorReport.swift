@@ -54,7 +54,7 @@ extension Report<Diagnosis> {
             let prefix = view.regions.count > 1 ? "\(printable(region.label)), " : ""
             for loss in region.losses {
                 lines += wrapped(prefix + loss.text, width: width, indent: 2).map {
-                    loss.obstacle == nil ? $0 : style.yellow($0)
+                    loss.survival == .survives ? $0 : style.yellow($0)
                 }
             }
         }
@@ -63,18 +63,25 @@ extension Report<Diagnosis> {
 
     private func rows(_ result: CheckResult) -> [String] {
         let (mark, name) = (
-            result.state == "passed" ? "ok" : result.finding?.check.severity.rawValue ?? "-", result.check.name
+            result.outcome == .passed ? "ok" : result.finding?.severity.rawValue ?? "-", result.check.name
         )
         let nameWidth = Check.all.map(\.name.count).max() ?? 0
         let head = "  \(mark)\(spaces(9 - mark.count))\(name)\(spaces(nameWidth + 1 - name.count))"
-        let texts = [result.text] + (result.finding.map { ["remedy: \($0.remedy)"] } ?? [])
+        let found = result.findings.flatMap { finding in
+            [
+                result.text(of: finding),
+                finding.cause.map { "follows from: \($0.text)" }
+                    ?? "\(finding.isExpected ? "next" : "remedy"): \(finding.remedy)",
+            ]
+        }
+        let texts = found.isEmpty ? [result.text] : found
         // A narrow terminal has no room beside the names.
         let lines =
             width - head.count >= 30
             ? hanging(head, texts.flatMap { wrapped($0, width: width - head.count) })
             : ["  \(mark) \(name)"] + texts.flatMap { wrapped($0, width: max(16, width - 4)) }.map { spaces(4) + $0 }
-        guard let severity = result.finding?.check.severity else {
-            return result.state == "passed" ? lines : lines.map(style.dim)
+        guard let severity = result.finding?.severity else {
+            return result.outcome == .passed ? lines : lines.map(style.dim)
         }
         return severity == .note ? lines : lines.map(severity == .warning ? style.yellow : style.red)
     }
@@ -83,13 +90,14 @@ extension Report<Diagnosis> {
         let rows = view.regions.flatMap { region in
             (region.groupResults + region.peers.flatMap(region.results)).map { result -> TSVRow in
                 [
-                    region.name, result.peer, result.check.name, result.check.severity.rawValue, result.state,
+                    region.name, result.peer, result.check.name, result.severity.rawValue, result.state,
                     result.text,
-                    result.finding?.remedy,
+                    result.remedy, result.cause?.check, result.cause?.peer,
                 ]
             }
         }
-        return tsvTable(["region", "peer", "check", "severity", "state", "text", "remedy"], rows)
+        return tsvTable(
+            ["region", "peer", "check", "severity", "state", "text", "remedy", "cause", "cause_peer"], rows)
     }
 }
 
@@ -98,31 +106,55 @@ extension CheckResult: TreeValue {
         switch outcome {
         case .passed: "passed"
         case .skipped: "skipped"
-        case .failed: "failed"
+        case .found: "failed"
         }
     }
 
     fileprivate var text: String {
         if case .skipped(let why) = outcome { return why }
-        return finding?.text ?? check.promise
+        return findings.isEmpty ? check.promise : findings.map(text(of:)).joined(separator: "; ")
     }
+
+    /// A check of the group must name the peer.
+    fileprivate func text(of finding: Finding) -> String { peer == nil ? finding.sentence : finding.text }
+
+    fileprivate var severity: Check.Severity { finding?.severity ?? check.severity }
+    fileprivate var remedy: String? {
+        findings.isEmpty ? nil : findings.map(\.remedy).uniqued().joined(separator: "; ")
+    }
+    /// Nil if one of the findings is a root cause.
+    fileprivate var cause: Finding.ID? { findings.contains { $0.cause == nil } ? nil : finding?.cause }
 
     public var document: Tree {
         [
-            "check": check.name, "severity": check.severity.rawValue, "state": state, "text": text,
-            "remedy": finding?.remedy,
+            "check": check.name, "severity": severity.rawValue, "state": state, "text": text,
+            "remedy": remedy, "cause": cause,
         ]
     }
 }
 
 extension Finding: TreeValue {
     public var document: Tree {
-        ["check": check.name, "severity": check.severity.rawValue, "peer": peer, "text": text, "remedy": remedy]
+        [
+            "check": check.name, "severity": severity.rawValue, "peer": peer, "text": text, "remedy": remedy,
+            "cause": cause, "expected": isExpected,
+        ]
     }
 }
 
+extension Finding.ID: TreeValue {
+    fileprivate var text: String { check + (peer.map { " of peer \($0)" } ?? "") }
+
+    public var document: Tree { ["check": check, "peer": peer] }
+}
+
 extension RegionView.Loss: TreeValue {
-    var document: Tree { ["peers": peers, "site": site, "survives": obstacle == nil, "obstacle": obstacle] }
+    var document: Tree {
+        [
+            "peers": peers, "site": site, "survives": survival.isSurvived, "obstacle": survival.obstacle,
+            "stops": survival.stopped,
+        ]
+    }
 }
 
 extension RegionView {
@@ -134,7 +166,11 @@ extension RegionView {
 
     /// "ready", or the one reason why not.
     func readinessText(of peer: PeerView) -> String {
-        if let obstacle = results(of: peer).obstacle { return obstacle.check.label }
+        if let obstacle = results(of: peer).obstacle {
+            let causes = results(of: peer).findings.filter { $0.severity >= .fault }.map(rootCause)
+            if let own = causes.first(where: { $0.peer == peer.id }) { return own.check.label }
+            return rootCause(of: obstacle).peer.map { "needs peer \($0)" } ?? obstacle.check.label
+        }
         return isReady(peer) == nil ? "-" : peer.isWitness == true ? "witness" : "ready"
     }
 }

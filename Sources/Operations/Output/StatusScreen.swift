@@ -18,35 +18,56 @@ public struct StatusScreen: Sendable {
         var lines = wrapped(view.headline, width: width).map { style.verdict(view.verdict, $0) }
         lines += view.chainSummary.map { wrapped($0, width: width, indent: 2) } ?? []
         for alarm in view.alarms { lines += finding("ALARM: " + alarm, style.alarm) }
+        if view.isAllStandby, view.regions.allSatisfy({ $0.openSwitch == nil }) {
+            let first = shell("prodha failover --region \(view.regions[0].label) --accept-loss")
+            lines +=
+                finding("no region is active, so nothing produces", style.yellow)
+                + note("remedy", "choose one, for example: \(first)")
+        }
         for region in view.regions {
             lines.append("")
             lines += wrapped(Self.title(region), width: width, indent: 2).map { style.bold($0) }
             lines.append(table.header(style))
             lines += rows(region, table)
-            for alarm in region.alarms { lines += finding("ALARM: " + alarm, style.alarm) }
-            for disagreement in region.disagreements { lines += finding(disagreement.sentence, style.yellow) }
-            for peer in region.maintenance {
-                lines += bullet("peer \(peer.peer) is in maintenance, \(peer.act.attribution())")
-            }
-            for concern in region.concerns(with: []) { lines += finding(concern, style.yellow) }
-            for (sentence, found) in region.listedFindings.filter({ $0.check.severity >= .warning }).merged {
-                lines += finding(sentence, style.yellow) + remedy(found.remedy)
-            }
-            // Peers that do not answer here may still follow a leader that produces.
-            if region.state.reason == .noQuorum || region.lacksVotes, !region.isContinuedElsewhere,
-                let lost = region.findings.first(where: { $0.check.name == Check.quorum.name })
-            {
-                lines += finding("without a quorum, nothing produces", style.yellow) + remedy(lost.remedy)
-            }
-            if let running = region.openSwitch { lines += finding(running.unended, style.yellow) }
-            for notice in region.notices { lines += finding(notice, style.yellow) }
+            let causes = region.findings.rootCauses.filter { $0.severity >= .warning }
+            lines += causes.merged.flatMap { paragraph($0, in: region) } + region.notices.flatMap(bullet)
             if !table.showsVersions, let versions = region.versions { lines += bullet(versions) }
             for fact in facts(region, view) { lines += bullet(fact) }
-            if let readiness = region.readiness {
-                lines += readiness.isReady ? bullet(readiness.text) : finding(readiness.text, style.yellow)
-            }
+            if let readiness = region.readiness, readiness.isReady { lines += bullet(readiness.text) }
         }
         return lines
+    }
+
+    /// A root cause, its remedy, and one line for what follows from it.
+    private func paragraph(_ cause: SharedFinding, in region: RegionView) -> [String] {
+        let first = cause.first
+        var sentence = cause.sentence
+        if first.check == .maintenance {
+            sentence += ", " + enumeration(region.maintenance.map { $0.act.attribution() })
+        }
+        var lines =
+            first.check == .safety
+            ? finding("ALARM: " + sentence, style.alarm)
+            : first.isExpected ? bullet(sentence) : finding(sentence, style.yellow)
+        let effects = cause.all.flatMap(region.findings.consequences).map(\.check.label).uniqued().filter {
+            $0 != first.check.label
+        }
+        if !effects.isEmpty, !first.isExpected { lines.append(style.dim(line(ofEffects: effects))) }
+        lines += note(first.isExpected ? "next" : "remedy", first.remedy)
+        for other in cause.others where other.remedy != first.remedy {
+            lines += note(
+                "likewise for \(peerNames([other.peer ?? 0]))", other.differences(from: first).joined(separator: ", "))
+        }
+        return lines
+    }
+
+    private func line(ofEffects effects: [String]) -> String {
+        let forms = (0...effects.count).reversed().map { shown in
+            "  effects: "
+                + (effects.prefix(shown) + (shown < effects.count ? ["\(effects.count - shown) more"] : [])).joined(
+                    separator: ", ")
+        }
+        return forms.first { $0.count <= width } ?? ""
     }
 
     /// The peers' rows, grouped by site.
@@ -81,8 +102,8 @@ public struct StatusScreen: Sendable {
 
     private func bullet(_ text: String) -> [String] { wrapped("- " + text, width: width, indent: 2) }
 
-    private func remedy(_ text: String) -> [String] {
-        hanging("  ", wrapped("remedy: " + text, width: width - 2, indent: 2))
+    private func note(_ title: String, _ text: String) -> [String] {
+        hanging("  ", wrapped("\(title): \(text)", width: width - 2, indent: 2))
     }
 
     private func finding(_ text: String, _ paint: (String) -> String) -> [String] {
@@ -105,7 +126,7 @@ extension RegionView {
         let count = missed.values.reduce(0, &+)
         guard count > 0 else { return nil }
         return "\(counted(Int(clamping: count), "time slot")) went without a block since \(leading.name) started, "
-            + "\(span(status.peer.uptimeMS.value)) ago; prodha history tells why"
+            + "\(span(status.peer.uptimeMS.value)) ago; prodha history has the reasons"
     }
 
     /// "active", "standby" or "activating".

@@ -101,8 +101,8 @@ struct PeerFixture {
             maintenance: maintenance, regions: hears, nodeos: nodeos, transactions: queueTrouble.map { .failing($0) })
     }
 
-    var report: PeerReport {
-        PeerReport(
+    var report: StatusReply {
+        StatusReply(
             target: PeerTarget(region: region, id: id, api: url(region, id), origin: .file),
             outcome: .success(
                 PeerAnswer(
@@ -114,13 +114,13 @@ func url(_ region: String, _ id: Int) -> ServiceURL {
     ServiceURL(scheme: .http, endpoint: HostPort(host: region == "east" ? "10.0.0.\(id)" : "10.1.0.\(id)", port: 9988))
 }
 
-func missing(_ id: Int, _ failure: PeerFailure = .refused, region: String = "east") -> PeerReport {
-    PeerReport(
+func missing(_ id: Int, _ failure: PeerFailure = .refused, region: String = "east") -> StatusReply {
+    StatusReply(
         target: PeerTarget(region: region, id: id, api: url(region, id), origin: .file), outcome: .failure(failure))
 }
 
 /// A standby region whose peer 1 leads.
-func standby(_ region: String) -> [PeerReport] {
+func standby(_ region: String) -> [StatusReply] {
     (1...3).map { id in
         PeerFixture(
             id: id, region: region, role: id == 1 ? .leader : .follower, term: 4, leader: 1, commit: 15, active: false,
@@ -130,7 +130,7 @@ func standby(_ region: String) -> [PeerReport] {
 }
 
 func view(_ fixtures: PeerFixture...) -> ClusterView { ClusterView(Inspection(reports: fixtures.map(\.report))) }
-func view(_ reports: [PeerReport], quorumInFile: [String: Int] = [:]) -> ClusterView {
+func view(_ reports: [StatusReply], quorumInFile: [String: Int] = [:]) -> ClusterView {
     ClusterView(Inspection(reports: reports, quorumInFile: quorumInFile))
 }
 

@@ -119,8 +119,10 @@ extension Guarded {
                 try #require(machine.nodeos.log.contains("dirty"))
                 try await eventually("the remedy is reported") {
                     let status = try await machine.status()
+                    let screen = try await Program.run(
+                        ["status", "--config", machine.peer.configurationFile.path], in: machine.peer.directory)
                     return status["reachable"]?.bool == false && status["condition"]?.string == "unreachable"
-                        && status["problem"]?.string?.contains("--replay-blockchain") == true
+                        && screen.output.contains("--replay-blockchain")
                 }
                 try await chain.advances()
                 try await machine.restart(.nodeos)

@@ -13,6 +13,8 @@ private enum Proof {
     static let seed = environment["PRODHA_PROOF_SEED"].flatMap(UInt64.init) ?? 1
     /// The limits of ten seconds and one slot hold on a machine with a free core. Without this they are only printed.
     static let isTimed = environment["PRODHA_PROOF_TIMED"] == "1"
+    /// A pattern for the names of the spoils whose remedies are tried; by default all.
+    static let spoils = environment["PRODHA_PROOF_SPOILS"] ?? "."
     static let healthyMinutes = environment["PRODHA_HEALTHY_MINUTES"].flatMap(Int.init)
 }
 
@@ -54,6 +56,35 @@ struct ReadinessProofTests {
         }
     }
 
+    @Test(.enabled(if: FakeClock.library != nil, "there is no libfaketime: install the Debian package faketime"))
+    func eachSpoilIsTheOnlyCauseAndItsRemedyHealsTheGroup() async throws {
+        let pattern = try Regex(Proof.spoils)
+        let spoils = Spoil.harmful.filter { $0.name.contains(pattern) }
+        try await Scene.run { scene in
+            try await scene.verdict("a new group is ready", until: \.isGreen)
+            for spoil in spoils {
+                await #expect(throws: Never.self, "\(spoil.name)") { try await heal(spoil, in: scene) }
+                try await scene.mend()
+            }
+        }
+    }
+
+    private func heal(_ spoil: Spoil, in scene: Scene) async throws {
+        let victim = scene.chain.others(than: try await scene.chain.producer())[0]
+        try await spoil.apply(scene, victim)
+        try await scene.verdict("it is the only cause, with its remedy") { verdict in
+            guard let cause = verdict.causes.first, verdict.causes.count == 1,
+                verdict.findings.first?.check == cause.check
+            else { return false }
+            return spoil.checks.contains(cause.check) && spoil.isAt(victim, peer: cause.peer)
+                && spoil.remedy.allSatisfy { $0.isPart(of: cause.remedy, for: victim) }
+        }
+        print("\(spoil.name):\n\(try await scene.prodha(["status"]).output)")
+        fflush(nil)
+        for step in spoil.remedy { try await step.act(scene, victim) }
+        try await scene.verdict("its remedy heals the group", until: \.isGreen)
+    }
+
     /// - Parameter places: which machine a single spoil gets, which follower the first one gets otherwise, and which
     ///   machine is killed. The leader is place 0.
     private func play(_ spoils: [Spoil], places: [Int], in scene: Scene) async throws -> String {
@@ -79,7 +110,7 @@ struct ReadinessProofTests {
             !verdict.isGreen
                 && plan.allSatisfy { spoil, victim in
                     verdict.findings.contains {
-                        spoil.checks.contains($0.check) && $0.peer ?? victim.peer.id == victim.peer.id
+                        spoil.checks.contains($0.check) && spoil.isAt(victim, peer: $0.peer)
                     }
                 }
         }
@@ -142,11 +173,15 @@ struct ReadinessProofTests {
 }
 
 extension Spoil {
+    /// A broken link has two ends.
+    fileprivate func isAt(_ victim: Machine, peer: Int?) -> Bool {
+        peer ?? victim.peer.id == victim.peer.id || checks == ["peer_links"]
+    }
+
     /// Whether both causes can be seen at once, on different followers.
     fileprivate func goesWith(_ other: Spoil) -> Bool {
         let reaches = [reach, other.reach]
-        // A paused region makes no blocks, so no peer can fall behind.
-        if reaches.contains(.group), checks.union(other.checks).contains("nodeos_head") { return false }
+
         return other.name != name && reaches.contains(.machine)
     }
 }

@@ -63,7 +63,9 @@ final class Scene: Sendable {
         try await Program.run(arguments + ["--config", operatorsFile.path], in: chain.cluster.directory)
     }
 
-    func act(_ arguments: String...) async throws {
+    func act(_ arguments: String...) async throws { try await act(arguments) }
+
+    func act(_ arguments: [String]) async throws {
         try await eventually("prodha \(arguments.joined(separator: " ")) is done") {
             let finished = try await prodha(arguments)
             guard finished.ending == .exit(0) else { throw TimedOut(description: finished.everything) }
@@ -77,6 +79,8 @@ final class Scene: Sendable {
         var headline: String
         /// The failed checks, each with its peer unless it is the group's.
         var findings: [(check: String, peer: Int?)]
+        /// The findings that follow from no other, without the notes.
+        var causes: [(check: String, peer: Int?, remedy: String)]
     }
 
     func verdict() async throws -> Verdict {
@@ -85,7 +89,10 @@ final class Scene: Sendable {
         let findings = document["regions"]?.array?.first?["findings"]?.array ?? []
         return Verdict(
             isGreen: finished.ending == .exit(0), headline: document["headline"]?.string ?? "",
-            findings: findings.map { ($0["check"]?.string ?? "", $0["peer"]?.int) })
+            findings: findings.map { ($0["check"]?.string ?? "", $0["peer"]?.int) },
+            causes: findings.filter { $0["cause.check"]?.string == nil && $0["severity"]?.string != "note" }.map {
+                ($0["check"]?.string ?? "", $0["peer"]?.int, $0["remedy"]?.string ?? "")
+            })
     }
 
     /// Looks a few times a second, because each look starts a process.
@@ -94,11 +101,14 @@ final class Scene: Sendable {
             let verdict = try await verdict()
             if condition(verdict) { return true }
             try await Task.sleep(for: .milliseconds(300))
-            throw TimedOut(description: verdict.headline)
+            throw TimedOut(description: "\(verdict.headline): \(verdict.causes)")
         }
     }
 
     // MARK: Spoiling
+
+    /// The machine has restarted with spoiled files, so `mend` must restart it again.
+    func restartLater(_ machine: Machine) { _ = toRestart.withLock { $0.insert(machine.peer.id) } }
 
     func later(_ step: @escaping @Sendable () async throws -> Void) { undo.withLock { $0.append(step) } }
 
@@ -112,7 +122,7 @@ final class Scene: Sendable {
         _ machine: Machine, again: Bool = true, environment: [String: String] = [:], _ change: (inout JSON) -> Void
     ) async throws {
         try machine.peer.edit(change)
-        if again { _ = toRestart.withLock { $0.insert(machine.peer.id) } }
+        if again { restartLater(machine) }
         _ = try await machine.peer.terminate()
         try await machine.peer.startAndServe(environment: environment)
     }
@@ -134,16 +144,26 @@ final class Scene: Sendable {
         try await certificates.make("bp\(machine.peer.id)", names: "IP:127.0.0.1,DNS:localhost", days: days)
     }
 
-    /// Puts everything back, and waits until `status` is green.
-    func mend() async throws {
+    /// Returns whether a file had changed.
+    func restoreFiles() throws -> Bool {
         var hasChanged = false
         for (file, content) in originals where (try? Data(contentsOf: file)) != content {
             try content.write(to: file, options: .atomic)
             try FileManager.default.setAttributes([.posixPermissions: 0o600], ofItemAtPath: file.path)
             hasChanged = true
         }
+        return hasChanged
+    }
+
+    func repairSurroundings() async throws {
         try network.join()
         for step in undo.withLock({ exchange(&$0, with: []) }).reversed() { try await step() }
+    }
+
+    /// Puts everything back, and waits until `status` is green.
+    func mend() async throws {
+        let hasChanged = try restoreFiles()
+        try await repairSurroundings()
         let spoiled = toRestart.withLock { exchange(&$0, with: []) }
         for machine in chain.machines {
             if !machine.nodeos.runs { try await machine.nodeos.startAndServe() }

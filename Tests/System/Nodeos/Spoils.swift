@@ -15,13 +15,17 @@ struct Spoil: Sendable {
     let checks: Set<String>
     var reach = Reach.machine
     var needsFollower = false
+    /// What the first finding must advise, and what then heals the group.
+    let remedy: [RemedyStep]
     /// Whatever `Scene.mend` does not undo by itself is given to `Scene.later`.
     let apply: @Sendable (Scene, Machine) async throws -> Void
 
     init(
         _ name: String, _ checks: Set<String> = [], _ reach: Reach = .machine, needsFollower: Bool = false,
+        remedy: [RemedyStep] = [],
         apply: @escaping @Sendable (Scene, Machine) async throws -> Void
     ) {
+        self.remedy = remedy
         (self.name, self.checks, self.reach, self.needsFollower, self.apply) = (
             name, checks, reach, needsFollower, apply
         )
@@ -30,71 +34,127 @@ struct Spoil: Sendable {
     static let harmful = processes + links + keys + files + operations
 
     private static let processes: [Spoil] = [
-        Spoil("prodha is stopped", ["peers_answer"], .vote) { _, machine in _ = try await machine.peer.terminate() },
-        Spoil("prodha is killed", ["peers_answer"], .vote) { _, machine in try await machine.kill(.prodha) },
-        Spoil("prodha is frozen", ["peers_answer"], .vote) { scene, machine in
+        Spoil("prodha is stopped", ["peers_answer", "local_peer"], .vote, remedy: [.start]) { _, machine in
+            _ = try await machine.peer.terminate()
+        },
+        Spoil("prodha is killed", ["peers_answer", "local_peer"], .vote, remedy: [.start]) { _, machine in
+            try await machine.kill(.prodha)
+        },
+        Spoil("prodha is frozen", ["peers_answer"], .vote, remedy: [.restart]) { scene, machine in
             machine.send(SIGSTOP, to: .prodha)
             scene.later { machine.send(SIGCONT, to: .prodha) }
         },
-        Spoil("nodeos is stopped", ["nodeos_answers"]) { _, machine in try await machine.nodeos.terminate() },
-        Spoil("nodeos is frozen", ["nodeos_answers", "nodeos_obeys"], needsFollower: true) { scene, machine in
+        Spoil("nodeos is stopped", ["nodeos_answers"], remedy: [.restartNodeos("start nodeos")]) { _, machine in
+            try await machine.nodeos.terminate()
+        },
+        Spoil(
+            "nodeos is frozen", ["nodeos_answers", "nodeos_obeys"], needsFollower: true,
+            remedy: [.restartNodeos("restart it if it hangs")]
+        ) { scene, machine in
             machine.send(SIGSTOP, to: .nodeos)
             scene.later { machine.send(SIGCONT, to: .nodeos) }
         },
-        Spoil("nodeos.http is a closed port", ["nodeos_answers"], needsFollower: true) { scene, machine in
+        Spoil(
+            "nodeos.http is a closed port", ["nodeos_answers"], needsFollower: true,
+            remedy: [.edit("correct nodeos.http in FILE"), .restart]
+        ) { scene, machine in
             try await scene.restart(machine) { $0["nodeos.http"] = .string("http://127.0.0.1:\(scene.closedPort)") }
         },
-        Spoil("nodeos.http is a node of another chain", ["nodeos_fits"], needsFollower: true) { scene, machine in
+        Spoil(
+            "nodeos.http is a node of another chain", ["nodeos_fits"], needsFollower: true,
+            remedy: [.edit("correct nodeos.http in FILE"), .restart]
+        ) { scene, machine in
             let other = try Nodeos(.nobody, genesisTime: "2024-05-05T00:00:00.000")
             try await other.startAndServe()
             scene.later { try await other.kill() }
             try await scene.restart(machine) { $0["nodeos.http"] = .string("http://127.0.0.1:\(other.http)") }
         },
-        Spoil("the clock is two seconds ahead", ["clock"], needsFollower: true) { scene, machine in
+        Spoil(
+            "the clock is two seconds ahead", ["clock"], needsFollower: true,
+            remedy: [.repair("timedatectl set-ntp true")]
+        ) { scene, machine in
             let clock = try FakeClock(machine.peer.directory.appending(path: "clock"))
             try clock.set(secondsAhead: 2)
+            scene.later { try clock.set(secondsAhead: 0) }
             try await scene.restart(machine, environment: clock.environment) { _ in }
         },
     ]
 
     private static let links: [Spoil] = [
-        Spoil("the followers' link is refused", ["spare_quorum"], .vote, needsFollower: true) { scene, machine in
+        Spoil(
+            "the followers' link is refused", ["peer_links"], .vote, needsFollower: true,
+            remedy: [.repair("let the machines reach each other")]
+        ) { scene, machine in
             scene.network.cut(machine.peer.id, try await scene.otherFollower(machine).peer.id, by: .drop)
         },
-        Spoil("the followers' link is silent", ["spare_quorum"], .vote, needsFollower: true) { scene, machine in
+        Spoil(
+            "the followers' link is silent", ["peer_links"], .vote, needsFollower: true,
+            remedy: [.repair("let the machines reach each other")]
+        ) { scene, machine in
             scene.network.cut(machine.peer.id, try await scene.otherFollower(machine).peer.id, by: .hold)
         },
-        Spoil("the link to the leader is refused", ["peer_links"], .vote, needsFollower: true) { scene, machine in
+        Spoil(
+            "the link to the leader is refused", ["peer_links"], .vote, needsFollower: true,
+            remedy: [.repair("let the machines reach each other")]
+        ) { scene, machine in
             scene.network.cut(machine.peer.id, try await scene.chain.producer().peer.id, by: .drop)
         },
-        Spoil("the other certificates are no longer allowed", ["peer_links"], .vote, needsFollower: true) {
+        Spoil(
+            "the other certificates are no longer allowed", ["peer_links"], .vote, needsFollower: true,
+            remedy: [.edit("allowed_ssl_subject_names in FILE"), .reload]
+        ) {
             scene, machine in
             try await scene.reload(machine) { $0["allowed_ssl_subject_names"] = [.string("bp\(machine.peer.id)")] }
         },
-        Spoil("nodeos gets no blocks", ["nodeos_head"], needsFollower: true) { scene, machine in
+        Spoil(
+            "nodeos gets no blocks", ["p2p_node"], needsFollower: true,
+            remedy: [.edit("into nodeos.p2p.node in FILE"), .restart]
+        ) { scene, machine in
             try await scene.restart(machine) { $0["nodeos.p2p.node"] = .string("127.0.0.1:\(scene.closedPort)") }
         },
-        Spoil("a p2p peer is down", ["p2p_peers"]) { scene, machine in
+        Spoil("a p2p peer is down", ["p2p_peers"], remedy: [.edit("take it out of nodeos.p2p.peers in FILE"), .reload])
+        { scene, machine in
             try await scene.restart(machine) { document in
                 let peers = document["nodeos.p2p.peers"]?.array ?? []
                 document["nodeos.p2p.peers"] = .array(peers + [.string("127.0.0.1:\(scene.closedPort)")])
             }
         },
-        Spoil("the link to the outside is lost", ["p2p_links"]) { scene, machine in
+        Spoil(
+            "a p2p peer is of another chain", ["p2p_peers"], remedy: [.edit("list only nodes of this chain"), .reload]
+        ) { scene, machine in
+            let other = try Nodeos(.nobody, genesisTime: "2024-05-05T00:00:00.000")
+            try await other.startAndServe()
+            scene.later { try await other.kill() }
+            try await scene.reload(machine) { document in
+                let peers = document["nodeos.p2p.peers"]?.array ?? []
+                document["nodeos.p2p.peers"] = .array(peers + [.string("127.0.0.1:\(other.p2p)")])
+            }
+        },
+        Spoil("the link to the outside is lost", ["p2p_links"], remedy: [.repair("repair the network to them")]) {
+            scene, machine in
             scene.relay.drop(Relay.Way(from: machine.peer.id, to: 0))
         },
-        Spoil("only the group's gates are listed", ["p2p_links"]) { scene, machine in
+        Spoil(
+            "only the group's gates are listed", ["p2p_links"],
+            remedy: [.edit("list nodes outside the group in nodeos.p2p.peers in FILE"), .reload]
+        ) { scene, machine in
             try await scene.restart(machine) { document in
                 let peers = document["nodeos.p2p.peers"]?.array ?? []
                 document["nodeos.p2p.peers"] = .array(peers.dropLast())
             }
         },
-        Spoil("nodeos is told to dial a node itself", ["p2p_gate"], needsFollower: true) { scene, machine in
+        Spoil(
+            "nodeos is told to dial a node itself", ["p2p_gate"], needsFollower: true,
+            remedy: [.restartNodeos("restart nodeos")]
+        ) { scene, machine in
             let address = JSON.string("127.0.0.1:\(scene.closedPort)")
             try await machine.nodeos.ask("/v1/net/connect", address)
-            scene.later { try await machine.nodeos.ask("/v1/net/disconnect", address) }
+            scene.later { _ = try? await machine.nodeos.post("/v1/net/disconnect", address) }
         },
-        Spoil("a node dials nodeos itself", ["p2p_gate"], needsFollower: true) { scene, machine in
+        Spoil(
+            "a node dials nodeos itself", ["p2p_gate"], needsFollower: true,
+            remedy: [.repair("stop a node that dials it")]
+        ) { scene, machine in
             let stranger = try Nodeos(.nobody)
             try await stranger.startAndServe(.usual, ["--p2p-peer-address", "127.0.0.1:\(machine.nodeos.p2p)"])
             scene.later { try await stranger.kill() }
@@ -102,27 +162,47 @@ struct Spoil: Sendable {
     ]
 
     private static let keys: [Spoil] = [
-        Spoil("keosd is locked", ["signer"], needsFollower: true) { scene, machine in
+        Spoil(
+            "keosd is locked", ["signer"], needsFollower: true,
+            remedy: [.edit("correct nodeos.signer in FILE"), .reload]
+        ) { scene, machine in
             let answer = "HTTP/1.1 500 Locked\r\nconnection: close\r\ncontent-length: 0\r\n\r\n"
             try await scene.sign(machine, with: LoopbackServer(answering: Array(answer.utf8)))
         },
-        Spoil("keosd hangs", ["signer"], needsFollower: true) { scene, machine in
+        Spoil(
+            "keosd hangs", ["signer"], needsFollower: true, remedy: [.edit("correct nodeos.signer in FILE"), .reload]
+        ) { scene, machine in
             try await scene.sign(machine, with: .silent())
         },
-        Spoil("the signer has a key that the chain does not know", ["producer_key"], needsFollower: true) {
+        Spoil(
+            "the signer has a key that the chain does not know", ["producer_key"], needsFollower: true,
+            remedy: [.edit("add that key to nodeos.signer.keys in FILE"), .reload, .restartNodeos("restart nodeos")]
+        ) {
             scene, machine in
             try machine.write(key: RivalChain.privateKey)
             try await scene.restart(machine) { $0["nodeos.signer.public_key"] = .string(RivalChain.key) }
         },
-        Spoil("the key file is gone", ["files"]) { _, machine in try FileManager.default.removeItem(at: machine.keyFile)
+        Spoil(
+            "the key file is gone", ["files"],
+            remedy: [.edit("correct that, and check it: prodha validate FILE"), .reload]
+        ) { _, machine in try FileManager.default.removeItem(at: machine.keyFile)
         },
-        Spoil("the key file has another key", ["files"]) { _, machine in try machine.write(key: RivalChain.privateKey)
+        Spoil(
+            "the key file has another key", ["files"],
+            remedy: [.edit("correct that, and check it: prodha validate FILE"), .reload]
+        ) { _, machine in try machine.write(key: RivalChain.privateKey)
         },
-        Spoil("the certificate expires in three days", ["certificates"]) { scene, machine in
+        Spoil(
+            "the certificate expires in three days", ["certificates"],
+            remedy: [.edit("make new ones with prodha certificate"), .reload]
+        ) { scene, machine in
             try await scene.renewCertificate(machine, days: 3)
             try await scene.reload(machine) { _ in }
         },
-        Spoil("the authority expires in three days", ["certificates"]) { scene, machine in
+        Spoil(
+            "the authority expires in three days", ["certificates"],
+            remedy: [.edit("make new ones with prodha certificate"), .reload]
+        ) { scene, machine in
             let (root, short) = (
                 scene.certificates.file("root"), machine.peer.directory.appending(path: "root.pem").path
             )
@@ -138,32 +218,43 @@ struct Spoil: Sendable {
     ]
 
     private static let files: [Spoil] = [
-        Spoil("a new certificate is not loaded", ["files"]) { scene, machine in
+        Spoil("a new certificate is not loaded", ["files"], remedy: [.reload]) { scene, machine in
             try await scene.renewCertificate(machine, days: 500)
         },
-        Spoil("the file is edited and not reloaded", ["files"]) { _, machine in
+        Spoil("the file is edited and not reloaded", ["files"], remedy: [.restart]) { _, machine in
             try machine.peer.edit { $0["external_producer_control"] = .bool(true) }
         },
-        Spoil("a timing is reloaded, which needs a restart", ["files"]) { scene, machine in
+        Spoil("a timing is reloaded, which needs a restart", ["files"], remedy: [.restart]) { scene, machine in
             try await scene.reload(machine) { $0["snapshot_distance"] = 9000 }
         },
-        Spoil("the file has an error", ["files"]) { _, machine in
+        Spoil(
+            "the file has an error", ["files"],
+            remedy: [.edit("correct that, and check it: prodha validate FILE"), .reload]
+        ) { _, machine in
             try "{\"peers\": [".write(to: machine.peer.configurationFile, atomically: true, encoding: .utf8)
         },
-        Spoil("the file is gone", ["files"]) { _, machine in
+        Spoil(
+            "the file is gone", ["files"], remedy: [.edit("correct that, and check it: prodha validate FILE"), .reload]
+        ) { _, machine in
             try FileManager.default.removeItem(at: machine.peer.configurationFile)
         },
-        Spoil("the file says false", ["file_allows"], .vote) { scene, machine in
+        Spoil(
+            "the file says false", ["file_allows"], .vote,
+            remedy: [.edit("write is_active_raft_cluster: true into FILE"), .reload]
+        ) { scene, machine in
             try await scene.reload(machine) { $0["is_active_raft_cluster"] = .bool(false) }
         },
     ]
 
     private static let operations: [Spoil] = [
-        Spoil("maintenance is forgotten", ["maintenance"], .vote, needsFollower: true) { scene, machine in
+        Spoil(
+            "maintenance is forgotten", ["maintenance"], .vote, needsFollower: true,
+            remedy: [.prodha("maintenance off ID")]
+        ) { scene, machine in
             try await scene.act("maintenance", "on", "\(machine.peer.id)")
             scene.later { try await scene.act("maintenance", "off", "\(machine.peer.id)") }
         },
-        Spoil("a pause is forgotten", ["production"], .group) { scene, _ in
+        Spoil("a pause is forgotten", ["production"], .group, remedy: [.prodha("resume")]) { scene, _ in
             try await scene.act("pause")
             scene.later { try await scene.act("resume") }
         },

@@ -12,7 +12,7 @@ import Testing
     private static let act = OperatorAct(operation: "x", who: "alice", from: "", reason: "", at: 0)
 
     /// For each check, groups in which it must fail, and a part of the finding.
-    private static let spoiled: [(check: String, text: String, group: Group)] = ofPeers + ofNodeos + ofGroups
+    static let spoiled: [(check: String, text: String, group: Group)] = ofPeers + ofNodeos + ofGroups
 
     private static let ofPeers: [(check: String, text: String, group: Group)] = [
         ("running", "shutting down", Group { $0.peers[0].evidence?.shuttingDown = true }),
@@ -57,6 +57,11 @@ import Testing
             "nodeos_branch", "branch",
             Group { ($0.peers[0].nodeos!.condition, $0.peers[0].evidence!.chain!.steady) = (.diverged, false) }
         ),
+        ("p2p_node", "127.0.0.1:9", Group { $0.chain.unreachedNode = "127.0.0.1:9" }),
+        (
+            "state_space", "200 MiB of 1024 MiB",
+            Group { $0.chain.stateDatabase = .init(freeBytes: 200 << 20, totalBytes: 1 << 30) }
+        ),
         ("nodeos_tried", "v2.1.0", Group { $0.chain.version = "v2.1.0" }),
         ("nodeos_head", "5 blocks behind", Group { $0.chain.lagBlocks = 5 }),
         (
@@ -92,6 +97,11 @@ import Testing
             "one_group", "peers 2 and 3 have other data than peer 1",
             Group { $0.peers[0].evidence?.peersOfOtherGroups = [2, 3] }
         ),
+        (
+            "one_process", "10.0.0.3 and 10.0.0.9: one is a copy",
+            Group { $0.peers[0].evidence?.links = [.init(peer: 3, copies: ["10.0.0.3:1", "10.0.0.9:2"])] }
+        ),
+        ("independent", "only usable finalizer key", Group { $0.everywhere { $0.nodeos?.finalizerActivation = nil } }),
         ("safety", "may produce", Group { $0.peers[0].production.canProduce = true }),
         (
             "production", "cannot produce",
@@ -117,7 +127,7 @@ import Testing
         ("nodeos_lists", "peers 2 and 3 have 5e8f", Group { $0.chain.blockLists = "77aa" }),
     ]
 
-    private static let standby = Group {
+    static let standby = Group {
         $0.everywhere { status in
             (status.production.regionActive, status.production.canProduce) = (false, false)
             status.production.reason = status.raft.role == .leader ? .regionStandby : .notLeader
@@ -127,9 +137,11 @@ import Testing
     @Test(arguments: spoiled.indices) func aSpoiledGroupFailsItsCheck(_ index: Int) throws {
         let (name, text, group) = Self.spoiled[index]
         let finding = try #require(group.findings.first { $0.check.name == name }, "\(name): \(group.status)")
-        #expect(finding.text.contains(text) && !finding.remedy.contains("{"), "\(finding.sentence)")
+        #expect(finding.sentence.contains(text) && !finding.remedy.contains("{"), "\(finding.sentence)")
         #expect(group.view.exitCode == (finding.check.severity == .note ? 0 : 2))
-        #expect(group.doctor(width: 1000).contains(finding.remedy))
+        #expect(group.doctor(width: 1000).contains(finding.cause.map { "follows from: \($0.check)" } ?? finding.remedy))
+        #expect(!group.findings.contains { $0.remedy.contains(/\bID\b|its file|its machine/) })
+        #expect(wrapped(group.view.headline, width: 80).count <= 2)
         for output in [group.status, group.doctor(width: 80)] {
             #expect(output.split(separator: "\n").allSatisfy { $0.count <= 80 }, "\(output)")
         }
@@ -167,8 +179,8 @@ import Testing
     }
 
     @Test func aLonePeerIsNotToldToGoOnBesideASecondGroup() {
-        var group = Group { $0.silent = [2, 3] }
-        (group.peers[0].raft.leaderID, group.peers[0].production.reason) = (-1, .noLeader)
+        var group = Group { for id in [2, 3] { $0.kill(id) } }
+        group.loseLeader(1)
         func refusal() -> String? {
             guard case .failure(let error) = group.view.regions[0].survivor(isForced: false) else { return nil }
             return error.name
@@ -181,7 +193,10 @@ import Testing
     @Test func everyCheckIsDeclaredOnceAndTried() {
         #expect(Set(Check.all.map(\.name)).count == Check.all.count)
         // These need a file or two regions, and have tests of their own.
-        #expect(Set(Check.all.map(\.name)).subtracting(Self.spoiled.map(\.check)) == ["local_peer", "region_switch"])
+        #expect(
+            Set(Check.all.map(\.name)).subtracting(Self.spoiled.map(\.check)) == [
+                "local_peer", "region_switch", "timings", "abandoned_block",
+            ])
     }
 
     @Test func aHealthyGroupsStatusDescribesTheChainAndHasNoFinding() {
@@ -257,7 +272,7 @@ import Testing
     }
 
     @Test func doctorSaysWhichLossesTheGroupSurvives() {
-        func survived(_ group: Group) -> [Bool] { group.view.regions[0].losses.map { $0.obstacle == nil } }
+        func survived(_ group: Group) -> [Bool] { group.view.regions[0].losses.map { $0.survival == .survives } }
         #expect(survived(Group { $0.peers[0].evidence?.voter = false }) == [true, false, false])
         #expect(survived(Group { $0.cut(1, 3) }) == [true, false, true])
         #expect(survived(Group { $0.silent = [3] }) == [false, false, true])
@@ -275,16 +290,16 @@ import Testing
     }
 
     @Test func aStandbyGroupIsCheckedAsIfItWereToProduce() {
-        #expect(Self.standby.view.regions[0].obstaclesToActivation.isEmpty)
+        #expect(Self.standby.view.regions[0].obstaclesToActivation().isEmpty)
         var group = Self.standby
         group.chain.authorities?[0].weight = 0
-        #expect(group.view.regions[0].obstaclesToActivation.map(\.check.name) == ["producer_key"])
+        #expect(group.view.regions[0].obstaclesToActivation().map(\.check.name) == ["producer_key"])
     }
 
     @Test func adviceIsNeverCutOff() {
         let advice = String(repeating: "word ", count: 100) + "--replay-blockchain"
         let group = Group { ($0.peers[0].nodeos!.problem, $0.peers[2].evidence!.files!.problem) = (advice, advice) }
-        #expect(group.status.matches(of: /--replay-blockchain/).count == 3, "the headline has one of them, too")
+        #expect(group.status.matches(of: /--replay-blockchain/).count == 2)
     }
 
     @Test func peersThatCannotBeAskedAreNotCountedAsDown() {
@@ -293,7 +308,9 @@ import Testing
         var inspection = Inspection(reports: reports)
         inspection.localPeer = .init(region: "east", id: 1, service: "prodha@wax")
         let text = Report<ClusterView>(format: .table, width: 1000).text(ClusterView(inspection))
-        #expect(text.contains("this machine's peer 1 does not run (start it: systemctl start prodha@wax)"), "\(text)")
+        #expect(
+            text.contains("this machine's peer 1 does not run") && text.contains("remedy: systemctl start prodha@wax"),
+            "\(text)")
         #expect(!text.contains("of 3 up") && !text.contains("east is unreachable"), "\(text)")
     }
 }

@@ -49,7 +49,8 @@ struct Group: Sendable {
         chain.activeFinalizers = [.init(producer: "bp", publicKey: finalizerKey, blocksSinceVote: nil)]
         var evidence = StatusDocument.Evidence(service: "prodha@\(fixture.id)")
         (evidence.chain, evidence.files, evidence.clockOffsetMS) = (chain, .init(), 3)
-        evidence.disk = .init(freeBytes: 50 << 30, totalBytes: 1000 << 30)
+        evidence.disk = .init(freeBytes: 500 << 30, totalBytes: 1000 << 30, path: "/var/lib/prodha")
+        (evidence.file, evidence.services) = ("/etc/prodha/group.yaml", [])
         status.evidence = evidence
         return status
     }
@@ -77,6 +78,26 @@ struct Group: Sendable {
                 status.peers[index].connected = false
             }
         }
+    }
+
+    /// The machine dies, and the others lose their links to it and to its gate.
+    mutating func kill(_ id: Int) {
+        silent.insert(id)
+        for other in 1...3 where other != id {
+            cut(id, other)
+            unlink(other, from: "10.0.0.\(id):9876")
+        }
+    }
+
+    mutating func unlink(_ id: Int, from address: String) {
+        var entry = StatusDocument.P2P.Peer(address: address)
+        entry.failures = 2
+        peers[id - 1].nodeos?.p2p?.peers.append(entry)
+    }
+
+    mutating func loseLeader(_ id: Int) {
+        (peers[id - 1].raft.leaderID, peers[id - 1].production.reason) = (-1, .noLeader)
+        peers[id - 1].evidence?.inQuorum = false
     }
 
     var view: ClusterView {

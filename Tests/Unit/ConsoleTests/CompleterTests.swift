@@ -29,13 +29,13 @@ private let grammar = Grammar(
             arguments: [.init(name: "FILE", help: "Files.", value: .file, isRepeating: true)]),
     ] + Builtin.commands)
 
-private func completer(_ reports: [PeerReport] = reports(of: .follower(1), .leader(), .follower(3)) + standby("west"))
+private func completer(_ reports: [StatusReply] = reports(of: .follower(1), .leader(), .follower(3)) + standby("west"))
     -> Completer
 {
     Completer(grammar: grammar, view: ClusterView(Inspection(reports: reports)), region: "east")
 }
 
-private func reports(of fixtures: PeerFixture...) -> [PeerReport] { fixtures.map(\.report) }
+private func reports(of fixtures: PeerFixture...) -> [StatusReply] { fixtures.map(\.report) }
 
 @Suite struct CompleterTests {
     private func words(_ line: String, _ completer: Completer = completer()) -> [String] {

@@ -45,7 +45,7 @@ import Testing
 }
 
 @Suite struct ClusterEventTests {
-    private func events(_ old: [PeerReport], _ new: [PeerReport]) -> [String] {
+    private func events(_ old: [StatusReply], _ new: [StatusReply]) -> [String] {
         ClusterEvent.between(ClusterView(Inspection(reports: old)), ClusterView(Inspection(reports: new)))
             .map { ($0.region.map { $0 + ": " } ?? "") + $0.text }
     }

@@ -79,7 +79,7 @@ import Vocabulary
         let error = await failure(HTTPCall(.POST, url, timeout: patience)).error
         #expect(error?.conclusion == .nothingWasSent)
         guard case .cannotConnect(let reason) = error else { return #expect(Bool(false), "\(error as Any)") }
-        #expect(reason.contains("127.0.0.1:\(url.port)") && reason.contains("refused"), "\(reason)")
+        #expect(reason.place == "127.0.0.1:\(url.port)" && reason.kind == .refused, "\(reason)")
     }
 
     @Test func anUnknownHostMeansThatNothingWasSent() async throws {

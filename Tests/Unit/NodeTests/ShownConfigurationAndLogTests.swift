@@ -33,6 +33,7 @@ import Testing
                  "tls": {"cert_file": "%/cert", "key_file": "%/key", "client_ca_file": "%/root", "ca_file": "%/cert"}},
          "data_dir": "/var/lib/x", "on_change": ["/bin/true", "\(argument)", "production"],
          "nodeos": {"http": "http://127.0.0.1:8888", "producer_http": "http://127.0.0.1:8887", "producers": ["eosio", "bp"],
+                    "data_dirs": ["/var/lib/nodeos"], "disk_threshold": 95,
                     "p2p": {"node": "127.0.0.1:9876", "listen": "0.0.0.0:9877", "peers": ["f:9878"],
                             "local_listen": "127.0.0.1:9879", "group_listen": "0.0.0.0:9881", "key_file": "%/key"},
                     "signer": {"listen": "127.0.0.1:9880", "secret_file": "%/token",

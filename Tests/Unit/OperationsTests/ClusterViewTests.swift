@@ -12,6 +12,7 @@ import Testing
     func headlineVerdictAndStateMatchTheSituation(_ situation: Situation) throws {
         let view = view(situation.reports, quorumInFile: situation.quorumInFile)
         #expect(view.headline == situation.headline)
+        #expect(wrapped(view.headline, width: 80).count <= 2)
         #expect(view.verdict == situation.verdict)
         #expect(view.regions.first?.state.name == situation.state)
         // The verdict is never better than the details, and no peer is left out.

@@ -71,12 +71,12 @@ private func check(
         #expect(base == fakes["east"].head, comment, sourceLocation: location)
         let next = fakes["west"].blocks.first { $0.number == base.number + 1 }
         if let next {
-            #expect(CommittedBlock(next)?.previous == base.id, comment, sourceLocation: location)
+            #expect(LoggedBlock(next)?.previous == base.id, comment, sourceLocation: location)
         }
     }
 }
 
-extension CommittedBlock {
+extension LoggedBlock {
     init?(_ block: FakeRegions.Block) {
         self.init(
             BlockDocument(blockNum: block.number, blockID: block.id, block: HexBytes(block.bytes)))

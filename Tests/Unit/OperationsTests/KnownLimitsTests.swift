@@ -20,17 +20,17 @@ struct KnownLimitsTests {
     }
 
     /// Peer 1 leads, and peer 3 is a witness.
-    private func headline(leader: StatusDocument.Nodeos, second: StatusDocument.Nodeos? = nil) -> String {
+    private func status(leader: StatusDocument.Nodeos, second: StatusDocument.Nodeos? = nil) -> String {
         let one = PeerFixture.leader(1) {
             ($0.can, $0.reason, $0.lease, $0.nodeos) = (false, .nodeosDiverged, true, leader)
         }
         let two = second.map { PeerFixture(id: 2, leader: 1, nodeos: $0).report } ?? missing(2)
-        return view([one.report, two, PeerFixture(id: 3, leader: 1).report]).regions[0].headline
+        return StatusScreen(width: 1000).lines(view([one.report, two, PeerFixture(id: 3, leader: 1).report])).joined()
     }
 
     @Test func theStopOnAnAbandonedBlockIsNamedWithItsRemedy() {
         for second in [nil, nodeos(.unreachable)] {
-            let text = headline(leader: nodeos(.diverged), second: second)
+            let text = status(leader: nodeos(.diverged), second: second)
             #expect(
                 text.contains(
                     "the nodeos of peer 1 holds an abandoned block 1034, and Leap leaves it only for block 1035"))
@@ -40,9 +40,9 @@ struct KnownLimitsTests {
 
     @Test func otherDivergencesAreNotReportedAsAnAbandonedBlock() {
         for text in [
-            headline(leader: nodeos(.diverged), second: nodeos(.well)),
-            headline(leader: nodeos(.diverged, distance: 1)),
-            headline(leader: nodeos(.diverged, problem: "it has left the group's chain")),
+            status(leader: nodeos(.diverged), second: nodeos(.well)),
+            status(leader: nodeos(.diverged, distance: 1)),
+            status(leader: nodeos(.diverged, problem: "it has left the group's chain")),
         ] {
             #expect(!text.contains("abandoned block"))
         }
@@ -52,7 +52,7 @@ struct KnownLimitsTests {
         let reports = try [PeerFixture.follower(1), .leader(), .follower(3)].map { peer in
             var answer = try #require(peer.report.answer)
             if peer.id < 3 { answer.status.raft.outdatedFile = "quorum 3, now 2" }
-            return PeerReport(target: peer.report.target, outcome: .success(answer))
+            return StatusReply(target: peer.report.target, outcome: .success(answer))
         }
         let region = view(reports).regions[0]
         #expect(region.verdict == .well && region.notices.count == 1)

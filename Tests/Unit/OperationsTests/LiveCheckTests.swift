@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
+import Checks
 import Configuration
 import Testing
 
@@ -14,13 +15,13 @@ import Testing
                    {"id": 3, "address": "10.0.0.3:8988"}]}
         """
 
-    private func check(_ reports: [PeerReport], _ text: String = text) throws -> LiveCheck {
+    private func check(_ reports: [StatusReply], _ text: String = text) throws -> LiveCheck {
         let result = ConfigurationLoader.load(bytes: Array(text.utf8), file: "east.json", environment: [:])
         let directory = try #require(result.directory, "\(result.diagnostics)")
         return LiveCheck(directory, result.configuration, Inspection(reports: reports))
     }
 
-    private func well(_ change: (inout PeerFixture) -> Void = { _ in }) -> [PeerReport] {
+    private func well(_ change: (inout PeerFixture) -> Void = { _ in }) -> [StatusReply] {
         var third = PeerFixture.follower(3)
         change(&third)
         return [PeerFixture.follower(1).report, PeerFixture.leader().report, third.report]
@@ -31,7 +32,7 @@ import Testing
         sourceLocation: SourceLocation = #_sourceLocation
     ) {
         let isReported = check.findings.contains {
-            $0.severity == severity && $0.peer == peer && $0.message.contains(words)
+            $0.level == severity && $0.peer == peer && $0.text.contains(words)
         }
         #expect(isReported && check.exitCode == 2, "\(check.findings)", sourceLocation: sourceLocation)
     }
@@ -85,7 +86,7 @@ import Testing
 
     /// The file is only out of date, and nothing is wrong with the running group.
     @Test func aFileFromBeforeTheMembersChangedGetsItsNewLines() throws {
-        let reports = [2, 3, 4].map { id -> PeerReport in
+        let reports = [2, 3, 4].map { id -> StatusReply in
             var fixture = id == 2 ? PeerFixture.leader() : PeerFixture.follower(id)
             (fixture.members, fixture.membersIndex) = ([2, 3, 4], 93)
             return fixture.report
@@ -117,7 +118,7 @@ import Testing
         let act = OperatorAct(
             operation: "p", who: "alice@bp1", from: "10.0.0.1", reason: "disk\u{1b}[2J swap",
             at: PeerFixture.now)
-        let reports = [1, 2, 3].map { id -> PeerReport in
+        let reports = [1, 2, 3].map { id -> StatusReply in
             var fixture = id == 2 ? PeerFixture.leader() : PeerFixture.follower(id)
             (fixture.can, fixture.paused, fixture.pause, fixture.reason) = (
                 false, true, act, id == 2 ? .regionPaused : .notLeader

@@ -186,8 +186,8 @@ private final class FakeGroup: Sendable {
 
 @Suite struct MemberViewTests {
     /// Peer 1 was removed and peer 4 joins, as the others say. The file still lists 1 to 3.
-    private func reports(_ change: (inout PeerFixture) -> Void = { _ in }) -> [PeerReport] {
-        [2, 3, 4].map { id -> PeerReport in
+    private func reports(_ change: (inout PeerFixture) -> Void = { _ in }) -> [StatusReply] {
+        [2, 3, 4].map { id -> StatusReply in
             var fixture = id == 2 ? PeerFixture.leader() : PeerFixture.follower(id)
             (fixture.members, fixture.membersIndex, fixture.joining) = ([2, 3, 4], 93, [4])
             change(&fixture)

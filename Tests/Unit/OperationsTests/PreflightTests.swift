@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import API
+import Checks
 import Configuration
 import Failover
 import Testing
@@ -41,7 +42,7 @@ struct TwoRegions {
         for index in east.indices { change(&east[index]) }
     }
 
-    var reports: [PeerReport] {
+    var reports: [StatusReply] {
         (east + west).map { fixture in
             guard let failure = silent[fixture.region]?[fixture.id] else { return fixture.report }
             return missing(fixture.id, failure, region: fixture.region)
@@ -77,7 +78,7 @@ let alice = OperatorAct(
 /// A problem, with its pre-flight name, its severity, and the words expected in its description and remedy.
 struct Flaw: Sendable, CustomTestStringConvertible {
     var name: String
-    var severity: Preflight.Severity
+    var severity: Check.Severity
     var what: String
     var remedy: String
     var change: @Sendable (inout TwoRegions) -> Void
@@ -85,7 +86,7 @@ struct Flaw: Sendable, CustomTestStringConvertible {
     var testDescription: String { "\(name): \(what)" }
 
     init(
-        _ name: String, _ severity: Preflight.Severity, _ what: String, _ remedy: String,
+        _ name: String, _ severity: Check.Severity, _ what: String, _ remedy: String,
         _ change: @escaping @Sendable (inout TwoRegions) -> Void
     ) {
         self.name = name
@@ -97,7 +98,7 @@ struct Flaw: Sendable, CustomTestStringConvertible {
 
     /// A refusal.
     init(_ name: String, _ what: String, _ remedy: String, _ change: @escaping @Sendable (inout TwoRegions) -> Void) {
-        self.init(name, .refusal, what, remedy, change)
+        self.init(name, .fault, what, remedy, change)
     }
 }
 
@@ -133,7 +134,7 @@ let flaws: [Flaw] = [
         $0.silent["east"] = [1: silence, 2: silence, 3: .refused]
         $0.eachOfWest { $0.hears = [.init(name: "east", ageMS: 9000, report: report("east", epoch: 3))] }
     },
-    .init("denied", "the peers of west answer and refuse the token", "show one that they take") {
+    .init("denied", "the peers of west answer and refuse the token", "set PRODHA_TOKEN") {
         let denial = PeerFailure.httpError(status: 401, name: "unauthorized", message: "")
         $0.silent["west"] = [1: denial, 2: denial, 3: denial]
     },
@@ -161,7 +162,7 @@ let flaws: [Flaw] = [
     .init("few_answer", "1 of the peers of west gives a status, and its quorum is 2", "reach the APIs") {
         $0.silent["west"] = [2: silence, 3: silence]
     },
-    .init("peer_missing", .warning, "peer 3 of west gives no status: connection refused", "bring it up") {
+    .init("peer_missing", .warning, "west: peer 3 gives no status here (API: connection refused", "prodha@3") {
         $0.silent["west"] = [3: .refused]
     },
     .init("several_active", "2 regions are active: east and west", "--region NAME --accept-loss") {
@@ -212,11 +213,13 @@ let flaws: [Flaw] = [
         $0.east[0].members = [1, 2, 3, 4]
     },
     .init("peers_disagree", .warning, "they disagree about the epoch", "look again") { $0.west[1].epoch = 1 },
-    .init("alarm", "both say that they lead in term 4", "prodha status") {
+    .init("alarm", "both say that they lead in term 4", "stop every nodeos") {
         $0.west[1].role = .leader
         $0.west[1].leader = 2
     },
-    .init("peer_behind", .warning, "peer 3 of east is 50 entries behind", "let it catch up") { $0.east[2].commit = 70 },
+    .init("peer_behind", .warning, "east: peer 3 is 50 entries behind", "until it has caught up") {
+        $0.east[2].commit = 70
+    },
     .init("versions_differ", .warning, "peer 3 of west runs 0.2.0", "finish the update") {
         $0.west[2].version = "0.2.0"
     },
@@ -279,7 +282,7 @@ let flaws: [Flaw] = [
 @Suite struct PreflightTests {
     @Test func twoHealthyRegionsPass() throws {
         let preflight = Preflight(TwoRegions().view.regions, to: "west", kind: .planned)
-        #expect(preflight.findings.map(\.name) == ["no_nodeos"], "\(preflight.findings)")
+        #expect(preflight.findings.map(\.check.name) == ["no_nodeos"], "\(preflight.findings)")
         #expect(preflight.passes)
         #expect(
             preflight.from?.name == "east" && preflight.record(id: "").fromExpects == 3
@@ -296,13 +299,13 @@ let flaws: [Flaw] = [
         var regions = TwoRegions()
         flaw.change(&regions)
         let preflight = Preflight(regions.view.regions, to: "west", kind: .planned)
-        let found = preflight.findings.filter { $0.name == flaw.name }
+        let found = preflight.findings.filter { $0.check.name == flaw.name }
         #expect(
             found.contains {
-                $0.severity == flaw.severity && $0.what.contains(flaw.what)
+                $0.severity == flaw.severity && $0.text.contains(flaw.what)
                     && (flaw.remedy.isEmpty || $0.remedy.contains(flaw.remedy))
             }, "\(preflight.findings)")
-        #expect(preflight.passes == (flaw.severity != .refusal), "\(preflight.findings)")
+        #expect(preflight.passes == (flaw.severity != .fault), "\(preflight.findings)")
         // Every finding other than a note names a remedy.
         #expect(preflight.findings.allSatisfy { $0.severity == .note || !$0.remedy.isEmpty })
     }
@@ -317,10 +320,41 @@ let flaws: [Flaw] = [
             guard let readiness = west.readiness, readiness.kind == .planned else { continue }
             #expect(readiness.isReady == Preflight(view.regions, to: "west", kind: .planned).passes, "\(flaw)")
             #expect(readiness.isReady || west.verdict == .degraded, "\(flaw): a region that is not ready is degraded")
-            #expect(readiness.isReady || view.headline.contains("not ready: "), "\(flaw)")
+            #expect(readiness.isReady || !west.findings.complaints.isEmpty, "\(flaw)")
             compared += 1
         }
         #expect(compared > 0)
+    }
+
+    @Test func aSwitchRefusesOnTheFaultsOnWhichActivateDoes() throws {
+        let faults: [(name: String, change: (inout StatusDocument) -> Void)] = [
+            ("disk_writes", { $0.evidence?.diskBlocked = true }),
+            ("nodeos_not_ready", { $0.nodeos?.reachable = false }),
+            ("p2p_links", { $0.evidence?.chain?.expectsLinks = true }),
+            ("signer_failed", { $0.evidence?.chain?.signerTest = .init(problem: "locked") }),
+        ]
+        for (name, change) in faults {
+            var regions = TwoRegions()
+            attach(&regions)
+            var reports = regions.reports
+            var answer = try #require(reports[5].answer)
+            answer.status.nodeos?.p2p = .init()
+            answer.status.evidence = .init(service: "prodha@3")
+            answer.status.evidence?.chain = .init()
+            change(&answer.status)
+            reports[5].outcome = .success(answer)
+            let both = view(reports).regions
+            #expect(both[1].faultsBeforeActivation(takingOver: nil).count == 1 && both[1].readiness?.isReady == false)
+            #expect(both[1].findings.complaints.map(\.peer) == [3])
+            #expect(Preflight(both, to: "west", kind: .planned).refusals.map(\.check.name) == [name])
+            let alone = view((1...3).map { missing($0, silence) } + reports[3...]).regions
+            for forced in [
+                Preflight(both, to: "west", kind: .planned, acceptsFaults: true),
+                Preflight(alone, to: "west", kind: .forced),
+            ] {
+                #expect(forced.passes && forced.findings.map(\.check.name) == [name], "\(name)")
+            }
+        }
     }
 
     @Test func readinessIsDescribedInWords() throws {
@@ -351,7 +385,7 @@ let flaws: [Flaw] = [
 
     @Test func anUnknownRegionIsRefusedWithTheListOfRegions() {
         let preflight = Preflight(TwoRegions().view.regions, to: "south", kind: .planned)
-        #expect(preflight.to == nil && preflight.refusals[0].what == "there is no region south; there is east and west")
+        #expect(preflight.to == nil && preflight.refusals[0].text == "there is no region south; there is east and west")
         let one = view(reports(of: .follower(1), .leader(), .follower(3)))
         let alone = Preflight(one.regions, to: "east", kind: .forced)
         #expect(alone.isActiveAlready)
@@ -361,7 +395,7 @@ let flaws: [Flaw] = [
 
     @Test func forceIsRefusedWhileThePlannedWayIsOpen() {
         let preflight = Preflight(TwoRegions().view.regions, to: "west", kind: .forced)
-        #expect(preflight.refusals.map(\.name) == ["reachable"])
+        #expect(preflight.refusals.map(\.check.name) == ["reachable"])
         #expect(preflight.refusals[0].remedy.contains("prodha failover --region west"))
     }
 
@@ -487,7 +521,7 @@ let flaws: [Flaw] = [
         // A region that refuses the token is not considered lost.
         let denial = PeerFailure.httpError(status: 403, name: "forbidden", message: "")
         regions.silent["east"] = [1: denial, 2: denial, 3: denial]
-        #expect(Preflight(regions.view.regions, to: "west", kind: .forced).refusals.map(\.name) == ["denied"])
+        #expect(Preflight(regions.view.regions, to: "west", kind: .forced).refusals.map(\.check.name) == ["denied"])
     }
 
     @Test func equalEpochsAreSettledByForceAlone() {
@@ -497,11 +531,13 @@ let flaws: [Flaw] = [
             $0.state = .active
             $0.activatedEpoch = 3
         }
-        #expect(Preflight(regions.view.regions, to: "west", kind: .planned).refusals.map(\.name) == ["several_active"])
+        #expect(
+            Preflight(regions.view.regions, to: "west", kind: .planned).refusals.map(\.check.name) == ["several_active"]
+        )
         let forced = Preflight(regions.view.regions, to: "west", kind: .forced)
         #expect(forced.passes && !forced.isActiveAlready, "\(forced.findings)")
         regions.eachOfWest { $0.activatedEpoch = 2 }
-        #expect(Preflight(regions.view.regions, to: "west", kind: .forced).refusals.map(\.name) == ["reachable"])
+        #expect(Preflight(regions.view.regions, to: "west", kind: .forced).refusals.map(\.check.name) == ["reachable"])
         #expect(
             regions.view.alarms.contains {
                 $0.contains("east is right, west must stop")

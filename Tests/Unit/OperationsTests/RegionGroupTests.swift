@@ -9,7 +9,7 @@ import Vocabulary
 @testable import Operations
 @testable import StatusFixtures
 
-private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Look(reports: reports) }
+private func look(_ reports: [StatusReply]) -> RegionGroup.Look { RegionGroup.Look(reports: reports) }
 
 @Suite struct RegionGroupTests {
     // MARK: - Finding the leader
@@ -44,7 +44,7 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
         let targets = try directory("east", ports).targets
         let region = RegionView(
             name: "east",
-            reports: targets.map { PeerReport(target: $0, outcome: .failure(.refused)) }, quorumInFile: 2)
+            reports: targets.map { StatusReply(target: $0, outcome: .failure(.refused)) }, quorumInFile: 2)
         let group = RegionGroup(region, inspector, .init(lookMS: 30_000))
         let started = ContinuousClock.now
         let found = await withCheckedContinuation { continuation in
@@ -61,7 +61,7 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
         let loop = Loopback().loop
         let (held, behind) = (nodeos(1034, "aa"), nodeos(1030, "bb"))
         let leader = PeerFixture.leader(1) { $0.nodeos = behind }.report
-        func round(_ block: BlockReference?, _ reports: [PeerReport]) -> [Bool] {
+        func round(_ block: BlockReference?, _ reports: [StatusReply]) -> [Bool] {
             let promise = loop.makePromise(of: RegionGroup.Look.self)
             let round = RegionGroup.Round(promise, expected: 3, block)
             defer { promise.fail(CancellationError()) }
@@ -126,7 +126,7 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
         let answer = document.json()
         let ports = [try await net.serve { _, _ in answer }]
         let inspector = net.inspector(.directory(try directory("east", ports)), timeout: .seconds(60))
-        let reports = try directory("east", ports).targets.map { PeerReport(target: $0, outcome: .failure(.refused)) }
+        let reports = try directory("east", ports).targets.map { StatusReply(target: $0, outcome: .failure(.refused)) }
         let group = RegionGroup(RegionView(name: "east", reports: reports, quorumInFile: 1), inspector, .init())
         let found = await withCheckedContinuation { continuation in
             Thread.detachNewThread { continuation.resume(returning: group.block("num=7")?.block) }
@@ -137,10 +137,10 @@ private func look(_ reports: [PeerReport]) -> RegionGroup.Look { RegionGroup.Loo
     @Test func aBlockHeaderYieldsItsTimeAndParent() throws {
         let parent = String(repeating: "ab", count: 32)
         let block = FakeRegions.Block(number: 7, slot: 1_000_001, by: "west", previous: parent)
-        let read = try #require(CommittedBlock(block))
+        let read = try #require(LoggedBlock(block))
         #expect(read.previous == parent && read.reference.blockNum == 7 && read.reference.blockID == block.id)
         #expect(UTCInstant(unixMilliseconds: read.time) == UTCInstant("2000-01-06T18:53:20.500Z"))
-        #expect(CommittedBlock(BlockDocument(blockNum: 7, blockID: "", block: HexBytes([1, 2, 3]))) == nil)
+        #expect(LoggedBlock(BlockDocument(blockNum: 7, blockID: "", block: HexBytes([1, 2, 3]))) == nil)
     }
 }
 

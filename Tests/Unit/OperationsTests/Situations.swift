@@ -10,7 +10,7 @@ import Testing
 /// A situation, and the sentence and verdict that are true in it.
 struct Situation: Sendable, CustomTestStringConvertible {
     var name: String
-    var reports: [PeerReport]
+    var reports: [StatusReply]
     var quorumInFile: [String: Int] = ["east": 2]
     var verdict: ClusterView.Verdict
     var state: String
@@ -19,7 +19,7 @@ struct Situation: Sendable, CustomTestStringConvertible {
     var testDescription: String { name }
 
     init(
-        _ name: String, _ reports: [PeerReport], _ verdict: ClusterView.Verdict, _ state: String, _ headline: String
+        _ name: String, _ reports: [StatusReply], _ verdict: ClusterView.Verdict, _ state: String, _ headline: String
     ) {
         self.name = name
         self.reports = reports
@@ -29,7 +29,7 @@ struct Situation: Sendable, CustomTestStringConvertible {
     }
 }
 
-func reports(of fixtures: PeerFixture...) -> [PeerReport] { fixtures.map(\.report) }
+func reports(of fixtures: PeerFixture...) -> [StatusReply] { fixtures.map(\.report) }
 
 let silence = PeerFailure.noAnswer(withinMS: 2000)
 
@@ -92,13 +92,13 @@ let situations: [Situation] = [
     .init(
         "the only peer that answers leads and produces: followers are up, their APIs are not reached",
         [missing(1, silence)] + reports(of: .leader()) + [missing(3, silence)], .degraded, "producing",
-        "east is producing, peer 2 leads, 1 of 3 up, peers 1 and 3 unreachable (no answer within 2000 ms, though "
-            + "other peers hear it), fewer than the quorum of 2 answer"),
+        "east is producing, peer 2 leads, 1 of 3 up, peers 1 and 3 unreachable (no answer within 2000 ms, "
+            + "though other peers hear it)"),
     .init(
         "a leader that does not answer may produce or not",
         reports(of: .follower(1)) + [missing(2, silence)] + reports(of: .follower(3)), .degraded, "unknown",
-        "whether east produces is unknown: peer 2 leads, as others say, but does not answer itself, 2 of 3 up, peer 2 "
-            + "unreachable (no answer within 2000 ms, though other peers hear it)"),
+        "whether east produces is unknown: peer 2 leads, as others say, but does not answer itself, 2 of 3 "
+            + "up, peer 2 unreachable"),
     .init(
         "a dead leader whom the others still follow is not called producing",
         reports(of: .follower(1) { $0.cutOff = [2] }) + [missing(2)] + reports(of: .follower(3) { $0.cutOff = [2] }),
@@ -223,7 +223,7 @@ let situations: [Situation] = [
                     $0.cutOff = [2, 3]
                 },
             .leader { $0.cutOff = [1] }, .follower(3) { $0.cutOff = [1] }), .degraded, "producing",
-        "east is producing, peer 2 leads, 3 of 3 up, peer 1 has no link to peers 2 and 3, they disagree about the leader"
+        "east is producing, peer 2 leads, 3 of 3 up, peer 1 has no link to peers 2 and 3"
     ),
     .init(
         "two peers that may produce at once",
@@ -233,14 +233,14 @@ let situations: [Situation] = [
                     $0.term = 6
                     $0.cutOff = [2, 3]
                 }, .leader(), .follower(3)), .degraded, "several_may_produce",
-        "ALARM: 2 peers say that they may produce: peer 1 (term 6) and peer 2 (term 7); east may fork, peer 2 leads, "
-            + "3 of 3 up, peer 1 has no link to peers 2 and 3, they disagree about the leader"),
+        "ALARM: 2 peers say that they may produce: peer 1 (term 6) and peer 2 (term 7); east may fork, peer 2"
+            + " leads, 3 of 3 up, peer 1 has no link to peers 2 and 3"),
     .init(
         "the same, in answers that lie further apart than a lease",
         reports(of: .leader(1) { $0.term = 6 }, .leader { $0.later = 1900 }, .follower(3)), .degraded,
         "several_may_produce",
-        "ALARM: 2 peers say that they may produce: peer 1 (term 6) and peer 2 (term 7), but the answers are 1.9 s "
-            + "apart: look again; east may fork, peer 2 leads, 3 of 3 up, they disagree about the leader"),
+        "ALARM: 2 peers say that they may produce: peer 1 (term 6) and peer 2 (term ...; east may fork, they "
+            + "disagree about the leader"),
     .init(
         "two leases, one of which may not produce",
         reports(
@@ -287,9 +287,8 @@ let situations: [Situation] = [
                     $0.cutOff = [2, 3]
                 })
             + [missing(2, silence)] + reports(of: .follower(3) { $0.cutOff = [1] }), .degraded, "unknown",
-        "whether east produces is unknown: peer 2 leads, as others say, but does not answer itself, 2 of 3 up, peer 2 "
-            + "unreachable (no answer within 2000 ms, though other peers hear it), peer 1 has no link to peer 3, "
-            + "they disagree about the leader"),
+        "whether east produces is unknown: peer 2 leads, as others say, but does not answer itself, 2 of 3 "
+            + "up, peer 2 unreachable, link down (peer 1)"),
     .init(
         "the named leader denies it",
         reports(
@@ -400,13 +399,13 @@ let situations: [Situation] = [
                 $0.active = false
             },
             .follower(3) { $0.active = false }), .degraded, "producing",
-        "ALARM: peer 1 says that it may produce, yet it does not lead, it holds no lease and its region is standby; "
-            + "east is producing: peer 1 still may, though peer 2 leads now, 3 of 3 up"),
+        "ALARM: peer 1 says that it may produce, yet it does not lead, it holds no ...; east is producing: "
+            + "peer 1 still may, though peer 2 leads now"),
     .init(
         "one height with two committed blocks",
         reports(of: .follower(1) { $0.headID = "0000040aff" }, .leader(), .follower(3)), .degraded, "producing",
-        "ALARM: block 1034 is committed with different ids: peer 1 has 0000040aff, peer 2 has 0000040a5c and peer 3 "
-            + "has 0000040a5c; east is producing, peer 2 leads, 3 of 3 up"),
+        "ALARM: block 1034 is committed with different ids: peer 1 has 0000040aff, peer 2 has 0000040a5c and "
+            + "peer 3 has 0000040a5c; east is producing"),
     .init(
         "answers that are no status count as none",
         [
@@ -414,8 +413,7 @@ let situations: [Situation] = [
             missing(2, .httpError(status: 503, name: "overloaded", message: "")),
             missing(3, .otherSchemaVersion(2)),
         ], .unreachable, "unreachable",
-        "east is unreachable, so whether it produces is unknown, peer 1 unreadable (not a status: it is not JSON), "
-            + "peer 2 unreadable (HTTP 503 overloaded), peer 3 unreadable (it speaks schema version 2, this tool 1)"),
+        "east is unreachable, so whether it produces is unknown, peers 1, 2 and 3 unreadable"),
     .init(
         "another peer answers in its place",
         reports(of: .follower(1), .leader()) + [missing(3, .someoneElse(region: "west", id: 3))], .degraded,

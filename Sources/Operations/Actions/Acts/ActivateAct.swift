@@ -78,8 +78,7 @@ public struct ActivateAct: Act {
 extension RegionView {
     /// - Parameter old: its machine joins the group later, so it may be missing.
     func faultsBeforeActivation(takingOver old: HostPort?) -> [String] {
-        let aboutMissingPeer = old == nil ? [] : ["spare_quorum", "p2p_links"]
-        return obstaclesToActivation.filter { !aboutMissingPeer.contains($0.check.name) }
+        obstaclesToActivation(excusing: old == nil ? [] : [.spareQuorum, .p2pLinks])
             .map { "\($0.sentence) (\($0.remedy))" }
     }
 }

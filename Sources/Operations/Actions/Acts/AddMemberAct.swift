@@ -82,7 +82,7 @@ extension ActRunner {
         var unknown = 0
         while true {
             let region = inspector.clusterView().region(named: region)
-            var text = region?.headline ?? "no peer answers"
+            var text = region?.synopsis ?? "no peer answers"
             if let region, let status = region.leaderStatus {
                 let members = MembersDocument(status)
                 switch members.members.first(where: { $0.id == member.id })?.voter {

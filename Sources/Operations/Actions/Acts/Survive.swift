@@ -59,7 +59,7 @@ extension ActRunner {
             _ = try region.survivor(isForced: skipsChecks).get()
             let question = ActQuestion.survival(of: region.label)
             if confirmation != nil || ask != nil {
-                let answer = confirmation ?? ask?([region.headline].printedLines + question.prompt)
+                let answer = confirmation ?? ask?([region.synopsis].printedLines + question.prompt)
                 guard question.isConfirmed(by: answer) else { throw .wrongName(answer, of: region.label) }
                 region = try inspect(name, &run)
             }

@@ -1,12 +1,12 @@
 schema_version: 1
 verdict: degraded
-headline: "east is producing, peer 3 leads, 2 of 5 up, peer 1 unreachable (connection refused), peer 2 unreachable (no answer within 2000 ms, though other peers hear it), peer 5 unreadable (HTTP 503 too_many_connections, though other peers hear it), peer 4 is 100 entries behind, fewer than the quorum of 3 answer"
+headline: "east is producing, peer 3 leads, 2 of 5 up, peer 1 unreachable, peer 2 unreachable, peer 5 unreadable, log behind (peer 4)"
 alarms: []
 concerns: []
 regions:
   - name: east
     verdict: degraded
-    headline: "east is producing, peer 3 leads, 2 of 5 up, peer 1 unreachable (connection refused), peer 2 unreachable (no answer within 2000 ms, though other peers hear it), peer 5 unreadable (HTTP 503 too_many_connections, though other peers hear it), peer 4 is 100 entries behind, fewer than the quorum of 3 answer"
+    headline: "east is producing, peer 3 leads, 2 of 5 up, peer 1 unreachable, peer 2 unreachable, peer 5 unreadable, log behind (peer 4)"
     state: producing
     reason: null
     certain: true
@@ -403,18 +403,40 @@ regions:
     sites: []
     chain: null
     findings:
-      - check: quorum
-        severity: critical
-        peer: null
-        text: "fewer than the quorum of 3 answer"
-        remedy: "start the missing peers; if their machines are certainly off, and not only cut off: prodha survive"
       - check: peers_answer
         severity: fault
-        peer: null
-        text: "peer 1 unreachable (connection refused); peer 2 unreachable (no answer within 2000 ms, though other peers hear it); peer 5 unreadable (HTTP 503 too_many_connections, though other peers hear it)"
-        remedy: "on its machine: systemctl start prodha@ID"
+        peer: 1
+        text: "it does not answer (API: connection refused)"
+        remedy: "on 10.0.0.1: systemctl restart prodha@1; if that machine is off or cut off, bring it back"
+        cause: null
+        expected: false
+      - check: peers_answer
+        severity: fault
+        peer: 2
+        text: "it gives no status here (API: no answer within 2000 ms, though other peers hear it)"
+        remedy: "on 10.0.0.2: prodha status; if it gives none there either: systemctl restart prodha@2"
+        cause: null
+        expected: false
+      - check: peers_answer
+        severity: fault
+        peer: 5
+        text: "it gives no status here (API: HTTP 503 too_many_connections)"
+        remedy: "correct its api address, 10.0.0.5:9988, in this machine's file, or use a prodha of its version"
+        cause: null
+        expected: false
       - check: log
         severity: fault
         peer: 4
         text: "it is 100 entries behind"
         remedy: "wait until it has caught up; if this lasts, check its disk and its network"
+        cause: null
+        expected: false
+      - check: quorum
+        severity: critical
+        peer: null
+        text: "fewer than the quorum of 3 answer"
+        remedy: "start the missing peers; if their machines are certainly off, and not only cut off: prodha survive"
+        cause:
+          check: peers_answer
+          peer: 1
+        expected: false

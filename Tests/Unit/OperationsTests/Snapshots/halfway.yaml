@@ -1,6 +1,6 @@
 schema_version: 1
 verdict: degraded
-headline: "east has stopped, so that another region can start, peer 2 leads, 3 of 3 up; west is standby, peer 1 leads, 3 of 3 up; a planned switch from east to west by alice@ops-1 at 2026-09-21T14:13:20.000Z (disk swap) has not ended: prodha failover --resume goes on, --rollback undoes it; no region is active, so nothing produces"
+headline: "east has stopped, so that another region can start; west is standby; a switch has not ended; no region is active, so nothing produces"
 alarms: []
 concerns:
   - "a planned switch from east to west by alice@ops-1 at 2026-09-21T14:13:20.000Z (disk swap) has not ended: prodha failover --resume goes on, --rollback undoes it"
@@ -453,8 +453,10 @@ regions:
       - check: region_switch
         severity: fault
         peer: null
-        text: "a planned switch from east to west by alice@ops-1 at 2026-09-21T14:13:20.000Z (disk swap) has not ended: prodha failover --resume goes on, --rollback undoes it"
-        remedy: "end an open switch with prodha failover --resume or --rollback; else mend the findings"
+        text: "a planned switch from east to west by alice@ops-1 at 2026-09-21T14:13:20.000Z (disk swap) has not ended"
+        remedy: "prodha failover --resume goes on with an open switch, and --rollback undoes it"
+        cause: null
+        expected: false
   - name: west
     verdict: degraded
     headline: "west is standby, peer 1 leads, 3 of 3 up"
@@ -902,5 +904,7 @@ regions:
       - check: region_switch
         severity: fault
         peer: null
-        text: "a planned switch from east to west by alice@ops-1 at 2026-09-21T14:13:20.000Z (disk swap) has not ended: prodha failover --resume goes on, --rollback undoes it"
-        remedy: "end an open switch with prodha failover --resume or --rollback; else mend the findings"
+        text: "a planned switch from east to west by alice@ops-1 at 2026-09-21T14:13:20.000Z (disk swap) has not ended"
+        remedy: "prodha failover --resume goes on with an open switch, and --rollback undoes it"
+        cause: null
+        expected: false

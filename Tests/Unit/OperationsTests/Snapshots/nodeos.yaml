@@ -388,9 +388,13 @@ regions:
         severity: critical
         peer: null
         text: "east cannot produce: peer 2 leads but no signature can be made"
-        remedy: "mend the leader's findings; after a pause: prodha resume"
+        remedy: "The local nodeos asks for an unknown key, or keosd does not sign; see the status."
+        cause: null
+        expected: false
       - check: nodeos_answers
         severity: fault
         peer: 1
         text: "its nodeos does not answer"
-        remedy: "start nodeos, and compare its address with nodeos.http"
+        remedy: "on 10.0.0.1, start nodeos, or restart it if it hangs; if it runs, correct nodeos.http in its file, then: systemctl restart prodha@1. If nodeos does not start, its log says why: for example a full disk, a full state database, or a dirty database, which needs a snapshot or --replay-blockchain"
+        cause: null
+        expected: false

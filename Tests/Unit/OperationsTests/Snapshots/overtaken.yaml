@@ -1,6 +1,6 @@
 schema_version: 1
 verdict: degraded
-headline: "east is standby, peer 2 leads, 3 of 3 up; west is unreachable, so whether it produces is unknown, peers 1 and 2 unreachable (no answer within 2000 ms), peer 3 unreachable (connection refused)"
+headline: "east is standby, peer 2 leads, 3 of 3 up; west is unreachable, so whether it produces is unknown, peers 1, 2 and 3 unreachable"
 alarms: []
 concerns: []
 regions:

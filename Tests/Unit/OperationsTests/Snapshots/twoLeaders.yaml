@@ -1,12 +1,12 @@
 schema_version: 1
 verdict: degraded
-headline: "ALARM: 2 peers say that they may produce: peer 1 (term 6) and peer 2 (term 7); east may fork, peer 2 leads, 3 of 3 up, peer 1 has no link to peers 2 and 3, they disagree about the leader, the epoch and the quorum"
+headline: "ALARM: 2 peers say that they may produce: peer 1 (term 6) and peer 2 (term 7); east may fork, link down (peer 1), and 1 more"
 alarms: []
 concerns: []
 regions:
   - name: east
     verdict: degraded
-    headline: "ALARM: 2 peers say that they may produce: peer 1 (term 6) and peer 2 (term 7); east may fork, peer 2 leads, 3 of 3 up, peer 1 has no link to peers 2 and 3, they disagree about the leader, the epoch and the quorum"
+    headline: "ALARM: 2 peers say that they may produce: peer 1 (term 6) and peer 2 (term 7); east may fork, link down (peer 1), and 1 more"
     state: several_may_produce
     reason: null
     certain: true
@@ -83,6 +83,8 @@ regions:
             minority: true
     concerns:
       - "peer 1 has no link to peers 2 and 3"
+      - "peer 2 has no link to peer 1"
+      - "peer 3 has no link to peer 1"
     notices: []
     peers:
       - id: 1
@@ -365,28 +367,64 @@ regions:
         peer: null
         text: "2 peers say that they may produce: peer 1 (term 6) and peer 2 (term 7)"
         remedy: "look again; if it stays, stop every nodeos that has the producer's key but the leader's"
-      - check: production
-        severity: critical
-        peer: null
-        text: "east may fork"
-        remedy: "mend the leader's findings; after a pause: prodha resume"
-      - check: peers_agree
-        severity: fault
-        peer: null
-        text: "they disagree about the leader: peers 2 and 3 say peer 2 leads (term 7); peer 1 says peer 1 leads (term 6), a minority; the higher term counts: peer 2 leads; they disagree about the epoch: peers 2 and 3 say it is 4; peer 1 says it is 3, a minority; they disagree about the quorum: peers 1, 2 and 3 say it is 2; the file says it is 3, a minority"
-        remedy: "look again; if it stays: prodha validate --live"
+        cause: null
+        expected: false
       - check: peer_links
         severity: warning
         peer: 1
         text: "it has no link to peers 2 and 3"
-        remedy: "repair the network between them; the reason is in: journalctl -u prodha@1"
+        remedy: "let the machines reach each other at 10.0.0.1:8988, 10.0.0.2:8988 and 10.0.0.3:8988; if one refuses the other, correct what it names, such as allowed_ssl_subject_names in its file on 10.0.0.1, then: systemctl reload prodha@1"
+        cause: null
+        expected: false
+      - check: peers_agree
+        severity: fault
+        peer: null
+        text: "they disagree about the quorum: peers 1, 2 and 3 say it is 2; the file says it is 3, a minority"
+        remedy: "look again; if it stays: prodha validate --live"
+        cause: null
+        expected: false
+      - check: production
+        severity: critical
+        peer: null
+        text: "east may fork"
+        remedy: "look again; if it stays, the reason is on 10.0.0.1, in: journalctl -u prodha@1"
+        cause:
+          check: safety
+          peer: null
+        expected: false
+      - check: peers_agree
+        severity: fault
+        peer: null
+        text: "they disagree about the leader: peers 2 and 3 say peer 2 leads (term 7); peer 1 says peer 1 leads (term 6), a minority; the higher term counts: peer 2 leads"
+        remedy: "look again; if it stays: prodha validate --live"
+        cause:
+          check: peer_links
+          peer: 1
+        expected: false
+      - check: peers_agree
+        severity: fault
+        peer: null
+        text: "they disagree about the epoch: peers 2 and 3 say it is 4; peer 1 says it is 3, a minority"
+        remedy: "look again; if it stays: prodha validate --live"
+        cause:
+          check: peer_links
+          peer: 1
+        expected: false
       - check: peer_links
         severity: warning
         peer: 2
         text: "it has no link to peer 1"
-        remedy: "repair the network between them; the reason is in: journalctl -u prodha@2"
+        remedy: "let the machines reach each other at 10.0.0.1:8988 and 10.0.0.2:8988; if one refuses the other, correct what it names, such as allowed_ssl_subject_names in its file on 10.0.0.2, then: systemctl reload prodha@2"
+        cause:
+          check: peer_links
+          peer: 1
+        expected: false
       - check: peer_links
         severity: warning
         peer: 3
         text: "it has no link to peer 1"
-        remedy: "repair the network between them; the reason is in: journalctl -u prodha@3"
+        remedy: "let the machines reach each other at 10.0.0.1:8988 and 10.0.0.3:8988; if one refuses the other, correct what it names, such as allowed_ssl_subject_names in its file on 10.0.0.3, then: systemctl reload prodha@3"
+        cause:
+          check: peer_links
+          peer: 1
+        expected: false

@@ -1,11 +1,13 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import API
+import Checks
 
 /// Whether a standby region could take over now.
-public struct Readiness: Hashable, Sendable {
+public struct SwitchReadiness: Hashable, Sendable {
     /// Forced while the active region is unreachable, and otherwise planned.
     let kind: SwitchKind
+    let refusals: [Finding]
     public let isReady: Bool
     /// "ready, last drill 12 days ago: 0.8 s", "not ready: west: peer 5's chain is 1,200 blocks behind".
     public let text: String
@@ -16,7 +18,8 @@ public struct Readiness: Hashable, Sendable {
         let others = regions.filter { $0.name != name }
         guard others.contains(where: { $0.isActive != false }) else { return nil }
         kind = others.contains { $0.isActive == true } ? .planned : .forced
-        let obstacles = Preflight(regions, to: name, kind: kind).refusals.map(\.what)
+        refusals = Preflight(regions, to: name, kind: kind).refusals
+        let obstacles = refusals.map(\.text)
         let ready = kind == .forced ? "ready for a forced switch" : "ready"
         isReady = obstacles.isEmpty
         text = isReady ? "\(ready), \(Self.lastDrill(of: region))" : "not ready: " + obstacles.joined(separator: "; ")

@@ -3,7 +3,7 @@ import API
 import HTTP
 
 /// The result of one status request.
-public struct PeerReport: Hashable, Sendable {
+public struct StatusReply: Hashable, Sendable {
     public var target: PeerTarget
     public var outcome: Result<PeerAnswer, PeerFailure>
 
@@ -59,6 +59,10 @@ public enum PeerFailure: Error, Hashable, Sendable {
     /// The connection failed, but was not refused.
     case cannotConnect(String)
     case noAnswer(withinMS: Int64)
+    /// Its API listens on loopback only, so its peer port was tried, with this error.
+    case portUnreachable(String)
+    /// Its API listens on loopback only, and no peer has a link to it, although its peer port answers.
+    case unlinked
     /// The connection closed in the middle of the answer, or before it.
     case brokenOff
     /// The answer is not a status.
@@ -84,6 +88,8 @@ public enum PeerFailure: Error, Hashable, Sendable {
         case .refused: ("connection_refused", "unreachable", "connection refused")
         case .cannotConnect(let text): ("cannot_connect", "unreachable", text)
         case .noAnswer(let limit): ("no_answer", "unreachable", "no answer within \(limit) ms")
+        case .portUnreachable(let text): ("cannot_connect", "unreachable", "peer port: \(text)")
+        case .unlinked: ("cannot_connect", "not linked", "its peer port answers")
         case .brokenOff: ("broken_off", "unreadable", "the answer broke off; is it http or https?")
         case .garbage(let what): ("garbage", "unreadable", "not a status: \(what)")
         case .httpError(let status, let name?, _): ("http_error", "unreadable", "HTTP \(status) \(name)")
@@ -108,10 +114,10 @@ public enum PeerFailure: Error, Hashable, Sendable {
     /// The peer sent nothing at all.
     var isSilence: Bool {
         switch self {
-        case .refused, .cannotConnect, .noAnswer, .notListed: true
+        case .refused, .cannotConnect, .noAnswer, .notListed, .portUnreachable: true
         // A proxy reports that its upstream is down.
         case .httpError(502...504, name: nil, _): true
-        case .brokenOff, .garbage, .httpError, .otherSchemaVersion, .someoneElse, .cannotBeCalled: false
+        case .brokenOff, .garbage, .httpError, .otherSchemaVersion, .someoneElse, .cannotBeCalled, .unlinked: false
         }
     }
 }
@@ -119,24 +125,19 @@ public enum PeerFailure: Error, Hashable, Sendable {
 extension PeerFailure: CustomStringConvertible {
     public var description: String { printable(message) }
 
-    /// - Parameter place: the API address, which is removed from the start of the HTTP client's messages.
-    init(_ error: any Error, place: String, timeoutMS: Int64) {
+    init(_ error: any Error, timeoutMS: Int64) {
         switch error as? HTTPClientError {
         case nil: self = error as? PeerFailure ?? .cannotConnect("\(error)")
         case .badURL(let text): self = .cannotBeCalled(text)
         case .notPassedOn(let text): self = .cannotConnect(text)
-        case .cannotConnect(let text):
-            let prefix = "\(place): "
-            let reason = text.hasPrefix(prefix) ? String(text.dropFirst(prefix.count)) : text
-            if reason.contains("refused") {
-                self = .refused
-            } else if reason.hasPrefix("no connection within") || reason.hasPrefix("no answer to") {
-                self = .noAnswer(withinMS: timeoutMS)
-            } else if reason.contains("host name is not known") {
-                self = .cannotConnect("host name not known")
-            } else {
-                self = .cannotConnect(Self.withoutErrno(reason))
-            }
+        case .cannotConnect(let failure):
+            self =
+                switch failure.kind {
+                case .refused: .refused
+                case .timedOut: .noAnswer(withinMS: timeoutMS)
+                case .unknownHost: .cannotConnect("host name not known")
+                case .other: .cannotConnect(failure.reason)
+                }
         case .noAnswer, .cancelled: self = .noAnswer(withinMS: timeoutMS)
         case .closedEarly: self = .brokenOff
         case .badAnswer(let what): self = .garbage("not HTTP (\(what))")
@@ -144,24 +145,19 @@ extension PeerFailure: CustomStringConvertible {
         }
     }
 
-    /// Shortens "No route to host (errno: 113)": the number does not help an operator.
-    private static func withoutErrno(_ text: String) -> String {
-        guard text.hasSuffix(")"), let mark = text.firstRange(of: " (errno: ") else { return text }
-        return String(text[..<mark.lowerBound])
-    }
 }
 
 /// The results of one round of status requests.
 public struct Inspection: Hashable, Sendable {
     /// One report per peer, in the order of the file.
-    public var reports: [PeerReport]
+    public var reports: [StatusReply]
     /// The configuration file's `leader_election_quorum_size`, keyed by the file's own region.
     public var quorumInFile: [String: Int]
     /// Nil unless the command has looked for this machine's peer.
     var localPeer: PeerPorts.LocalPeer?
 
     /// Peers that were removed from their group are left out, unless they still answer.
-    public init(reports: [PeerReport], quorumInFile: [String: Int] = [:]) {
+    public init(reports: [StatusReply], quorumInFile: [String: Int] = [:]) {
         let members = Dictionary(grouping: reports, by: \.target.region).compactMapValues(\.changedMembers)
         self.reports = reports.filter { report in
             guard report.answer == nil, let id = report.target.id, let members = members[report.target.region] else {

@@ -1,0 +1,118 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import API
+
+// The checks of a peer's way to the chain.
+
+extension Check {
+    static let p2p: [Check] = [p2pNode, p2pLinks, p2pPeers, p2pGate]
+
+    /// nodeos closes the links of a node whose clock is wrong, and a gate has no links without its nodeos.
+    private static let ofLostLinks = ["peers_answer", "running", "nodeos_answers", "nodeos_fits", "clock", "p2p_node"]
+
+    private static let p2pNode = Check(
+        "p2p_node", .fault, label: "p2p port closed", promise: "the gate reaches nodeos's p2p port",
+        remedy:
+            "on {host}, write nodeos's p2p-listen-endpoint into nodeos.p2p.node in {file}, then: systemctl restart {service}",
+        alert: Alert("ProdhaP2PNodeUnreached"), explainedBy: [.own("nodeos_fits")]
+    ) { facts in
+        facts.withGate { _, chain in
+            chain.unreachedNode.map { .its("gate cannot connect to nodeos's p2p port, \($0)") } ?? .passed
+        }
+    }
+
+    public static let p2pLinks = Check(
+        "p2p_links", .fault, label: "no p2p link", promise: "nodeos has p2p links that need no other peer",
+        remedy:
+            "on {host}, list nodes outside the group in nodeos.p2p.peers in {file}, then: systemctl reload {service}",
+        alert: Alert("ProdhaNoP2PLinks"),
+        explainedBy: [
+            .own("group_current"), Cause(scope: .own, checks: ofLostLinks),
+            Cause(scope: .eachInvolved, checks: ofLostLinks),
+        ]
+    ) { facts in
+        facts.withGate { p2p, chain in
+            let members = facts.ownNodes
+            let leadsOutside = { (chain: StatusDocument.Chain) in !members.isSuperset(of: chain.linkedNodes) }
+            // A private chain may consist of the group alone.
+            let hasOutside = chain.amongOthers || facts.all.compactMap(\.evidence?.chain).contains(where: leadsOutside)
+            let isAlone = chain.linkedNodes.isEmpty && (chain.expectsLinks || chain.amongOthers)
+            guard isAlone || hasOutside && !leadsOutside(chain) else { return .passed }
+            let text = "nodeos has no p2p link" + (isAlone ? "" : " to a node outside the group")
+            let down = p2p.peers.filter { !$0.linked && $0.failures > 0 }
+            guard !down.isEmpty else { return .its(text) }
+            let machines = down.map { facts.otherPeers(at: $0.address) }
+            return .failed(
+                Symptom(
+                    .its, "\(text): it cannot link to \(listing(down))",
+                    remedy: chain.areOfOtherChains(down)
+                        ? otherChainRemedy
+                        : "start the listed nodes, or repair the network to them; or on {host}, add others to nodeos.p2p.peers in {file}, then: systemctl reload {service}",
+                    involving: machines.contains([]) ? [] : Array(machines.joined())))
+        }
+    }
+
+    private static let otherChainRemedy =
+        "on {host}, list only nodes of this chain in nodeos.p2p.peers in {file}, then: systemctl reload {service}"
+
+    private static let p2pPeers = Check(
+        "p2p_peers", .warning, label: "p2p peer down", promise: "all of nodeos.p2p.peers are linked",
+        remedy:
+            "start that node; or on {host}, take it out of nodeos.p2p.peers in {file}, then: systemctl reload {service}. "
+            + "If the local nodeos closes the link, give it max-clients = 0",
+        alert: Alert("ProdhaP2PPeerDown", after: "10m"),
+        explainedBy: [
+            .own("group_current"), Cause(scope: .own, checks: ofLostLinks),
+            Cause(scope: .oneInvolved, checks: ofLostLinks), .own("p2p_links"),
+
+        ]
+    ) { facts in
+        facts.withNodeos { nodeos in
+            guard let p2p = nodeos.p2p else { return .skipped("there is no p2p gate") }
+            let chain = facts.status.liveChain ?? .init()
+            let hasEnough = Set(chain.linkedNodes).subtracting(facts.ownNodes).count >= Margin.outsideLinks
+            let down = p2p.peers.filter { !$0.linked && $0.failures >= Margin.dials }
+            // The entries on another peer's machine may have a cause there.
+            let machines = Dictionary(grouping: down) { facts.otherPeers(at: $0.address) }
+            return Outcome(
+                machines.sorted { $0.key.lexicographicallyPrecedes($1.key) }.map { peers, entries in
+                    Symptom(
+                        .its, "p2p gate has no link to \(listing(entries))",
+                        remedy: chain.areOfOtherChains(entries) ? otherChainRemedy : nil,
+                        severity: hasEnough ? .note : nil, involving: peers)
+                })
+        }
+    }
+
+    private static let p2pGate = Check(
+        "p2p_gate", .fault, label: "link past gate", promise: "nodeos has no p2p link past the gate",
+        remedy:
+            "on {host}, remove p2p-peer-address from nodeos's file and command line, let it listen for p2p on loopback "
+            + "only, and restart nodeos; stop a node that dials it from the same machine",
+        alert: Alert("ProdhaLinkPastGate", "critical"), explainedBy: [.own("nodeos_fits")]
+    ) { facts in
+        facts.withGate { _, chain in
+            guard let links = chain.linksPastGate else { return .skipped("nodeos has no net_api_plugin") }
+            return links.isEmpty ? .passed : .its("nodeos has a link past the gate, to \(enumeration(links))")
+        }
+    }
+
+    private static func listing(_ entries: [StatusDocument.P2P.Peer]) -> String {
+        let named = entries.prefix(3).map { entry in entry.address + (entry.lastFailure.map { " (\($0))" } ?? "") }
+        return enumeration(named + (entries.count > named.count ? ["\(entries.count - named.count) more"] : []))
+    }
+}
+
+extension StatusDocument.Chain {
+    fileprivate func areOfOtherChains(_ entries: [StatusDocument.P2P.Peer]) -> Bool {
+        entries.allSatisfy { peersOfOtherChains?.contains($0.address) == true }
+    }
+}
+
+extension Facts {
+    fileprivate func withGate(_ check: (StatusDocument.P2P, StatusDocument.Chain) -> Check.Outcome) -> Check.Outcome {
+        withChain { nodeos, chain in nodeos.p2p.map { check($0, chain) } ?? .skipped("there is no p2p gate") }
+    }
+
+    fileprivate func otherPeers(at address: String) -> [Int] { peers(at: address).filter { $0 != status.peer.id } }
+}

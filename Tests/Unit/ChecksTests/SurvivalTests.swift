@@ -1,0 +1,66 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import API
+import Checks
+import Testing
+
+@testable import Operations
+
+@Suite struct SurvivalTests {
+    private func losses(_ group: Group) -> [String] {
+        group.view.regions[0].losses.map { String($0.survival.text.split(separator: ", because")[0]) }
+    }
+
+    @Test func theOnlyRelayDiesWithItsMachineOrSite() {
+        func group(relaysOn machines: Int...) -> Group {
+            let links: [StatusDocument.LinkedNode] = machines.map {
+                .init(nodeID: "relay\($0)", address: "10.0.0.\($0):9000")
+            }
+            return Group {
+                $0.everywhere {
+                    $0.evidence?.chain?.linkedAddresses = links + [.init(nodeID: "node2", address: "10.0.0.2:9876")]
+                }
+            }
+        }
+        #expect(
+            losses(group(relaysOn: 1)) == ["stops", "survives", "survives"] && group(relaysOn: 1).view.exitCode == 2)
+        var two = group(relaysOn: 1, 3)
+        #expect(losses(two) == ["survives", "survives", "survives"] && two.view.exitCode == 0)
+        two.everywhere { ($0.peer.site, $0.raft.quorumSize) = ($0.peer.id == 2 ? "b" : "a", 1) }
+        #expect(losses(two).suffix(2) == ["stops", "survives"])
+    }
+
+    @Test func aServiceDiesWithTheMachineOfItsAddress() {
+        func outcomes(_ service: StatusDocument.Service) -> [String] {
+            losses(Group { $0.everywhere { $0.evidence?.services = [service] } })
+        }
+        #expect(outcomes(.init(.keosd, at: "10.0.0.3:8900")) == ["survives", "survives", "stops"])
+        #expect(
+            outcomes(.init(.broker, at: "10.0.0.1:5672")) == ["blocks go on, the queue stops", "survives", "survives"])
+        #expect(outcomes(.init(.keosd, at: "10.0.0.9:8900")) == ["survives", "survives", "survives"])
+        #expect(outcomes(.init(.keosd, at: "wallet.example:8900")) == ["unknown", "unknown", "unknown"])
+    }
+
+    @Test func votesStopUnlessTheOthersCanActivateAKey() {
+        #expect(losses(Group())[1] == "survives")
+        #expect(
+            losses(Group { $0.everywhere { $0.nodeos?.finalizerActivation = nil } }) == [
+                "survives", "blocks go on, votes stop", "survives",
+            ])
+    }
+
+    @Test(arguments: [(2, "survives"), (3, "blocks go on, finality stops"), (nil, "unknown")] as [(UInt64?, String)])
+    func aSoleProducersOtherKeysMustReachTheThreshold(_ threshold: UInt64?, _ outcome: String) {
+        var group = Group()
+        group.everywhere { status in
+            let vote = StatusDocument.Finalizer(
+                publicKey: "KEY\(status.peer.id)", lastVoteBlockNum: 412_345_678, lastVoteMS: 1, shared: false)
+            status.nodeos?.finalizers = [vote]
+            status.evidence?.chain?.amongOthers = false
+            status.evidence?.chain?.finalizerPolicy = threshold.map {
+                .init(threshold: $0, finalizers: (1...3).map { .init(publicKey: "KEY\($0)", weight: 1) })
+            }
+        }
+        #expect(losses(group) == [outcome, outcome, outcome])
+    }
+}
