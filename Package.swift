@@ -71,6 +71,12 @@ let layers: [Target] = [
             product("NIOHTTP1", "swift-nio"), product("NIOTLS", "swift-nio"), product("NIOSSL", "swift-nio-ssl"),
             product("NIOConcurrencyHelpers", "swift-nio"),
         ]),
+    .target(
+        name: "NodeosAPI",
+        dependencies: [
+            "Antelope", "Guard", "HTTP", "Keys", "Vocabulary", product("NIOCore", "swift-nio"),
+            product("NIOHTTP1", "swift-nio"),
+        ]),
     .systemLibrary(name: "CZlib", providers: [.apt(["zlib1g-dev"])]),
     .target(
         name: "Transactions",
@@ -81,7 +87,8 @@ let layers: [Target] = [
     .target(
         name: "Gate",
         dependencies: [
-            "API", "Antelope", "Configuration", "Guard", "HTTP", "Keys", "Names", "Pacing", "ProducerHA", "Raft",
+            "API", "Antelope", "Configuration", "Guard", "HTTP", "Keys", "Names", "NodeosAPI", "Pacing", "ProducerHA",
+            "Raft",
             "Transactions", "Transport", "Vocabulary",
             product("DequeModule", "swift-collections"),
             product("Logging", "swift-log"), product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"),
@@ -104,7 +111,8 @@ let layers: [Target] = [
     .target(
         name: "Node",
         dependencies: [
-            "AMQP", "API", "Antelope", "Checks", "Configuration", "Gate", "HTTP", "Keys", "Leadership", "POSIX",
+            "AMQP", "API", "Antelope", "Checks", "Configuration", "Gate", "HTTP", "Keys", "Leadership", "NodeosAPI",
+            "POSIX",
             "Pacing", "ProducerHA", "Queue", "Raft", "Storage", "Transactions", "Transport", "Vocabulary",
             product("DequeModule", "swift-collections"),
             product("Logging", "swift-log"),
@@ -124,14 +132,14 @@ let layers: [Target] = [
     .target(
         name: "Setup",
         dependencies: [
-            "API", "Checks", "Configuration", "HTTP", "Keys", "Operations", "POSIX", "Vocabulary",
+            "API", "Checks", "Configuration", "HTTP", "Keys", "NodeosAPI", "Operations", "POSIX", "Vocabulary",
             product("Crypto", "swift-crypto"), product("SwiftASN1", "swift-asn1"),
             product("X509", "swift-certificates"), product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"),
         ]),
     .target(
         name: "Lab",
         dependencies: [
-            "API", "Antelope", "Gate", "HTTP", "Keys", "Operations", "POSIX", "Vocabulary",
+            "API", "Antelope", "HTTP", "Keys", "NodeosAPI", "Operations", "POSIX", "Vocabulary",
             product("ArgumentParser", "swift-argument-parser"), product("NIOConcurrencyHelpers", "swift-nio"),
             product("NIOCore", "swift-nio"), product("NIOHTTP1", "swift-nio"), product("NIOPosix", "swift-nio"),
         ],
@@ -217,6 +225,9 @@ let tests: [Target] = [
         ],
         path: "Tests/Simulation/Soak"),
     .testTarget(name: "ProducerHATests", dependencies: ["Antelope", "ProducerHA", "Raft", "Vocabulary"]),
+    .testTarget(
+        name: "NodeosAPITests",
+        dependencies: ["Antelope", "Keys", "NodeosAPI", "Vocabulary", product("NIOCore", "swift-nio")]),
     .testTarget(name: "LeadershipTests", dependencies: ["Leadership", "ProducerHA", "Raft", "Vocabulary"]),
     .testTarget(
         name: "GateTests",
@@ -236,7 +247,8 @@ let tests: [Target] = [
     .testTarget(
         name: "NodeTests",
         dependencies: [
-            "API", "Antelope", "Configuration", "Guard", "HTTP", "Leadership", "Node", "Pacing", "ProducerHA",
+            "API", "Antelope", "Configuration", "Guard", "HTTP", "Leadership", "Node", "NodeosAPI", "Pacing",
+            "ProducerHA",
             "Raft",
             "Repository", "Storage", "Transactions",
             "Transport", "Vocabulary", product("Logging", "swift-log"), product("NIOConcurrencyHelpers", "swift-nio"),
@@ -246,7 +258,8 @@ let tests: [Target] = [
     .target(
         name: "FuzzTargets",
         dependencies: [
-            "API", "Antelope", "Configuration", "Gate", "HTTP", "Keys", "Operations", "ProducerHA", "Queue", "Raft",
+            "API", "Antelope", "Configuration", "Gate", "HTTP", "Keys", "NodeosAPI", "Operations", "ProducerHA",
+            "Queue", "Raft",
             "Transactions", "Transport", "Vocabulary",
         ], path: "Fuzz/Targets", exclude: ["Main.swift"]),
     .testTarget(name: "FuzzTests", dependencies: ["FuzzTargets", "Repository"]),
@@ -295,7 +308,7 @@ let tests: [Target] = [
     .testTarget(
         name: "LabTests",
         dependencies: [
-            "API", "Antelope", "Gate", "HTTP", "Harness", "KeyRecovery", "Keys", "Lab", "Operations", "POSIX",
+            "API", "Antelope", "Guard", "HTTP", "Harness", "KeyRecovery", "Keys", "Lab", "Operations", "POSIX",
             "Vocabulary", product("Logging", "swift-log"),
             product("NIOConcurrencyHelpers", "swift-nio"), product("NIOCore", "swift-nio"),
             product("NIOHTTP1", "swift-nio"), product("NIOPosix", "swift-nio"),
@@ -317,7 +330,8 @@ let tests: [Target] = [
     .testTarget(
         name: "SetupTests",
         dependencies: [
-            "Checks", "Configuration", "Keys", "Operations", "Setup", "Vocabulary", product("SwiftASN1", "swift-asn1"),
+            "Checks", "Configuration", "Keys", "NodeosAPI", "Operations", "Setup", "Vocabulary",
+            product("SwiftASN1", "swift-asn1"),
             product("X509", "swift-certificates"),
         ]),
 ]

@@ -61,10 +61,12 @@ let package = Package(
         layer("HTTP", ["Names", "POSIX", "Pacing", "Vocabulary"]),
         layer("Leadership", ["ProducerHA", "Raft", "Vocabulary"]),
         layer("Guard", ["Antelope", "Keys", "Leadership", "ProducerHA", "Raft", "Vocabulary"]),
+        layer("NodeosAPI", ["Antelope", "Guard", "HTTP", "Keys", "Vocabulary"]),
         layer(
             "Gate",
             [
-                "API", "Antelope", "Configuration", "Guard", "HTTP", "Keys", "Names", "Pacing", "ProducerHA",
+                "API", "Antelope", "Configuration", "Guard", "HTTP", "Keys", "Names", "NodeosAPI", "Pacing",
+                "ProducerHA",
                 "Raft", "Transactions", "Transport", "Vocabulary",
             ]),
         .systemLibrary(name: "CZlib", path: "Layers/CZlib", providers: [.apt(["zlib1g-dev"])]),
@@ -82,7 +84,8 @@ let package = Package(
         .executableTarget(
             name: "fuzz",
             dependencies: [
-                "API", "Antelope", "Configuration", "Gate", "HTTP", "Keys", "Operations", "ProducerHA", "Queue",
+                "API", "Antelope", "Configuration", "Gate", "HTTP", "Keys", "NodeosAPI", "Operations", "ProducerHA",
+                "Queue",
                 "Raft", "Transactions", "Transport", "Vocabulary",
             ], path: "Targets", swiftSettings: checked, linkerSettings: linked),
     ],

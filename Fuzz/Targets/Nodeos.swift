@@ -6,6 +6,7 @@ import NIOCore
 @testable import Antelope
 @testable import Gate
 @testable import Keys
+@testable import NodeosAPI
 
 extension Target {
     /// A choice of pieces, a choice of the kinds that may not pass, then one direction of a p2p stream. The gate's reader
@@ -184,7 +185,7 @@ private func checkBlockJSON(_ json: [UInt8]) {
 private func text(_ bytes: [UInt8]) -> String { String(decoding: bytes, as: UTF8.self) }
 
 private func checkInfo(_ body: [UInt8]) {
-    let info: NodeosInfo
+    var info: NodeosInfo
     do throws(InvalidJSON) {
         info = try NodeosDocuments.info(body)
     } catch {
@@ -192,6 +193,8 @@ private func checkInfo(_ body: [UInt8]) {
     }
     check(
         info.irreversible.blockNumber <= info.head.blockNumber, "irreversible \(info.irreversible), head \(info.head)")
+    // These members are optional, and not written below.
+    (info.headProducer, info.version, info.unsupported) = (nil, nil, nil)
     let written = """
         {"chain_id":"\(info.chainID.description)","head_block_num":\(info.head.blockNumber),"head_block_id":"\(info.head.hex)",\
         "head_block_time":"\(info.headTime)","last_irreversible_block_num":\(info.irreversible.blockNumber),\

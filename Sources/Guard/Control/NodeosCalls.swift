@@ -40,7 +40,7 @@ public struct NodeosHeader: Hashable, Sendable {
     }
 }
 
-/// A call that `NodeosClient` can make.
+/// What the guard asks of nodeos. `LocalNodeos` makes the call.
 public enum NodeosRequest: Hashable, Sendable {
     case info
     /// Whether production is paused. True immediately after a pause, even while nodeos still finishes a block.
@@ -94,18 +94,21 @@ public struct NodeosInfo: Hashable, Sendable {
     public var headProducer: Name?
     /// The last irreversible block, which nodeos never undoes.
     public var irreversible: BlockID
+    /// Such as `v1.2.2`.
+    public var version: String?
     /// Why this version of nodeos cannot be guarded, and which to use instead; nil if it can.
     public var unsupported: String?
 
     package init(
         chainID: Checksum256, head: BlockID, headTime: BlockTimestamp, headProducer: Name? = nil, irreversible: BlockID,
-        unsupported: String? = nil
+        version: String? = nil, unsupported: String? = nil
     ) {
         self.chainID = chainID
         self.head = head
         self.headTime = headTime
         self.headProducer = headProducer
         self.irreversible = irreversible
+        self.version = version
         self.unsupported = unsupported
     }
 }
@@ -120,6 +123,8 @@ public struct ActiveSchedule: Hashable, Sendable {
     public var version: UInt32 = 0
     /// The pending and the proposed schedule, as far as there are any.
     public var upcoming: [ProducerSchedule] = []
+    /// The entries of all three schedules, with their authorities.
+    public var producers: [ScheduledProducer] = []
 
     public var isAboutToChange: Bool { !upcoming.isEmpty }
 

@@ -255,6 +255,7 @@ public struct NodeosControl: Sendable {
         new.irreversible = info?.irreversible
         new.isPortClosed = silentSince?.isDead == true
         new.chainID = info?.chainID
+        new.version = info?.version
         if let head, let committed = orders.committed {
             new.distance = Int64(committed.blockNumber) - Int64(head.blockNumber)
         }

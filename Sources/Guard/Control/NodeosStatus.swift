@@ -71,6 +71,7 @@ public struct NodeosStatus: Hashable, Sendable {
     public var isPortClosed = false
     public var irreversible: BlockID?
     public var chainID: Checksum256?
+    public var version: String?
     /// The group's head minus nodeos's, in blocks; negative when nodeos is ahead.
     public var distance: Int64?
     /// The group's head, if nodeos is known to be paused and its head, read after the pause, is that block or

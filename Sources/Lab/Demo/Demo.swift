@@ -14,6 +14,7 @@ import Antelope
 import HTTP
 import NIOCore
 import NIOPosix
+import NodeosAPI
 import Operations
 import POSIX
 
@@ -27,7 +28,7 @@ public actor Demo {
     private let setup: DemoSetup
     private let clock: DemoClock
     private let peers: [Int: PeerAPI]
-    private let nodeos: [DemoServer: NodeosAPI]
+    private let nodeos: [DemoServer: NodeosClient]
     /// The time allowed for starting, for the final catch-up, and from SIGTERM to SIGKILL. nodeos needs longer.
     private let timeouts: (start: Duration, catchUp: Duration, stop: Duration)
 
@@ -58,7 +59,7 @@ public actor Demo {
         clock = DemoClock(blockIntervalMS: options.blockIntervalMS ?? BlockTimestamp.slotMilliseconds)
         let client = HTTPClient(eventLoop: MultiThreadedEventLoopGroup.singleton.next())
         peers = setup.members.mapValues { PeerAPI(port: $0.apiPort, client: client) }
-        nodeos = setup.nodeos.mapValues { NodeosAPI(port: $0.http, client: client) }
+        nodeos = setup.nodeos.mapValues { NodeosClient(port: $0.http, client: client) }
         timeouts =
             setup.hasNodeos ? (.seconds(45), .seconds(30), .seconds(5)) : (.seconds(15), .seconds(5), .seconds(2))
         state = DemoState(
@@ -191,7 +192,7 @@ public actor Demo {
         if setup.hasOtherProducers, let height = lastBlock?.blockNumber {
             try await wait(timeouts.catchUp) {
                 var ids: Set<BlockID?> = []
-                for node in nodeos.values { ids.insert(await node.blockID(at: height)) }
+                for node in nodeos.values { ids.insert(await node.ask(.blockInfo(at: height))?.id) }
                 return ids.count == 1 && !ids.contains(nil)
             }
         }
@@ -208,12 +209,12 @@ public actor Demo {
         if let head = lastBlock?.blockNumber, setup.hasNodeos {
             next = "the chains of all nodeos are compared"
             for (server, node) in nodeos {
-                guard await node.info() != nil else {
+                guard await node.ask(.info) != nil else {
                     audit.couldNotRead(server)
                     continue
                 }
                 var chain: [BlockID?] = []
-                for number in 1...head where !isAborted { chain.append(await node.blockID(at: number)) }
+                for number in 1...head where !isAborted { chain.append(await node.ask(.blockInfo(at: number))?.id) }
                 audit.add(chain: chain)
             }
         }
@@ -225,7 +226,7 @@ public actor Demo {
             var found = 0
             for (block, ids) in transactions.byBlock {
                 guard !isAborted else { return nil }
-                found += ids.intersection(await outside.transactions(in: block)).count
+                found += ids.intersection(await outside.ask(.transactionIDs(in: block)) ?? []).count
             }
             verdict.transactions = (transactions.count, found)
         }

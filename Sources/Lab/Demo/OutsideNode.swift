@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
 import Antelope
+import NodeosAPI
 import POSIX
 
 /// Observes the outside nodeos, which sees only what the gates release. Reports forks, and which peer made each block.
@@ -15,7 +16,7 @@ actor OutsideNode {
     /// The interval at which the node's log file is read.
     private static let logPause = Duration.milliseconds(500)
 
-    private let node: NodeosAPI
+    private let node: NodeosClient
     private let peers: [Int: PeerAPI]
     private let clock: DemoClock
     private let report: @Sendable (Report) async -> Void
@@ -23,7 +24,7 @@ actor OutsideNode {
     private var forks: ForkLog
 
     init(
-        _ node: NodeosAPI, logFile: String, peers: [Int: PeerAPI], clock: DemoClock,
+        _ node: NodeosClient, logFile: String, peers: [Int: PeerAPI], clock: DemoClock,
         report: @escaping @Sendable (Report) async -> Void
     ) {
         (self.node, self.peers, self.clock, self.report) = (node, peers, clock, report)
@@ -54,14 +55,14 @@ actor OutsideNode {
     private func readForks() async { if forks.read() { await report(.forks(forks.heights)) } }
 
     private func readHead() async {
-        guard let head = await node.info()?.head else { return }
+        guard let head = await node.ask(.info)?.head else { return }
         // Blocks from before the demonstration do not count.
         let last = search.last ?? head.blockNumber
         search.last = last
         guard head.blockNumber > last else { return }
         for number in last + 1...head.blockNumber {
-            guard let block = await node.header(at: number) else { return }
-            let other = MakerSearch.OtherProducer(name: block.producer, slotUnixMS: block.slotUnixMS)
+            guard let block = await node.ask(.blockInfo(at: number)) else { return }
+            let other = MakerSearch.OtherProducer(name: block.producer, slotUnixMS: block.slot.unixMilliseconds)
             search.received(block.id, from: block.producer == DemoTurns.own ? nil : other, at: clock.now())
         }
     }

@@ -1,9 +1,9 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
 import Antelope
-import Gate
 import Keys
 import NIOCore
+import NodeosAPI
 
 /// Sends transactions to the peers in turn. Each creates an account, so that no two blocks are alike: an empty block
 /// could be produced twice without being detected as a fork.
@@ -18,7 +18,7 @@ struct TransactionFlow: Sendable {
     private static let lifetime: Int64 = 60
 
     /// Provides the reference block of the transactions.
-    let node: NodeosAPI
+    let node: NodeosClient
     /// Without peers the transactions go to `node`, as they do on a public chain, and nothing is reported.
     let peers: [PeerAPI]
     /// Account names are derived from consecutive numbers, which must be new to the chain.
@@ -32,9 +32,11 @@ struct TransactionFlow: Sendable {
         await withTaskGroup(of: Void.self) { group in
             var (number, waiting) = (firstNumber, 0)
             while !Task.isCancelled {
-                if let info = await node.info(), let json = try? Self.newAccount(Self.name(number), on: info, key) {
+                if let info = await node.ask(.info), let json = try? Self.newAccount(Self.name(number), on: info, key) {
                     let peer = peers.isEmpty ? nil : peers[Int(number % UInt64(peers.count))]
-                    group.addTask { if let peer { await send(json, to: peer) } else { await node.send(json) } }
+                    group.addTask {
+                        if let peer { await send(json, to: peer) } else { await node.ask(.transaction(json)) }
+                    }
                     waiting += 1
                 }
                 number += 1

@@ -148,11 +148,10 @@ extension NodeosAttachment {
 
     private func proxy(_ request: Request, with http: HTTPClient) -> EventLoopFuture<Response> {
         // nodeos reads its arguments from the body. A query would be a way for `..` and escapes to reach it.
-        let call = HTTPCall(
-            request.method, settings.http.appending(request.path),
-            headers: ["content-type": "application/json"], body: request.body, timeout: ChainReads.timeout,
-            maxAnswerBytes: Forwarding.maxAnswerBytes, repetition: .harmless)
-        return http.send(call).flatMapThrowing { [path = request.path] in
+        client.api.using(http).relay(
+            request.method, request.path, body: request.body, timeout: ChainReads.timeout,
+            maxAnswerBytes: Forwarding.maxAnswerBytes, repetition: .harmless
+        ).flatMapThrowing { [path = request.path] in
             if path == TransactionStatusFilter.path, (200..<300).contains($0.status.code) {
                 return .json($0.status, try TransactionStatusFilter.apply(to: $0.body.readableBytesView))
             }

@@ -21,7 +21,7 @@ final class NodeosAttachment {
     weak var observer: (any NodeosObserver)?
     private(set) var nodeosGuard: NodeosGuard
     let http: HTTPClient
-    let client: NodeosClient
+    let client: LocalNodeos
     private(set) var signing: SigningServer?
     private(set) var p2p: P2PGateHandle?
     let proofWaiters = ProofWaiters()
@@ -45,7 +45,7 @@ final class NodeosAttachment {
         feed = BlockFeedSession(
             eventLoop: group.eventLoop, node: settings.p2pAddress, key: settings.p2pKey,
             wallClock: Clock.unixMilliseconds)
-        client = NodeosClient(
+        client = LocalNodeos(
             url: settings.http, producerURL: settings.producerHTTP, client: http, feed: feed)
         if let signer = settings.signer {
             let port = SigningPort(

@@ -55,8 +55,8 @@ final class Readiness {
         probes = Probes(
             files: FileProbe(origin),
             nodeos: attachment.map {
-                NodeosProbe(
-                    $0.settings, client: HTTPClient(eventLoop: MultiThreadedEventLoopGroup(numberOfThreads: 1).next()))
+                let http = HTTPClient(eventLoop: MultiThreadedEventLoopGroup(numberOfThreads: 1).next())
+                return NodeosProbe($0.settings, client: $0.client.api.using(http))
             })
         thread.start()
     }
@@ -105,7 +105,7 @@ final class Readiness {
         let nodeos = attachment.map { attachment in
             let status = attachment.status
             return NodeosProbe.Input(
-                keys: keys, isReachable: status.isReachable, head: status.head?.blockNumber ?? 0,
+                keys: keys, status: status, schedule: attachment.turns.active,
                 node: attachment.p2p?.localNode,
                 gatedNodes: Set(attachment.p2p?.outsideNodes.all ?? []),
                 isSigning: group.isLeader && head.appliedAt.map { Clock.unixMilliseconds() - $0 < 1000 } ?? false)
@@ -154,31 +154,4 @@ struct FindingLog {
         }
         return (begun, ended)
     }
-}
-
-/// How far the head has moved since the last vote, and since the irreversible block last did.
-struct ChainProgress {
-    private var head: UInt32?
-    private var vote: (stamp: UInt64?, head: UInt32)?
-    private var irreversible: (number: UInt32?, since: Instant, head: UInt32)?
-
-    /// - Parameters:
-    ///   - head: nil while nodeos does not answer.
-    ///   - vote: changes with each vote of another producer.
-    mutating func saw(head: UInt32?, irreversible number: UInt32?, vote stamp: UInt64?, at now: Instant) {
-        self.head = head
-        guard let head else {
-            self = ChainProgress()
-            return
-        }
-        if vote == nil || vote?.stamp != stamp { vote = (stamp, head) }
-        // While no block comes, none can become irreversible.
-        if irreversible == nil || irreversible?.number != number || head - min(head, irreversible?.head ?? 0) < 3 {
-            irreversible = (number, now, irreversible?.number == number ? irreversible?.head ?? head : head)
-        }
-    }
-
-    var blocksWithoutVotes: UInt32? { head.flatMap { head in vote.map { head - min(head, $0.head) } } }
-
-    func irreversibleAge(at now: Instant) -> Duration? { irreversible.map { now - $0.since } }
 }

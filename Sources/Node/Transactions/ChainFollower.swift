@@ -3,8 +3,8 @@
 import Antelope
 import Gate
 import HTTP
-import Keys
 import NIOCore
+import NodeosAPI
 import Raft
 import Transactions
 import Vocabulary
@@ -24,8 +24,6 @@ final class ChainFollower {
         case unavailable(String)
     }
 
-    /// `unknown_block_exception`.
-    private static let unknownBlock: UInt64 = 3_100_002
     private static let timeout = TimeAmount.seconds(5)
     /// The pause after a call that brought no block.
     private static let retryPause = Duration.milliseconds(250)
@@ -33,7 +31,7 @@ final class ChainFollower {
     private static let oldestHead: Int64 = 600_000
 
     private unowned let attachment: NodeosAttachment
-    private let http: HTTPClient
+    private let client: NodeosClient
     private let take: (IrreversibleBlocks.Step) -> Void
     private let parser: Parser
     private var blocks = IrreversibleBlocks()
@@ -48,7 +46,7 @@ final class ChainFollower {
 
     init(_ attachment: NodeosAttachment, http: HTTPClient, take: @escaping (IrreversibleBlocks.Step) -> Void) {
         self.attachment = attachment
-        self.http = http
+        client = attachment.client.api.using(http)
         self.take = take
         parser = attachment.group.workers.parser
     }
@@ -93,15 +91,11 @@ final class ChainFollower {
     }
 
     private func fetch(_ id: BlockID) {
-        let call = HTTPCall(
-            .POST, attachment.settings.http.appending("/v1/chain/get_raw_block"),
-            headers: ["content-type": "application/json"],
-            body: ByteBuffer(string: #"{"block_num_or_id":"\#(id.hex)"}"#),
-            timeout: Self.timeout, maxAnswerBytes: SignedBlock.longestJSON, repetition: .harmless)
-        let reading = http.send(call).hop(to: attachment.group.eventLoop).flatMap { [parser] answer in
-            parser.inOrder { Self.read(answer, id) }
+        let call = NodeosCall.rawBlock(id).within(Self.timeout).ifBlockIsKnown
+        let reading = client.response(to: call).hop(to: attachment.group.eventLoop).flatMap { [parser] response in
+            parser.inOrder { Self.read(response) }
         }.recover { error in
-            if case HTTPClientError.answerTooLarge = error { .unavailable("\(error)") } else { .later }
+            if case NodeosFailure.garbage(let why) = error { .unavailable(why) } else { .later }
         }
         reading.assumeIsolated().whenSuccess { [weak self] reading in
             guard let self else { return }
@@ -109,20 +103,13 @@ final class ChainFollower {
         }
     }
 
-    private static func read(_ answer: HTTPAnswer, _ id: BlockID) -> Reading {
-        if answer.status == .tooManyRequests || answer.status == .serviceUnavailable { return .later }
-        let body = Array(answer.body.readableBytesView)
-        guard answer.status == .ok else {
-            let isUnknown = NodeosReply(status: Int(answer.status.code), body: body).errorCode == unknownBlock
-            return isUnknown ? .unavailable(NodeosFailure.text(of: body)) : .failed(NodeosFailure.text(of: body))
-        }
+    private static func read(_ response: NodeosResponse<FeedBlock?>) -> Reading {
+        guard !response.isBusy else { return .later }
         do {
-            guard let block = CommittedBlock(packed: try SignedBlock(json: body).bytes), block.reference.id == id else {
-                return .unavailable("nodeos sent another block")
-            }
-            return .block(block)
+            guard let packed = try response.answer() else { return .unavailable("nodeos does not have it") }
+            return CommittedBlock(packed: packed.bytes).map(Reading.block) ?? .unavailable("it is malformed")
         } catch {
-            return .unavailable("\(error)")
+            return response.isSuccess ? .unavailable("\(error)") : .failed("\(error)")
         }
     }
 

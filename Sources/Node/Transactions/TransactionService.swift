@@ -303,11 +303,10 @@ final class TransactionService {
         guard atNodeos < Self.maxAtNodeos else { return notTaken("has too many on their way to nodeos") }
         atNodeos += 1
         let term = group.replica.raft.term
-        let request = HTTPCall(
-            .POST, attachment.settings.http.appending(call.path), headers: ["content-type": "application/json"],
-            body: ByteBuffer(bytes: body),
-            timeout: Self.nodeosTime, maxAnswerBytes: Self.longestReply, repetition: .leftToCaller)
-        let reply = http.send(request).map {
+        let reply = attachment.client.api.using(http).relay(
+            .POST, call.path, body: ByteBuffer(bytes: body), timeout: Self.nodeosTime,
+            maxAnswerBytes: Self.longestReply, repetition: .leftToCaller
+        ).map {
             NodeosReply(status: Int($0.status.code), body: Array($0.body.readableBytesView))
         }
         return reply.hop(to: group.eventLoop).assumeIsolated().always { _ in self.atNodeos -= 1 }.flatMap { [self] in

@@ -3,14 +3,20 @@
 import API
 import Checks
 import Configuration
-import FoundationEssentials
 import HTTP
 import NIOCore
 import NIOPosix
+import NodeosAPI
 import Operations
 import Vocabulary
 
 extension NodeosVersion {
+    /// Nil for a nodeos that cannot be guarded: EOSIO has the same version numbers as Spring.
+    init?(_ info: NodeosInfo) {
+        guard info.unsupported == nil, let text = info.version else { return nil }
+        self.init(text)
+    }
+
     /// Whether it has `http-category-address`, which came after Leap 4.0.
     var hasHTTPCategories: Bool { (family, major, minor) != (.leap, 4, 0) }
 
@@ -39,69 +45,32 @@ public struct RunningNodeos: Hashable, Sendable {
     /// The producers of the active, the pending and the proposed schedule.
     var producers: Set<String>
 
-    /// The answer to `get_info`.
-    struct Info: Decodable {
-        var serverVersionString: String?
-        /// EOSIO lacks it, and has the same version numbers as Spring.
-        var earliestAvailableBlockNum: UInt32?
-
-        var version: NodeosVersion? {
-            earliestAvailableBlockNum == nil ? nil : serverVersionString.flatMap(NodeosVersion.init)
-        }
-    }
-
     public static func ask(at address: String) throws(CommandError) -> RunningNodeos {
-        struct Schedules: Decodable {
-            struct Schedule: Decodable {
-                struct Producer: Decodable { var producerName: String }
-                var producers: [Producer]
-            }
-            var active: Schedule
-            var pending: Schedule?
-            var proposed: Schedule?
-        }
         let url: ServiceURL
         do { url = try ServiceURL(parsing: address) } catch { throw .usage("--nodeos-url: \(error)") }
         do {
-            let info: Info = try call(url.appending("/v1/chain/get_info"))
-            let schedules: Schedules = try call(url.appending("/v1/chain/get_producer_schedule"))
-            let all = [schedules.active, schedules.pending, schedules.proposed].flatMap { $0?.producers ?? [] }
-            return RunningNodeos(version: info.version, producers: Set(all.map(\.producerName)))
+            let (info, schedule) = (try send(.info, to: url), try send(.schedule, to: url))
+            return RunningNodeos(version: NodeosVersion(info), producers: Set(schedule.producers.map { "\($0.name)" }))
         } catch {
-            let reason = error is DecodingError ? "its answer is not that of a nodeos" : plainReason(error)
             throw .unreachable(
-                "cannot ask the nodeos at \(url): \(reason); it needs chain_api_plugin, or leave --nodeos-url out")
+                "cannot ask the nodeos at \(url): \(error); it needs chain_api_plugin, or leave --nodeos-url out")
         }
     }
 
+    /// Empty for the first block of a chain.
     static func headProducer(at address: String) throws(CommandError) -> String {
-        struct Info: Decodable {
-            var headBlockProducer: String
-        }
         let url: ServiceURL
         do { url = try ServiceURL(parsing: address) } catch { throw .usage("\(error)") }
         do {
-            return (try call(url.appending("/v1/chain/get_info")) as Info).headBlockProducer
+            return try send(.info, to: url).headProducer.map { "\($0)" } ?? ""
         } catch {
-            let reason = error is DecodingError ? "its answer is not that of a nodeos" : plainReason(error)
-            throw .unreachable("cannot ask the nodeos at \(url): \(reason); it needs chain_api_plugin")
+            throw .unreachable("cannot ask the nodeos at \(url): \(error); it needs chain_api_plugin")
         }
     }
 
-    private static func call<Answer: Decodable>(_ url: ServiceURL) throws -> Answer {
-        let loop = MultiThreadedEventLoopGroup.singleton.next()
-        let body = try loop.flatSubmit {
-            let client = HTTPClient(eventLoop: loop)
-            let call = HTTPCall(
-                .POST, url, headers: ["content-type": "application/json"], body: ByteBuffer(string: "{}"),
-                timeout: timeout, repetition: .harmless)
-            return client.send(call).assumeIsolated().always { _ in _ = client.close() }.nonisolated()
-        }.flatMapThrowing { answer in
-            guard answer.status == .ok else { throw PlainError("it answers \(answer.status.code)") }
-            return Data(answer.body.readableBytesView)
-        }.wait()
-        let decoder = JSONDecoder()
-        decoder.keyDecodingStrategy = .convertFromSnakeCase
-        return try decoder.decode(Answer.self, from: body)
+    private static func send<Answer>(_ call: NodeosCall<Answer>, to url: ServiceURL) throws -> Answer {
+        let http = HTTPClient(eventLoop: MultiThreadedEventLoopGroup.singleton.next())
+        defer { _ = http.close() }
+        return try NodeosClient(url: url, http: http).send(call.within(timeout)).wait()
     }
 }

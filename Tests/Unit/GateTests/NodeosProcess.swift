@@ -19,7 +19,7 @@ final class NodeosProcess: @unchecked Sendable {
     let loop: any EventLoop
     let process: Nodeos
     let http: HTTPClient
-    let client: NodeosClient
+    let client: LocalNodeos
     private let feed: BlockFeedSession
     /// On the loop: what becomes of the next signing request, and how many came.
     var maySign: () -> Bool = { true }
@@ -36,7 +36,7 @@ final class NodeosProcess: @unchecked Sendable {
         feed = BlockFeedSession(
             eventLoop: loop, node: HostPort(host: "127.0.0.1", port: process.p2p),
             wallClock: { Int64(Date().timeIntervalSince1970 * 1000) })
-        client = NodeosClient(
+        client = LocalNodeos(
             url: ServiceURL(endpoint: HostPort(host: "127.0.0.1", port: process.http)), client: http, feed: feed)
     }
 

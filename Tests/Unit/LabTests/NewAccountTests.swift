@@ -5,7 +5,7 @@ import KeyRecovery
 import Keys
 import Testing
 
-@testable import Gate
+@testable import Guard
 @testable import Lab
 
 /// The expected transaction was built by another program, modelled on one that a real nodeos accepted.

@@ -9,6 +9,7 @@ import Raft
 import Testing
 
 @testable import Node
+@testable import NodeosAPI
 
 @Suite struct SlotLedgerTests {
     /// The slots 12 to 23, 48 to 59, 84 to 95, and so on.
@@ -134,9 +135,9 @@ import Testing
              "pending": {"producers": [{"producer_name": "bp", "authority": ["block_signing_authority_v0",
                  {"threshold": 3, "keys": [{"key": "\(own)", "weight": 2}, {"key": "\(other)", "weight": 1}]}]}]}, "proposed": null}
             """
-        let schedules = try #require(NodeosAnswers.decode(NodeosAnswers.Schedules.self, Array(json.utf8)))
+        let schedules = try NodeosDocuments.activeSchedule(Array(json.utf8))
         #expect(
-            schedules.authorities(of: { $0 == "bp" }, keys: [key]) == [
+            schedules.authorities(of: .only([try Name("bp")]), keys: [key]) == [
                 .init(producer: "bp", stage: "active", threshold: 1, weight: 1, missingKeys: []),
                 .init(producer: "bp", stage: "pending", threshold: 3, weight: 2, missingKeys: [other]),
             ])
@@ -144,10 +145,8 @@ import Testing
 
     @Test func onlyLinksUnknownToTheGateCountAsBypassingIt() {
         func past(peer: String = "", node: String, agent: String = "nodeos") -> String? {
-            NodeosAnswers.Connection(
-                peer: peer, lastHandshake: .init(nodeId: node, p2pAddress: "seed:9876 - 1f", agent: agent)
-            )
-            .addressPastGate(gatePort: 9877, gated: ["aaaaaaaaaaaa"])
+            NodeosConnection(peer: peer, nodeID: node, p2pAddress: "seed:9876 - 1f", agent: agent)
+                .addressPastGate(gatePort: 9877, gated: ["aaaaaaaaaaaa"])
         }
         #expect(
             past(node: "aaaaaaaaaaaa11") == nil && past(node: "0000") == nil && past(node: "bb", agent: "prodha") == nil

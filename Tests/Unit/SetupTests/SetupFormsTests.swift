@@ -1,7 +1,9 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Antelope
 import Checks
 import Foundation
+import NodeosAPI
 import Operations
 import Testing
 import Vocabulary
@@ -252,9 +254,12 @@ private func refusal(_ body: () throws -> Outcome) -> String {
     }
 
     @Test func eosioIsNotTakenForTheSpringOfTheSameNumber() {
-        #expect(RunningNodeos.Info(serverVersionString: "v2.0.13").version == nil)
-        let spring = RunningNodeos.Info(serverVersionString: "v2.0.0", earliestAvailableBlockNum: 1)
-        #expect(spring.version?.name == "Spring 2.0")
+        var info = NodeosInfo(
+            chainID: .zero, head: BlockID(.zero), headTime: BlockTimestamp(slot: 0), irreversible: BlockID(.zero),
+            version: "v2.0.13")
+        #expect(NodeosVersion(info)?.name == "Spring 2.0")
+        info.unsupported = "it is EOSIO"
+        #expect(NodeosVersion(info) == nil)
     }
 
     @Test(arguments: ["max-clients = 0x10", "p2p-max-nodes-per-host = many", "pause-on-startup = maybe"])

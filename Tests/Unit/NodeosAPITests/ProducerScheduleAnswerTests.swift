@@ -4,7 +4,7 @@ import Antelope
 import Keys
 import Testing
 
-@testable import Gate
+@testable import NodeosAPI
 
 @Suite struct ProducerScheduleAnswerTests {
     /// The format of Leap and Spring, and that of EOSIO 1.8.

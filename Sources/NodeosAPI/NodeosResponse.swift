@@ -1,0 +1,43 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Guard
+import NIOCore
+import Vocabulary
+
+/// nodeos's response to a call. Parsing a full block takes tens of milliseconds, so the caller chooses the thread.
+public struct NodeosResponse<Answer: Sendable>: Sendable {
+    /// `unknown_block_exception`. `block_validate_exception` belongs to the same family but is not meant here.
+    private static var unknownBlock: UInt64 { 3_100_002 }
+
+    let call: NodeosCall<Answer>
+    let server: ServiceURL
+    let status: Int
+    let body: ByteBuffer
+
+    public var isSuccess: Bool { (200..<300).contains(status) }
+    /// nodeos had no time for the call, and may answer it later.
+    public var isBusy: Bool { status == 429 || status == 503 }
+
+    public func answer() throws(NodeosFailure) -> Answer {
+        let json = Array(buffer: body)
+        guard isSuccess else { return try answer(inError: json) }
+        do {
+            return try call.read(json)
+        } catch {
+            throw error as? NodeosFailure ?? .garbage(onOneLine("\(error)"))
+        }
+    }
+
+    private func answer(inError json: [UInt8]) throws(NodeosFailure) -> Answer {
+        if call.api == .producer, status == 404 {
+            let remedy = "load eosio::producer_api_plugin, or give its address as nodeos.producer_http"
+            throw .refused(status: status, message: "its producer API is not at \(server): \(remedy)")
+        }
+        guard let error = NodeosDocuments.error(json) else {
+            let start = onOneLine(String(decoding: json.prefix(80), as: UTF8.self))
+            throw .garbage("HTTP status \(status), \"\(start)\"")
+        }
+        if error.code == Self.unknownBlock, let answer = call.answerForUnknownBlock { return answer }
+        throw .refused(status: status, message: error.message)
+    }
+}
