@@ -160,6 +160,14 @@ groups:
           summary: "region {{ $labels.region }}: turn missed"
           description: "prodha doctor has the finding. Expected: the chain has kept blocks of the last turn."
           action: "prodha history says why"
+      - alert: ProdhaTurnsShort
+        expr: max by (region) (prodha_check_failed{check="short_turns"} and on (region, peer) prodha_is_leader == 1) == 1
+        for: 0s
+        labels: {severity: critical}
+        annotations:
+          summary: "region {{ $labels.region }}: short turns"
+          description: "prodha doctor has the finding. Expected: the turns do not lose blocks repeatedly."
+          action: "prodha history says why; if the leader's machine is slow or badly linked: prodha transfer"
       - alert: ProdhaProducerNotRegistered
         expr: max by (region) (prodha_check_failed{check="producer_registered"} and on (region, peer) prodha_is_leader == 1) == 1
         for: 1m

@@ -203,13 +203,13 @@ extension Check {
             "last_turn", .critical, label: "turn missed", promise: "the chain has kept blocks of the last turn",
             remedy: "prodha history says why", alert: Alert("ProdhaLastTurnEmpty", after: "0s"),
             explainedBy: Cause.ofLostBlocks + [.anywhere("chain_advances")]
-        ) { facts in
-            guard facts.isInService, facts.status.nodeos?.scheduled != false,
-                let turn = facts.status.evidence?.chain?.turns.last
-            else { return .skipped("no turn was due") }
-            guard turn.kept == 0, turn.slots == 12 else { return .passed }
-            return .failed(turn.made == 0 ? "the last turn was missed" : "the chain dropped the last turn")
-        },
+        ) { $0.lastTurnOutcome },
+        Check(
+            "short_turns", .critical, label: "short turns", promise: "the turns do not lose blocks repeatedly",
+            remedy: "prodha history says why; if the leader's machine is slow or badly linked: prodha transfer",
+            alert: Alert("ProdhaTurnsShort", "critical", after: "0s"),
+            explainedBy: Cause.ofLostBlocks + [.anywhere("chain_advances")]
+        ) { $0.shortTurnsOutcome },
         blocksMade,
         Check(
             "producer_registered", .warning, label: "not registered", promise: "the system contract knows the producer",

@@ -60,7 +60,6 @@ extension NodeosGuard {
     /// What the log and the other parts of the peer may want to know. No decision of the guard depends on it.
     package enum Notice {
         case statusChanged(NodeosStatus)
-        case scheduleChanged(ActiveSchedule)
         /// The producer has entered or left the schedule.
         case scheduled(Bool)
         /// `SignatureGate.Event.signed` had the first signature of a block, so its `keepsQueueOrder` has counted.

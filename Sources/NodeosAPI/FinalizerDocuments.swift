@@ -10,10 +10,13 @@ public struct FinalizerInfo: Hashable, Sendable {
         /// The system contract writes the producer's name here.
         public var description: String
         public var publicKey: String
+        public var weight: UInt64
     }
 
     /// The active policy; empty without Savanna.
     public var active: [Finalizer] = []
+    /// The weight of the votes that the active policy demands for a block.
+    public var threshold: UInt64 = 0
     public var pending: [Finalizer] = []
     /// For each public key, the height of the last block for which the chain has recorded its vote.
     public var lastVotes: [String: UInt32] = [:]
@@ -26,8 +29,8 @@ extension NodeosDocuments {
         try scanner.object { scanner, member throws(InvalidJSON) in
             guard !scanner.null() else { return }
             switch member {
-            case "active_finalizer_policy": info.active = try policy(&scanner)
-            case "pending_finalizer_policy": info.pending = try policy(&scanner)
+            case "active_finalizer_policy": (info.active, info.threshold) = try policy(&scanner)
+            case "pending_finalizer_policy": info.pending = try policy(&scanner).finalizers
             case "last_tracked_votes": info.lastVotes = try votes(&scanner)
             default: try scanner.skip()
             }
@@ -36,16 +39,34 @@ extension NodeosDocuments {
         return info
     }
 
-    private static func policy(_ scanner: inout JSONScanner) throws(InvalidJSON) -> [FinalizerInfo.Finalizer] {
+    private static func policy(
+        _ scanner: inout JSONScanner
+    ) throws(InvalidJSON) -> (finalizers: [FinalizerInfo.Finalizer], threshold: UInt64) {
         var finalizers: [FinalizerInfo.Finalizer] = []
-        try scanner.visit(["finalizers", "*"]) { scanner throws(InvalidJSON) in
-            let members = try scanner.strings(named: "description", "public_key")
-            guard let description = members["description"], let key = members["public_key"] else {
-                throw scanner.invalid("a member of a finalizer")
+        var threshold: UInt64 = 0
+        try scanner.object { scanner, member throws(InvalidJSON) in
+            switch member {
+            case "threshold": threshold = try scanner.integer()
+            case "finalizers":
+                try scanner.array { scanner, _ throws(InvalidJSON) in finalizers.append(try finalizer(&scanner)) }
+            default: try scanner.skip()
             }
-            finalizers.append(.init(description: description, publicKey: key))
         }
-        return finalizers
+        return (finalizers, threshold)
+    }
+
+    private static func finalizer(_ scanner: inout JSONScanner) throws(InvalidJSON) -> FinalizerInfo.Finalizer {
+        var finalizer = FinalizerInfo.Finalizer(description: "", publicKey: "", weight: 0)
+        try scanner.object { scanner, member throws(InvalidJSON) in
+            switch member {
+            case "description": finalizer.description = try scanner.string()
+            case "public_key": finalizer.publicKey = try scanner.string()
+            case "weight": finalizer.weight = try scanner.integer()
+            default: try scanner.skip()
+            }
+        }
+        guard !finalizer.publicKey.isEmpty else { throw scanner.invalid("a finalizer's key") }
+        return finalizer
     }
 
     private static func votes(_ scanner: inout JSONScanner) throws(InvalidJSON) -> [String: UInt32] {

@@ -65,7 +65,6 @@ extension NodeosGuard {
     mutating func scheduleWasRead(_ schedule: ActiveSchedule, at now: Instant) -> Bool {
         let (wasScheduled, isNew) = (isScheduled, schedule != turns.active)
         (turns.active, turns.answeredAt) = (schedule, now)
-        if isNew { tell(.scheduleChanged(schedule)) }
         if let isScheduled, isScheduled != wasScheduled ?? true {
             turns.enteredAt = isScheduled ? now : nil
             tell(.scheduled(isScheduled))

@@ -250,6 +250,7 @@ public struct NodeosControl: Sendable {
         case .resumed: new.production = .resumed
         }
         new.head = head
+        new.reportedHead = info?.head
         new.headTime = info?.headTime
         new.headProducer = info?.headProducer
         new.irreversible = info?.irreversible

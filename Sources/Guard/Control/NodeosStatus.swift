@@ -64,7 +64,8 @@ public struct NodeosStatus: Hashable, Sendable {
     public var condition: Condition
     public var production: Production = .unknown
     public var head: BlockID?
-    /// The slot and the producer of the head, as of the last `get_info`.
+    /// The head, its slot and its producer, as of the last `get_info`. `head` may be a later block of the feed.
+    public var reportedHead: BlockID?
     public var headTime: BlockTimestamp?
     public var headProducer: Name?
     /// Nothing listens on nodeos's HTTP port, so the process has ended.

@@ -26,7 +26,7 @@ struct OperatorAPI: APISection {
 
     private var history: HistoryDocument {
         HistoryDocument(
-            group.replica, region: group.settings.region, departures: leaders.departures, missed: slots.list,
+            group.replica, region: group.settings.region, departures: leaders.departures, missed: slots.ledger,
             at: UTCInstant(unixMilliseconds: Clock.unixMilliseconds()))
     }
 

@@ -12,7 +12,6 @@ extension NodeosAttachment {
         let logger = group.logger
         switch notice {
         case .statusChanged(let status): observer?.nodeosChanged(to: status)
-        case .scheduleChanged(let schedule): observer?.scheduleChanged(schedule)
         case .scheduled(let isScheduled):
             group.announce(.nodeos, "the producer is \(isScheduled ? "in" : "not in") the chain's schedule")
         case .queueOrderWasJudged: _ = observer?.queue?.overtaking.maySign()

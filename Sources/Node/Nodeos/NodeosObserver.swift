@@ -18,7 +18,6 @@ protocol NodeosObserver: AnyObject {
     func reviewLeadership()
     func activationEnded(_ id: Activation.ID, _ outcome: Activation.Outcome)
     func nodeosChanged(to status: NodeosStatus)
-    func scheduleChanged(_ schedule: ActiveSchedule)
 
     /// Another producer's block came through the p2p gate for the first time. Nobody has verified it yet.
     func arrived(_ block: SignedBlockView)

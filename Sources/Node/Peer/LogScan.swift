@@ -14,11 +14,11 @@ struct LogScan {
     let slots: SlotCounter
 
     func start() {
-        let missed = MissedSlotList(group.replica.options.producers)
+        let missed = slots.ledgerOfThePast()
         scan(from: group.replica.raft.baseIndex + 1, through: group.replica.state.index, missed)
     }
 
-    private func scan(from first: LogIndex, through last: LogIndex, _ missed: MissedSlotList) {
+    private func scan(from first: LogIndex, through last: LogIndex, _ missed: SlotLedger) {
         guard first <= last else { return slots.add(older: missed) }
         let end = min(last, first + 499)
         group.outlines(from: first, through: end, prefix: LogEntryDocument.prefixBytes).assumeIsolated().map {
@@ -32,7 +32,7 @@ struct LogScan {
         }
     }
 
-    private func scan(_ entry: Entry, _ missed: inout MissedSlotList) {
+    private func scan(_ entry: Entry, _ missed: inout SlotLedger) {
         // Blocks that were refused or replaced are not in the index.
         let id = entry.blockID.flatMap {
             group.replica.blocks.index(ofHeight: $0.blockNumber) == entry.index ? $0 : nil

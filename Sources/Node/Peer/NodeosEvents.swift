@@ -24,14 +24,9 @@ extension RunningPeer: NodeosObserver {
     func activationEnded(_ id: Activation.ID, _ outcome: Activation.Outcome) { bootstrap?.ended(id, outcome) }
 
     func nodeosChanged(to status: NodeosStatus) {
-        slots.verifyBlocks()
+        slots.nodeosChanged(to: status)
         transactions.follow()
         problems.nodeosChanged(to: status)
-    }
-
-    func scheduleChanged(_ schedule: ActiveSchedule) {
-        guard let producers = attachment?.settings.producers, producers != .all else { return }
-        slots.scheduleChanged(ownTurns: schedule.turns.producers.map(producers.contains))
     }
 
     func arrived(_ block: SignedBlockView) { transactions.arrived(block) }

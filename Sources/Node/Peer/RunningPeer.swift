@@ -122,7 +122,7 @@ final class RunningPeer {
         membership.runPeriodicTasks(now)
         survivors.runPeriodicTasks(now)
         problems.logLastingProblems(at: now)
-        slots.countIdleSlots(at: now)
+        slots.runPeriodicTasks(now, lastContact: reports.lastContact)
         readiness.runPeriodicTasks(now)
         handOvers.watchPreferredSite(among: membership.peers, at: now)
         problems.logHindrancesOfGuard(at: now)

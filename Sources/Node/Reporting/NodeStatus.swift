@@ -114,7 +114,7 @@ extension Replica {
 }
 
 extension HistoryDocument {
-    init(_ replica: Replica, region: String, departures: Departures, missed: MissedSlotList, at now: UTCInstant) {
+    init(_ replica: Replica, region: String, departures: Departures, missed: SlotLedger, at now: UTCInstant) {
         var entries = HistoryEntry.entries(of: replica.state.history)
         departures.explainLeaders(in: &entries)
         self.init(

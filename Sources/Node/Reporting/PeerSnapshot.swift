@@ -52,7 +52,7 @@ struct PeerSnapshot {
     let obstacle: CanProduceReason?
     /// In milliseconds since 1970.
     let headAppliedAt: Int64?
-    let missedSlots: MissedSlotList
+    let missedSlots: SlotLedger
     let lastingProblems: LastingProblems
     let otherRegions: [StatusDocument.OtherRegion]
     let nodeos: Nodeos?
@@ -77,7 +77,7 @@ extension RunningPeer {
             now: now, time: UTCInstant(unixMilliseconds: Clock.unixMilliseconds()), settings: node.settings,
             configuration: live.configuration, certificates: live.certificates, replica: node.replica,
             links: node.links?.links ?? [:], lastContact: reports.lastContact, obstacle: visibleObstacle(at: now),
-            headAppliedAt: head.appliedAt, missedSlots: slots.list, lastingProblems: problems.lastingProblems,
+            headAppliedAt: head.appliedAt, missedSlots: slots.ledger, lastingProblems: problems.lastingProblems,
             otherRegions: regions.documents(at: now), nodeos: attachment.map(snapshot(of:)),
             transactions: .init(
                 document: transactions.document, known: transactions.tracker.index.count,
@@ -88,10 +88,12 @@ extension RunningPeer {
     }
 
     private func snapshot(of attachment: NodeosAttachment) -> PeerSnapshot.Nodeos {
-        PeerSnapshot.Nodeos(
+        var document = attachment.document
+        document.problem = document.problem ?? slots.ledger.droppedHeadText
+        return PeerSnapshot.Nodeos(
             status: attachment.status,
-            document: attachment.document,
-            evidence: attachment.chainEvidence(readiness, turns: slots.list.ledger.lastTurns),
+            document: document,
+            evidence: attachment.chainEvidence(readiness, turns: slots.ledger.lastTurns),
             isHealthy: attachment.isHealthy, turnEndsIn: attachment.turnEndsIn,
             blocksSignedElsewhere: attachment.nodeosGuard.signedElsewhere.count,
             signingTime: attachment.signing?.signingTime,

@@ -1,169 +1,295 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import API
 import Antelope
+import ProducerHA
+import Raft
 
-/// Accounts for every slot of the group's producer since this peer started: made, missed, or dropped by a fork.
+/// Judges every slot of the group's producer: made, missed, or dropped by a fork. Status, metrics, history, events and the
+/// log all read the result. It has no clock and no I/O; `SlotCounter` feeds it.
 ///
-/// A slot is judged when a later block is committed, or when the chain has passed it. So a producer that makes no block
-/// at all is counted, too.
+/// A slot is missed on one of three proofs: the log has a later block; the log is up to date and the slot's time has
+/// passed; or nodeos's chain has passed the slot without a block. A peer that has none of them, because it has neither a
+/// quorum nor new blocks, may be the only one that is cut off. It shows such slots as unconfirmed, and counts them later.
 struct SlotLedger {
-    /// Which slots are the group's.
-    enum Duty: Hashable {
-        case all
-        /// For each turn of the schedule, whether it is the group's.
-        case turns([Bool])
-        /// Only the turns in which the group has made a block are known to be its own.
-        case unknown
+    /// How far this peer's log can be trusted to have all blocks of the producer.
+    enum LogState {
+        case complete
+        /// Other peers know more, and this one will.
+        case behind
+        /// Another region may produce.
+        case partial
+        case withoutQuorum
     }
 
-    private struct Turn {
-        var number: UInt32
-        var made = 0
-        var missed = 0
-        var dropped = 0
-        /// Blocks of which nodeos has not said yet whether the chain has them.
-        var unverified: [BlockID] = []
-        var isKnown = true
-        var isCountedAsMissed = false
+    /// What the peer knows at one moment.
+    struct Moment {
+        var slot: UInt32
+        var log: LogState
+        /// For each turn of nodeos's schedule, whether it is the group's.
+        var round: [Bool]?
+        /// False if the clock is off, or if nodeos is behind another peer's and its schedule may be outdated.
+        var trustsClock = true
+        var isOtherRegionActive = false
     }
 
-    /// The cause of slots whose block a fork has dropped.
-    static let dropped = "dropped"
-    private static let length = ProducerSchedule.turn
-    private static let keptTurns = 8
-    private static let shownTurns = 3
+    private enum Service {
+        /// A region that is paused or standby makes no blocks on purpose.
+        case off
+        case on
+        /// After `survive` the region is standby until it is activated, and the outage goes on.
+        case surviving
+    }
+
+    /// A commit, or an election, may take this many slots.
+    static let patience: UInt32 = 6
     /// A week. A longer gap is taken for a jump of the clock, and only its end is counted.
     private static let longestGap: UInt32 = 7 * 86400 * 2
+    /// Bounds the work of one tick after nodeos has caught up with a long chain. The next tick goes on.
+    private static let mostChainSteps = 1000
 
-    private let start: UInt32
-    private var duty: Duty
+    private(set) var accounts: SlotAccounts
     /// The first slot that has not been judged; nil while none is due.
-    private var next: UInt32?
-    private var turns: [Turn] = []
-    private(set) var counts: [String: UInt64] = [:]
-    /// Whole turns of which the chain has no block.
-    private(set) var missedTurns: UInt64 = 0
-    /// The slots that were missed since the last block.
-    private(set) var openGap = 0
+    private(set) var next: UInt32?
+    /// The slot of the last `tick`.
+    private(set) var present: UInt32
+    /// The group's last block, if the chain has dropped it, and the slot in which that was found.
+    private(set) var droppedHead: (id: BlockID, foundAt: UInt32)?
+
+    private var service: Service
+    private var duty: SlotDuty
+    private var leadership: LeadershipChanges
+    private var chain = ChainSamples()
+    private var group: GroupID?
+    private var lastEntry: (index: LogIndex, term: Term)
+    private var lastBlock: BlockID?
+    /// When the last block or change of the region arrived. While those come, more may be on their way.
+    private var lastNewsAt: UInt32
+    private var withoutQuorumSince: UInt32?
+    /// The slots before these are judged by the chain, and shown as unconfirmed, because the log cannot tell.
+    private var chainEnd: UInt32?
+    private var unconfirmedEnd: UInt32?
 
     /// - Parameters:
     ///   - start: the slot in which the peer started.
-    ///   - isDue: the region was producing then.
-    init(start: UInt32, duty: Duty, isDue: Bool) {
-        self.start = start
-        self.duty = duty
-        next = isDue ? start + 1 : nil
+    ///   - state: the group's state before the first entry that the ledger sees.
+    init(start: UInt32, producers: ChainProducers, state: GroupState) {
+        accounts = SlotAccounts(start: start)
+        (present, lastNewsAt) = (start, start)
+        (group, lastEntry) = (state.groupID, (state.index, state.term))
+        service = state.region.isInService ? .on : .off
+        let head = state.headOfPresentService
+        duty = SlotDuty(isSoleProducer: producers == .sole, lastBlock: head?.block.slot.slot)
+        leadership = LeadershipChanges(after: head?.term)
+        if service == .on { next = (head?.block.slot.slot ?? start) &+ 1 }
     }
 
-    /// The slots before `slot` followed another schedule, so they are not judged.
-    mutating func follow(_ duty: Duty, from slot: UInt32) {
-        guard duty != self.duty else { return }
-        self.duty = duty
-        next = next.map { max($0, slot) }
-    }
+    /// Lists the gaps that another ledger has found in the entries before this one's first.
+    mutating func add(older: SlotLedger) { accounts.add(older: older.accounts.gaps) }
 
-    /// The region has changed its state, or the log has a gap: nothing is due until a block or `expect` says so.
-    mutating func suspend() { (next, openGap) = (nil, 0) }
+    mutating func note(_ departures: Departures) { leadership.departures = departures }
 
-    /// The slots from this one on are due, unless earlier ones already are.
-    mutating func expect(from slot: UInt32) { next = next ?? max(slot, start + 1) }
+    // MARK: - The log
 
-    /// - Parameter mayBeDropped: other producers could drop the block, so nodeos will be asked about it.
-    mutating func committed(_ id: BlockID, slot: UInt32, cause: String, mayBeDropped: Bool) {
-        guard slot > start else { return }
-        let wasJudged = next.map { slot < $0 } ?? false
-        if duty == .unknown { update(slot / Self.length) { _ in } }
-        pass(slot, cause: cause)
-        update(slot / Self.length) { turn in
-            turn.made += 1
-            if wasJudged, turn.missed > 0 { turn.missed -= 1 }
-            if mayBeDropped { turn.unverified.append(id) }
+    /// Call this for each accepted entry.
+    /// - Parameters:
+    ///   - block: the entry's block.
+    ///   - mayBeDropped: other producers could drop that block, so nodeos will be asked about it.
+    mutating func saw(_ entry: Entry, _ block: BlockRef?, mayBeDropped: Bool = false) {
+        lastEntry = (entry.index, entry.term)
+        leadership.saw(entry)
+        switch entry.kind {
+        case .block: if let block { committed(block, as: mayBeDropped ? .committed(block.id) : .kept) }
+        case .region: if let change = RegionChange(encoded: entry.payload) { changed(change) }
+        case .settings: group = GroupSettings(encoded: entry.payload)?.groupID
+        default: break
         }
-        (next, openGap) = (max(next ?? 0, slot &+ 1), 0)
     }
 
-    /// No more blocks will come for the slots before this one.
-    mutating func pass(_ end: UInt32, cause: String) {
+    /// A snapshot has replaced the log.
+    mutating func restored(_ state: GroupState) {
+        let continuesGroup = group.map { state.groupID?.supersedes($0) == true } ?? false
+        (group, lastEntry) = (state.groupID, (state.index, state.term))
+        if continuesGroup, service != .off, state.region.activity != .active {
+            service = .surviving
+        } else {
+            restart(state.region.isInService ? .on : .off)
+        }
+    }
+
+    private mutating func committed(_ block: BlockRef, as state: TurnRecord.Slot) {
+        let slot = block.slot.slot
+        if duty.accepts(blockIn: slot) { miss(until: slot, horizon: slot) }
+        accounts.set(slot, to: state)
+        if slot >= accounts.openSince ?? 0 { accounts.closeGaps(at: place(slot, height: block.number)) }
+        leadership.blockWasMade(in: slot)
+        next = max(next ?? 0, slot &+ 1)
+        (lastBlock, lastNewsAt, droppedHead, unconfirmedEnd) = (block.id, present, nil, nil)
+    }
+
+    private mutating func changed(_ change: RegionChange) {
+        if service == .surviving, change.activity == .activating { return }
+        guard change.activity == .active, !change.isPaused else { return restart(.off) }
+        guard service != .off, let first = next else { return restart(.on) }
+        service = .on
+        // The region goes on from a block that its log lacked, so only the chain knows the slots before it.
+        guard let base = change.base.flatMap({ try? BlockHeader(parsingPrefixOf: $0) }), base.timestamp.slot >= first
+        else { return }
+        chain.saw(head: .init(number: base.number, slot: base.timestamp.slot), isPublic: true)
+        judgeByChain(until: base.timestamp.slot &+ 1)
+        next = base.timestamp.slot &+ 1
+    }
+
+    /// Nothing is due until the next block or tick says so.
+    private mutating func restart(_ new: Service) {
+        accounts.closeGaps(at: place(next ?? present, height: nil))
+        leadership = LeadershipChanges(after: lastEntry.term)
+        next = nil
+        (service, lastNewsAt, chainEnd, unconfirmedEnd) = (new, present, nil, nil)
+    }
+
+    private func place(_ slot: UInt32, height: UInt32?) -> SlotGap.Place {
+        .init(index: lastEntry.index, term: lastEntry.term, slot: slot, height: height)
+    }
+
+    // MARK: - Time
+
+    /// Judges the slots that have passed without a block. Call this once a second.
+    mutating func tick(_ now: Moment) {
+        (present, chainEnd, unconfirmedEnd) = (now.slot, nil, nil)
+        // The clock may have been set back.
+        lastNewsAt = min(lastNewsAt, present)
+        let head = chain.head?.slot ?? 0
+        if let round = now.round, duty.follow(round, head: head, at: present) { next = next.map { max($0, present) } }
+        if service == .surviving, now.isOtherRegionActive { restart(.off) }
+        let log = service == .surviving ? .withoutQuorum : now.log
+        withoutQuorumSince = log == .withoutQuorum ? min(withoutQuorumSince ?? present, present) : nil
+        if let withoutQuorumSince {
+            guard service == .surviving || present - withoutQuorumSince >= Self.patience else { return }
+            leadership.lastSlotWithoutQuorum = present
+        }
+        guard service != .off, log != .behind, present - lastNewsAt >= Self.patience else { return }
+        if now.trustsClock { next = next ?? present }
+
+        let (byClock, byChain) = (Self.settled(at: present), Self.settled(at: min(head, present)))
+        guard log != .complete else { return miss(until: now.trustsClock ? byClock : byChain, horizon: present) }
+        chainEnd = byChain
+        judgeByChain(until: byChain)
+        // A chain that moves will soon tell.
+        let hasChainStopped = head < byClock
+        if hasChainStopped, now.trustsClock, !now.isOtherRegionActive { unconfirmedEnd = byClock }
+    }
+
+    private static func settled(at slot: UInt32) -> UInt32 { slot - min(slot, patience) }
+
+    /// The ledger as it will be if the unconfirmed slots turn out to be missed.
+    var withUnconfirmed: SlotLedger {
+        var ledger = self
+        if let unconfirmedEnd { ledger.miss(until: unconfirmedEnd, horizon: present) }
+        return ledger
+    }
+
+    /// No block will come for the slots from `next` up to `end`.
+    /// - Parameter horizon: the slot of the next block, or else the present one.
+    private mutating func miss(until end: UInt32, horizon: UInt32) {
         guard let first = next, first < end else { return }
         var slot = max(first, end - min(end, Self.longestGap))
         while slot < end {
-            if slot > first { slot += missWholeRounds(within: end - slot, cause: cause) }
-            let number = slot / Self.length
-            let count = min(end - slot, Self.length - slot % Self.length)
-            if isOwn(number) {
-                update(number) { $0.missed += Int(count) }
-                counts[cause, default: 0] += UInt64(count)
-                openGap += Int(count)
-            }
-            slot += count
+            let turnEnd = min(end, TurnRecord.end(of: slot))
+            for own in slot..<turnEnd where duty.contains(own) { accounts.miss(own, because: cause(of: own, horizon)) }
+            slot = missWholeRounds(from: turnEnd, until: end, horizon: horizon)
         }
         next = end
     }
 
-    /// Counts the rounds of the schedule that fit into so many slots at once, except for the last ones, whose turns are
-    /// kept. Returns their slots.
-    private mutating func missWholeRounds(within slots: UInt32, cause: String) -> UInt32 {
-        let (period, own) =
-            switch duty {
-            case .all: (1, 1)
-            case .turns(let own): (own.count, own.count { $0 })
-            case .unknown: (1, 0)
+    /// Bounds the work for a long gap: it counts all rounds at once but the last ones, whose turns are kept.
+    /// - Returns: the slot after those rounds.
+    private mutating func missWholeRounds(from slot: UInt32, until end: UInt32, horizon: UInt32) -> UInt32 {
+        // Slots count differently on the two sides of these.
+        let limit = [accounts.start, duty.since].filter { $0 >= slot }.reduce(end, min)
+        let round = duty.round.isEmpty || slot < duty.since ? [false] : duty.round
+        let length = round.count * Int(TurnRecord.length)
+        let rounds = max(0, Int(limit - slot) / length - SlotAccounts.keptTurns)
+        let turns = rounds * round.count { $0 }
+        if turns > 0 { accounts.miss(turns: turns, from: slot, because: cause(of: slot, horizon)) }
+        return slot + UInt32(rounds * length)
+    }
+
+    private func cause(of slot: UInt32, _ horizon: UInt32) -> MissedSlotCause {
+        let turnEnd = TurnRecord.end(of: slot)
+        let end = duty.contains(turnEnd) ? horizon : min(horizon, turnEnd)
+        return leadership.cause(of: slot, in: min(accounts.openSince ?? slot, slot)..<max(end, slot), horizon: horizon)
+    }
+
+    // MARK: - The chain
+
+    /// nodeos has reported its head.
+    /// - Parameter isOwn: it is a block of the group's producer.
+    mutating func saw(head: BlockID, slot: UInt32, isOwn: Bool) {
+        chain.forget(before: next ?? slot)
+        chain.saw(head: .init(number: head.blockNumber, slot: slot), isPublic: !isOwn || head == lastBlock)
+    }
+
+    private mutating func judgeByChain(until end: UInt32) {
+        guard let first = next, max(first, accounts.start) < end else { return }
+        next = max(first, accounts.start, end - min(end, Self.longestGap))
+        for _ in 0..<Self.mostChainSteps {
+            guard let slot = next, slot < end else { return }
+            switch duty.contains(slot) ? chain.finding(at: slot) : .empty(until: slot + 1) {
+            case .empty(let block): miss(until: min(block, end), horizon: present)
+            case .filled:
+                accounts.set(slot, to: .kept)
+                accounts.closeGaps(at: place(slot, height: nil))
+                next = slot + 1
+            case .ask, .unknown: return
             }
-        let length = Int(Self.length)
-        let rounds = max(0, Int(slots) / (period * length) - Self.keptTurns)
-        if rounds * own > 0 {
-            counts[cause, default: 0] += UInt64(rounds * own * length)
-            openGap += rounds * own * length
-            missedTurns += UInt64(rounds * own)
-        }
-        return UInt32(rounds * period * length)
-    }
-
-    private func isOwn(_ turn: UInt32) -> Bool {
-        switch duty {
-        case .all: true
-        case .turns(let own): own[Int(turn) % own.count]
-        case .unknown: turns.contains { $0.number == turn }
         }
     }
 
-    private mutating func update(_ number: UInt32, _ change: (inout Turn) -> Void) {
-        let place = turns.lastIndex { $0.number <= number }
-        let index = place.map { turns[$0].number == number ? $0 : $0 + 1 } ?? 0
-        if index != place { turns.insert(Turn(number: number), at: index) }
-        change(&turns[index])
-        if turns[index].missed + turns[index].dropped == Self.length, !turns[index].isCountedAsMissed {
-            turns[index].isCountedAsMissed = true
-            missedTurns += 1
-        }
-        if turns.count > Self.keptTurns { turns.removeFirst() }
+    /// The height of a block whose slot the ledger needs to know. Report it with `found`.
+    var wantedHeight: UInt32? {
+        guard let next, let chainEnd, max(next, accounts.start) < chainEnd, duty.contains(next),
+            case .ask(let height) = chain.finding(at: next)
+        else { return nil }
+        return height
     }
 
-    // MARK: - Forks
+    /// - Parameter slot: nil if nodeos keeps no such block. The rest of the turn is then not judged.
+    mutating func found(height: UInt32, slot: UInt32?) {
+        guard height == wantedHeight, let chainEnd else { return }
+        if let slot { chain.add(.init(number: height, slot: slot)) } else { next = next.map(TurnRecord.end) }
+        judgeByChain(until: chainEnd)
+    }
 
-    /// The newest block to ask nodeos about.
-    var unverified: BlockID? { turns.last { !$0.unverified.isEmpty }?.unverified.last }
+    /// The newest of the group's blocks of which it is unknown whether the chain has it. Asking from the newest backwards
+    /// takes one call for a whole turn, and one more for each dropped block.
+    var unverified: BlockID? { accounts.turns.reversed().lazy.compactMap(\.unverified.last).first?.id }
 
     /// - Parameter chainHas: the chain's block of that height; nil if nodeos keeps no such block.
-    mutating func verified(_ id: BlockID, chainHas: BlockID?) {
-        guard let turn = turns.last(where: { $0.unverified.contains(id) }) else { return }
-        let isDropped = chainHas != nil && chainHas != id
-        if isDropped { counts[Self.dropped, default: 0] += 1 }
-        update(turn.number) { turn in
-            if isDropped { turn.dropped += 1 }
-            if chainHas == nil { turn.isKnown = false }
-            // With a block, the chain has those before it.
-            turn.unverified.removeAll { isDropped ? $0 == id : $0.blockNumber <= id.blockNumber }
+    /// - Returns: whether the block shows a fork that was not known.
+    mutating func verified(_ id: BlockID, chainHas: BlockID?) -> Bool {
+        guard let blocks = accounts.turns.map(\.unverified).last(where: { $0.contains { $0.id == id } }),
+            let slot = blocks.first(where: { $0.id == id })?.slot
+        else { return false }
+        if let chainHas, chainHas != id {
+            if id == lastBlock { droppedHead = (id, present) }
+            return accounts.drop(blockAt: place(slot, height: id.blockNumber))
         }
+        // With a block, the chain has those before it.
+        for block in blocks where block.slot <= slot {
+            accounts.set(block.slot, to: chainHas == nil ? .unverifiable : .kept)
+        }
+        return false
     }
+}
 
-    var lastTurns: [StatusDocument.Turn] {
-        let ended = turns.filter { turn in next.map { $0 / Self.length > turn.number } ?? true }
-        return ended.suffix(Self.shownTurns).map { turn in
-            .init(
-                at: BlockTimestamp(slot: turn.number * Self.length).instant, slots: turn.made + turn.missed,
-                made: turn.made, kept: turn.unverified.isEmpty && turn.isKnown ? turn.made - turn.dropped : nil)
-        }
+extension RegionState {
+    fileprivate var isInService: Bool { activity == .active && !isPaused }
+}
+
+extension GroupState {
+    /// The last block, unless the region has changed since.
+    fileprivate var headOfPresentService: Head? {
+        let change = history.items.last { if case .region = $0.event { true } else { false } }
+        return head.flatMap { $0.index > change?.index ?? region.activatedAt ? $0 : nil }
     }
 }

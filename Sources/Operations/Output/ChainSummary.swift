@@ -13,11 +13,19 @@ extension RegionView {
 
     var nextTurnIn: Milliseconds? { chainWitness?.liveChain?.nextTurnInMS }
 
-    /// From the peer that has seen the most, because a peer knows only the turns since its start.
-    var lastTurns: [StatusDocument.Turn] {
-        let all = respondents.compactMap(\.status?.evidence?.chain?.turns)
-        return all.first { $0.count == all.map(\.count).max() } ?? []
+    var lastTurns: [StatusDocument.Turn] { respondents.compactMap(\.status).lastTurns }
+
+    /// How long ago the last known turn began, if a later one must have ended by now: the region is paused or standby, the
+    /// producer is voted out, or no peer can tell.
+    private var ageOfOutdatedTurns: Double? {
+        guard let last = lastTurns.last, let now = answers.map(\.at).max(), let round = chainWitness?.liveChain?.roundMS
+        else { return nil }
+        let age = Double(now.unixMilliseconds) - Double(last.at.unixMilliseconds)
+        return age > round.value + Self.longestTurnReport.value ? age : nil
     }
+
+    /// From the start of a turn until a peer reports it: its 6 s, 12 s for nodeos to verify it, and a margin.
+    private static let longestTurnReport = Milliseconds(20_000)
 
     /// "chain: in the schedule, next turn in 14 s; last turns: 12, 12 and 12 blocks made, 12, 12 and 11 kept;
     /// irreversible block 1032". Nil without a nodeos that answers.
@@ -36,11 +44,11 @@ extension RegionView {
         }
         let turns = lastTurns
         if !turns.isEmpty {
-            let made = turns.map { $0.slots == 12 ? "\($0.made)" : "\($0.made) of \($0.slots)" }
+            let made = turns.map { $0.isWhole ? "\($0.made)" : "\($0.made) of \($0.slots)" }
             let kept = turns.map { $0.kept.map(String.init) ?? "?" }
-            parts.append(
-                "last \(turns.count == 1 ? "turn" : "turns"): \(enumeration(made)) blocks made, \(enumeration(kept)) kept"
-            )
+            let noun = turns.count == 1 ? "turn" : "turns"
+            let subject = ageOfOutdatedTurns.map { "\(noun) until \(span($0)) ago" } ?? "last \(noun)"
+            parts.append("\(subject): \(enumeration(made)) blocks made, \(enumeration(kept)) kept")
         }
         if let block = nodeos.lastIrreversibleBlockNum { parts.append("irreversible block \(block)") }
         return parts.isEmpty ? nil : "chain: " + parts.joined(separator: "; ")

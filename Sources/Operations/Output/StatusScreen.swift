@@ -120,12 +120,13 @@ extension RegionView {
     }
 
     fileprivate var missedSlots: String? {
-        guard let leading = peers.first(where: \.isLeader), let status = leading.status,
+        let counter = peers.first { $0.isLeader && $0.status != nil } ?? peers.first { $0.status?.nodeos != nil }
+        guard let counter, let status = counter.status,
             let missed = status.production.missedSlots
         else { return nil }
         let count = missed.values.reduce(0, &+)
         guard count > 0 else { return nil }
-        return "\(counted(Int(clamping: count), "time slot")) went without a block since \(leading.name) started, "
+        return "\(counted(Int(clamping: count), "time slot")) went without a block since \(counter.name) started, "
             + "\(span(status.peer.uptimeMS.value)) ago; prodha history has the reasons"
     }
 

@@ -9,7 +9,7 @@ import Simulation
 final class Machine {
     /// One way between two processes.
     static let loopback: Time = 200_000
-    /// The time limit of `NodeosClient`.
+    /// The time limit of `NodeosCall`.
     private static let callTimeout = milliseconds(1000)
 
     let host: Int

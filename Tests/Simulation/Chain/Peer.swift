@@ -205,7 +205,7 @@ final class Peer {
             if let head = status.head { links.votes.nodeosReported(head: head.blockNumber, at: now) }
             followChainWithTransactions()
         case .notice(.signedElsewhere(let id)): run.checkers.alarm(of: host, about: id, in: run.chain)
-        case .notice(.queueOrderWasJudged), .notice(.ownBlockCommitted), .notice(.scheduleChanged): break
+        case .notice(.queueOrderWasJudged), .notice(.ownBlockCommitted): break
         case .notice(let notice): note { "\(notice)" }
         }
     }

@@ -54,6 +54,25 @@ extension Guarded {
                 }
                 try await chain.groupMakesATurn()
                 #expect(try await chain.rival.id(at: dropped.number) != dropped.id)
+                let line = "the chain has gone on without the group's block \(dropped.number), "
+                #expect(chain.machines.contains { $0.peer.log.contains(line) })
+            }
+        }
+
+        @Test func aPeerWithoutAQuorumCountsLostTurnsFromTheChain() async throws {
+            try await RivalChain.run { chain in
+                try await chain.elect(Self.both)
+                try await chain.groupMakesATurn()
+                let last = try await chain.group.producer()
+                let others = chain.group.others(than: last)
+                for machine in others { try await machine.peer.terminate() }
+                try await eventually("a whole turn is counted and shown", within: RivalChain.patience) {
+                    let status = try await last.peer.status()
+                    let turn = status["evidence.chain.turns"]?.array?.last
+                    return status["production.missed_slots.no_quorum"]?.int ?? 0 >= 12 && turn?["kept"]?.int == 0
+                }
+                for machine in others { try await machine.peer.startAndServe() }
+                try await chain.groupMakesATurn()
             }
         }
 

@@ -115,6 +115,7 @@ import Testing
         ("chain_final", "61 s", Group { $0.chain.irreversibleAgeMS = 61_000 }),
         ("chain_final", "4 min", Group { $0.beforeSavanna(irreversibleAge: 253_000) }),
         ("last_turn", "dropped", Group { $0.peers[1].evidence?.chain?.turns[1].kept = 0 }),
+        ("short_turns", "lost 4 and 4", Group { $0.chain.turns = Group.turns(kept: 8, 8) }),
         ("blocks_made", "no block for", Group { $0.everywhere { $0.production.head?.committedAt = Group.inDays(-1) } }),
         ("producer_registered", "bq", Group { $0.everywhere { $0.evidence?.chain?.unregistered = ["bq"] } }),
         ("finalizer_active", "no living nodeos", Group { $0.peers[1].nodeos?.finalizers?[0].lastVoteBlockNum -= 13 }),

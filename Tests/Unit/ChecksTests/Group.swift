@@ -42,7 +42,7 @@ struct Group: Sendable {
         (chain.linksPastGate, chain.unregistered, chain.finalizerRegistered, chain.blocksWithoutVotes) = (
             [], [], true, 0
         )
-        chain.turns = [12, 11].map { .init(at: inDays(0), slots: 12, made: 12, kept: $0) }
+        chain.turns = turns(kept: 12, 11)
         chain.roundMS = 126_000
         chain.signerTest = .init(problem: nil)
         chain.authorities = [.init(producer: "bp", stage: "active", threshold: 1, weight: 1, missingKeys: [])]
@@ -53,6 +53,14 @@ struct Group: Sendable {
         (evidence.file, evidence.services) = ("/etc/prodha/group.yaml", [])
         status.evidence = evidence
         return status
+    }
+
+    /// Turns of twelve blocks, a round apart.
+    static func turns(kept: Int..., roundsAgo: Int = 0) -> [StatusDocument.Turn] {
+        kept.enumerated().map { index, count in
+            let age = Int64(kept.count - index + roundsAgo) * 126_000
+            return .init(at: UTCInstant(unixMilliseconds: PeerFixture.now - age), slots: 12, made: 12, kept: count)
+        }
     }
 
     /// The chain of peer 1.

@@ -117,14 +117,4 @@ import Transactions
         let paths = ["/a", "/b", "/v1/chain/get_a", "/v1/chain/get_b", "/v1/prodha/peer/x/1/c"]
         #expect(Set(paths.map { lanes.place(of: Request(method: .GET, path: $0)).topic }) == [""])
     }
-
-    @Test(arguments: [SlotLedger.Duty.all, .turns([false, true, false, true, false]), .unknown])
-    func aLongGapCountsTheSameAtOnceAsTurnByTurn(duty: SlotLedger.Duty) {
-        var atOnce = SlotLedger(start: 4, duty: duty, isDue: true)
-        var inSteps = atOnce
-        atOnce.pass(10_007, cause: "gap")
-        for end in stride(from: UInt32(7), through: 10_007, by: 10) { inSteps.pass(end, cause: "gap") }
-        #expect(atOnce.counts == inSteps.counts && atOnce.openGap == inSteps.openGap)
-        #expect(atOnce.missedTurns == inSteps.missedTurns && atOnce.lastTurns == inSteps.lastTurns)
-    }
 }

@@ -71,11 +71,12 @@ import Vocabulary
 
     @Test func finalizersAreReadWithAndWithoutSavanna() throws {
         let json = """
-            {"active_finalizer_policy":{"generation":1,"finalizers":[{"description":"bp","weight":1,"public_key":"K"}]},
+            {"active_finalizer_policy":{"threshold":2,"finalizers":[{"description":"bp","weight":1,"public_key":"K"}]},
              "pending_finalizer_policy":null,
              "last_tracked_votes":[{"description":"bp","public_key":"K","is_vote_strong":true,"voted_for_block_num":9}]}
             """
-        let info = FinalizerInfo(active: [.init(description: "bp", publicKey: "K")], lastVotes: ["K": 9])
+        let info = FinalizerInfo(
+            active: [.init(description: "bp", publicKey: "K", weight: 1)], threshold: 2, lastVotes: ["K": 9])
         #expect(try answer(.finalizerInfo, json) == info)
         #expect(try answer(.finalizerInfo, #"{"active_finalizer_policy":null,"last_tracked_votes":[]}"#) == .init())
     }

@@ -1,0 +1,98 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import Raft
+
+/// Consecutive slots of the group that were lost for one cause.
+struct SlotGap: Hashable {
+    /// Where it stands in the history.
+    struct Place: Hashable {
+        var index: LogIndex
+        var term: Term
+        var slot: UInt32
+        /// Of the first block after the gap, or of the first dropped block.
+        var height: UInt32?
+    }
+
+    var cause: MissedSlotCause
+    var count: Int
+    /// Nil while no block has followed.
+    var place: Place?
+}
+
+/// The results of `SlotLedger`: each judged slot enters the counts, its turn and the list of gaps together.
+struct SlotAccounts {
+    /// About an hour among 21 producers. Blocks of older turns are not found to be dropped.
+    static let keptTurns = 32
+    static let keptGaps = 100
+
+    /// The slot in which the peer started. Slots up to it are listed, but not counted.
+    let start: UInt32
+    private(set) var counts: [MissedSlotCause: UInt64] = [:]
+    /// Whole turns of which the chain has no block.
+    private(set) var missedTurns: UInt64 = 0
+    /// Oldest first, like the gaps.
+    private(set) var turns: [TurnRecord] = []
+    private(set) var gaps: [SlotGap] = []
+    /// The first slot that was missed since the last block.
+    private(set) var openSince: UInt32?
+
+    init(start: UInt32) { self.start = start }
+
+    mutating func set(_ slot: UInt32, to state: TurnRecord.Slot) {
+        guard slot > start else { return }
+        let known = turns.lastIndex { $0.start == TurnRecord.start(of: slot) }
+        let index = known ?? turns.count { $0.start < slot }
+        if known == nil { turns.insert(TurnRecord(containing: slot), at: index) }
+        if turns[index].set(slot, to: state), case .lost(let cause) = state {
+            counts[cause, default: 0] += 1
+            if turns[index].isLost { missedTurns += 1 }
+        }
+        if turns.count > Self.keptTurns { turns.removeFirst() }
+    }
+
+    mutating func miss(_ slot: UInt32, because cause: MissedSlotCause) {
+        set(slot, to: .lost(cause))
+        list(1, from: slot, because: cause)
+    }
+
+    /// For turns that are too old to be kept. Either all of them are after `start`, or none.
+    mutating func miss(turns count: Int, from slot: UInt32, because cause: MissedSlotCause) {
+        let slots = count * Int(TurnRecord.length)
+        list(slots, from: slot, because: cause)
+        guard slot > start else { return }
+        counts[cause, default: 0] += UInt64(slots)
+        missedTurns += UInt64(count)
+    }
+
+    private mutating func list(_ count: Int, from slot: UInt32, because cause: MissedSlotCause) {
+        openSince = openSince ?? slot
+        if let open = gaps.lastIndex(where: { $0.place == nil && $0.cause == cause }) {
+            gaps[open].count += count
+        } else {
+            gaps = (gaps + [SlotGap(cause: cause, count: count)]).suffix(Self.keptGaps)
+        }
+    }
+
+    mutating func closeGaps(at place: SlotGap.Place) {
+        guard openSince.take() != nil else { return }
+        for index in gaps.indices where gaps[index].place == nil { gaps[index].place = place }
+    }
+
+    /// Dropped blocks are found from the newest backwards.
+    /// - Returns: whether this is the first that was found of its fork.
+    mutating func drop(blockAt place: SlotGap.Place) -> Bool {
+        set(place.slot, to: .lost(.dropped))
+        if let last = gaps.lastIndex(where: { $0.cause == .dropped }),
+            gaps[last].place?.height == place.height.map({ $0 &+ 1 })
+        {
+            gaps[last].count += 1
+            gaps[last].place?.height = place.height
+            return false
+        }
+        gaps = (gaps + [SlotGap(cause: .dropped, count: 1, place: place)]).suffix(Self.keptGaps)
+        return true
+    }
+
+    mutating func add(older: [SlotGap]) { gaps = (older + gaps).suffix(Self.keptGaps) }
+}

@@ -1,0 +1,98 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import API
+import Antelope
+import ProducerHA
+import Raft
+
+// The ledger in status, metrics, history and events.
+
+extension SlotLedger: MetricValue {
+    private static let shownTurns = 3
+    /// For how many slots after its end a turn waits for nodeos to say which of its blocks the chain has.
+    private static let verifyingSlots = 2 * TurnRecord.length
+    /// For how many slots a dropped block is reported, unless the group commits another before: ten minutes.
+    private static let droppedHeadSlots = 1200
+
+    var countsByName: [String: UInt64] {
+        Dictionary(uniqueKeysWithValues: MissedSlotCause.allCases.map { ($0.rawValue, accounts.counts[$0] ?? 0) })
+    }
+
+    func samples(_ name: String, _ labels: String) -> String {
+        MissedSlotCause.allCases.map { "\(name){\(labels),cause=\"\($0.rawValue)\"} \(accounts.counts[$0] ?? 0)\n" }
+            .joined()
+    }
+
+    var unconfirmedSlots: Int {
+        Int(withUnconfirmed.accounts.counts.values.reduce(0, +) - accounts.counts.values.reduce(0, +))
+    }
+
+    /// The turns that have ended, oldest first. One that has lost nothing so far appears when nodeos has verified it, or
+    /// has had the time for that.
+    var endedTurns: [(turn: SettledTurn, isVerifying: Bool)] {
+        let shown = withUnconfirmed
+        return shown.accounts.turns.filter { $0.end <= shown.next ?? .max }.compactMap { record in
+            var turn = record.summary
+            if record.end > next ?? .max { turn.kept = nil }
+            let isVerifying = !record.unverified.isEmpty && present - min(present, record.end) < Self.verifyingSlots
+            return isVerifying && !turn.isShort ? nil : (turn, isVerifying)
+        }
+    }
+
+    var lastTurns: [StatusDocument.Turn] {
+        endedTurns.suffix(Self.shownTurns).map(\.turn).map {
+            .init(at: $0.at, slots: $0.slots, made: $0.made, kept: $0.kept)
+        }
+    }
+
+    static func text(ofDropped id: BlockID) -> String {
+        "the chain has gone on without the group's block \(id.blockNumber), \(id.hex)"
+    }
+
+    var droppedHeadText: String? {
+        droppedHead.flatMap {
+            Int(present) - Int($0.foundAt) < Self.droppedHeadSlots ? Self.text(ofDropped: $0.id) : nil
+        }
+    }
+
+    func historyEntries(_ replica: Replica, departures: Departures, at now: UTCInstant) -> [HistoryEntry] {
+        let history = replica.state.history.items
+        let sequel = unconfirmedSlots > 0 ? "no block has reached this peer since" : "no block has been made since"
+        func why(_ gap: SlotGap) -> String {
+            guard let place = gap.place else {
+                return gap.cause == .production ? sequel : "\(gap.cause.text); \(sequel)"
+            }
+            // The stored log was read before the other peers could report why its leaders left.
+            guard gap.cause == .failover, place.slot <= accounts.start,
+                let ended = history.last(where: { $0.term < place.term })?.term, departures[ended]?.isHandOver == true
+            else { return gap.cause.text }
+            return (gap.count <= LeadershipChanges.startingSlots ? MissedSlotCause.transfer : .production).text
+        }
+        return withUnconfirmed.accounts.gaps.map { gap in
+            let index = gap.place?.index ?? replica.state.index + 1
+            return HistoryEntry(
+                index: index, term: gap.place?.term ?? replica.raft.term,
+                epoch: history.last { $0.index < index }?.epoch ?? replica.state.region.epoch,
+                at: gap.place.map { BlockTimestamp(slot: $0.slot).instant } ?? now, event: .missedSlots,
+                base: gap.place?.height, about: counted(gap.count, "time slot"), outcome: why(gap))
+        }.sorted { $0.index < $1.index }
+    }
+}
+
+/// Picks each ended turn once. A turn that has lost nothing so far waits until it is known to be kept or dropped.
+struct TurnAnnouncements {
+    /// In milliseconds since 1970. Turns before `oldest` have left the ledger.
+    private var announced: Set<Int64> = []
+    private var oldest = Int64.min
+
+    mutating func due(in ledger: SlotLedger) -> [SettledTurn] {
+        let ended = ledger.endedTurns
+        if let first = ledger.withUnconfirmed.accounts.turns.first {
+            oldest = max(oldest, BlockTimestamp(slot: first.start).unixMilliseconds)
+        }
+        announced = announced.filter { $0 >= oldest }
+        return ended.filter { !$0.isVerifying && ($0.turn.isShort || $0.turn.kept != nil) }.map(\.turn).filter {
+            $0.at.unixMilliseconds >= oldest && announced.insert($0.at.unixMilliseconds).inserted
+        }
+    }
+}

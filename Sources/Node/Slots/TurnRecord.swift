@@ -1,0 +1,73 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import API
+import Antelope
+
+/// A turn of the group's producer that has ended.
+struct SettledTurn: Hashable, Sendable {
+    /// The time of its first slot, which is the same on all peers.
+    var at: UTCInstant
+    /// Fewer than twelve if the peer started, or the region stopped, during the turn.
+    var slots: Int
+    var made: Int
+    /// Nil if this peer cannot tell which blocks the chain has.
+    var kept: Int?
+    /// Why most of its lost slots were lost; nil if none was.
+    var cause: MissedSlotCause?
+
+    var isShort: Bool { cause != nil }
+}
+
+/// What has become of each slot of one turn.
+struct TurnRecord {
+    enum Slot: Hashable {
+        case notJudged
+        case lost(MissedSlotCause)
+        /// The group has committed this block, and nodeos has not said yet whether the chain has it.
+        case committed(BlockID)
+        case kept
+        /// The group has committed a block, and no nodeos can say whether the chain has it.
+        case unverifiable
+    }
+
+    static let length = ProducerSchedule.turn
+
+    static func start(of slot: UInt32) -> UInt32 { slot - slot % length }
+    /// The first slot of the next turn.
+    static func end(of slot: UInt32) -> UInt32 { UInt32(clamping: UInt64(start(of: slot)) + UInt64(length)) }
+
+    let start: UInt32
+    private(set) var slots = [Slot](repeating: .notJudged, count: Int(length))
+    /// A block can be committed after its slot was counted as lost, and then be dropped. It counts once.
+    private var counted: Set<UInt32> = []
+
+    init(containing slot: UInt32) { start = Self.start(of: slot) }
+
+    var end: UInt32 { Self.end(of: start) }
+    /// The chain has no block of it.
+    var isLost: Bool { causes.count == slots.count }
+
+    /// - Returns: whether the slot is lost, for the first time.
+    mutating func set(_ slot: UInt32, to state: Slot) -> Bool {
+        slots[Int(slot - start)] = state
+        guard case .lost = state else { return false }
+        return counted.insert(slot).inserted
+    }
+
+    /// Oldest first.
+    var unverified: [(slot: UInt32, id: BlockID)] {
+        slots.indices.compactMap { if case .committed(let id) = slots[$0] { (start + UInt32($0), id) } else { nil } }
+    }
+
+    private var causes: [MissedSlotCause] { slots.compactMap { if case .lost(let cause) = $0 { cause } else { nil } } }
+
+    var summary: SettledTurn {
+        let causes = causes
+        let judged = slots.count { $0 != .notJudged }
+        let isKnown = unverified.isEmpty && !slots.contains(.unverifiable)
+        return SettledTurn(
+            at: BlockTimestamp(slot: start).instant, slots: judged, made: judged - causes.count { $0 != .dropped },
+            kept: isKnown ? judged - causes.count : nil,
+            cause: causes.max { a, b in causes.count { $0 == a } < causes.count { $0 == b } })
+    }
+}
