@@ -31,6 +31,12 @@ extension NodeosGuard {
         status.irreversible.map { height(of: $0, facts) == .orphaned } ?? false
     }
 
+    /// nodeos answers, and its blocks are those of the chain that the group continues.
+    package func hasTheGroupsChain(_ facts: Facts) -> Bool {
+        let isRightChain = facts.state.chainID.map { $0 == status.chainID } ?? true
+        return status.isReachable && isRightChain && !isOrphaned(facts)
+    }
+
     /// The standing of a block that the local nodeos has sent.
     func standing(of block: NodeosHeader, _ facts: Facts) -> P2PStanding {
         // Most blocks of a public chain are other producers', and each passes here once for every link.

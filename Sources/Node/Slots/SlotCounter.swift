@@ -92,21 +92,18 @@ final class SlotCounter {
     }
 
     func nodeosChanged(to status: NodeosStatus) {
-        guard let attachment, isOfTheChain(status), let head = status.reportedHead, let time = status.headTime else {
+        guard let attachment, attachment.hasTheGroupsChain, let head = status.reportedHead, let time = status.headTime
+        else {
             return
         }
         ledger.saw(head: head, slot: time.slot, isOwn: !status.hasHead(ofOtherThan: attachment.settings.producers))
         askNodeos()
     }
 
-    private func isOfTheChain(_ status: NodeosStatus) -> Bool {
-        status.isReachable && group.replica.state.chainID.map { $0 == status.chainID } ?? true
-    }
-
     private func askNodeos() {
         guard let attachment, !isAsking else { return }
         let status = attachment.status
-        guard isOfTheChain(status) else { return }
+        guard attachment.hasTheGroupsChain else { return }
         let haveOthersProduced = status.hasHead(ofOtherThan: attachment.settings.producers)
         if let height = ledger.wantedHeight {
             ask(height, of: attachment) { [self] in ledger.found(height: height, slot: $0?.slot.slot) }

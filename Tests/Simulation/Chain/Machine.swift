@@ -47,8 +47,10 @@ final class Machine {
         }
         return NodeosGuard.Facts(
             replica, links: links, latestVotes: latestVotes, now: group.now(on: host),
-            wallClock: (timeline.time + clockError).unixMilliseconds)
+            wallClock: wallClock)
     }
+
+    var wallClock: Int64 { (timeline.time + clockError).unixMilliseconds }
 
     // MARK: - Calls to nodeos
 

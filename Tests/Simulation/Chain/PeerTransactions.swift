@@ -4,21 +4,19 @@ import Guard
 import Raft
 import Transactions
 
-// Carries out the decisions of `TransactionTracker` and `IrreversibleBlocks`.
+// Carries out the decisions of `TransactionTracker` and `ChainReader`.
 
 extension Peer {
     struct Tracking {
         var tracker: TransactionTracker
         /// Only among other producers.
-        var irreversible: IrreversibleBlocks?
-        var shelf = BlockShelf<BlockCopy>()
+        var reader: ChainReader<BlockCopy>?
         var leader: TransactionTracker.Leader?
         var timer: Instant?
-        var isFetching = false
 
         init(isSole: Bool) {
             tracker = TransactionTracker(source: isSole ? .wholeLog : .irreversibleBlocks)
-            irreversible = isSole ? nil : IrreversibleBlocks()
+            reader = isSole ? nil : ChainReader()
         }
     }
 
@@ -47,46 +45,46 @@ extension Peer {
 
     func trackCommitted(_ block: Block) {
         guard let receipts = block.receipts else { return }
-        pass(transactions.irreversible?.add(receipts) ?? [.block(receipts)])
+        if transactions.reader == nil { track(.committed(receipts)) } else { readChain(.committed(receipts)) }
     }
 
     /// A block has passed the gate on its way in.
     func shelve(_ block: Block) {
-        guard transactions.irreversible != nil, block.header.producer != ChainPlan.ownProducer else { return }
+        guard transactions.reader != nil, block.header.producer != ChainPlan.ownProducer else { return }
         let copy = run.firstCopy(of: block)
-        transactions.shelf.put(copy, id: block.id, size: copy.size)
+        readChain(.offered(copy, id: block.id, size: copy.size))
     }
 
     func trackRestored() {
-        guard transactions.irreversible == nil else { return }
+        guard transactions.reader == nil else { return }
         track(.gap)
         if let head = (process.replica?.state.head?.block.id).flatMap(run.chain.block) { trackCommitted(head) }
     }
 
     func followChainWithTransactions() {
+        guard transactions.reader != nil else { return }
         let status = nodeosGuard.status
-        guard status.isReachable, let head = status.head, let irreversible = status.irreversible else {
-            transactions.irreversible?.nodeosLost()
-            return
-        }
-        pass(transactions.irreversible?.nodeosReported(head: head, irreversible: irreversible) ?? [])
+        let chain = NodeosChain(
+            isTrusted: nodeosGuard.hasTheGroupsChain(facts), head: status.head, headTime: status.headTime,
+            irreversible: status.irreversible, wallClock: machine.wallClock)
+        readChain(.nodeos(chain))
     }
 
-    private func pass(_ steps: [IrreversibleBlocks.Step]) {
-        for step in steps {
-            if case .block(let block) = step { track(.committed(block)) } else { track(.gap) }
-        }
-        guard !transactions.isFetching, let id = transactions.irreversible?.wanted else { return }
-        if let block = transactions.shelf.take(id)?.proved { return pass(transactions.irreversible?.add(block) ?? []) }
-        transactions.isFetching = true
-        machine.call { [nodeos] respond in
-            respond(.success(nodeos.chain.block(id).flatMap { nodeos.canShow($0) ? $0 : nil }))
-        } then: { (peer, result: Result<Block?, NodeosFailure>) in
-            peer.transactions.isFetching = false
-            switch result {
-            case .success(let block?): peer.trackCommitted(block)
-            case .success(nil): peer.pass(peer.transactions.irreversible?.skip(id) ?? [])
-            case .failure: break
+    private func readChain(_ event: ChainReader<BlockCopy>.Event) {
+        let now = now
+        for action in transactions.reader?.step(event, at: now) ?? [] {
+            switch action {
+            case .pass(.block(let block)): track(.committed(block))
+            case .pass(.gap): track(.gap)
+            case .check(let offered, let id): readChain(.checked(id, offered.proved))
+            case .fetch(let id):
+                machine.read { nodeos -> BlockReading in
+                    let receipts = nodeos.chain.block(id).flatMap { nodeos.canShow($0) ? $0.receipts : nil }
+                    return receipts.map(BlockReading.block) ?? .unavailable("unknown block")
+                } then: {
+                    $0.readChain(.fetched(id, $1 ?? .later))
+                }
+            case .cannotRead: break
             }
         }
     }

@@ -1,0 +1,57 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import Raft
+import Testing
+
+@testable import Transactions
+
+/// In each test, block 1 is known and block 2 becomes irreversible.
+@Suite final class ChainReaderTests {
+    private typealias Reader = ChainReader<String>
+
+    private let first = BlockID(number: 1, digest: .zero)
+    private let second = BlockID(number: 2, digest: .zero)
+    private let slot = BlockTimestamp(slot: 2)
+    private var reader = Reader()
+
+    init() { _ = step(report(first)) }
+
+    private var block: CommittedBlock {
+        CommittedBlock(reference: .init(number: 2, id: second, slot: slot), previous: first, receipts: [])
+    }
+
+    private func report(_ head: BlockID, isTrusted: Bool = true, ageMS: Int64 = 0) -> Reader.Event {
+        .nodeos(
+            NodeosChain(
+                isTrusted: isTrusted, head: head, headTime: slot, irreversible: head,
+                wallClock: slot.unixMilliseconds + ageMS))
+    }
+
+    private func step(_ event: Reader.Event, atMS time: Int64 = 0) -> [Reader.Action] {
+        reader.step(event, at: Instant(nanoseconds: time * 1_000_000, wallAhead: 0))
+    }
+
+    @Test(arguments: [true, false]) func nodeosIsAskedOnlyIfTheGatesCopyIsNotProved(isProved: Bool) {
+        #expect(step(.offered("copy", id: second, size: 4)).isEmpty)
+        #expect(step(report(second)) == [.check("copy", second)])
+        #expect(step(report(second)).isEmpty)
+        #expect(step(.checked(second, isProved ? block : nil)) == [isProved ? .pass(.block(block)) : .fetch(second)])
+    }
+
+    @Test func anAnswerAfterNodeosWasLostIsAskedForAgainAfterAPause() {
+        #expect(step(report(second)) == [.fetch(second)])
+        #expect(step(report(second, isTrusted: false)).isEmpty && step(report(second)).isEmpty)
+        #expect(step(.fetched(second, .block(block))).isEmpty)
+        #expect(step(report(second), atMS: 249).isEmpty)
+        #expect(step(report(second), atMS: 250) == [.fetch(second)])
+        #expect(step(.fetched(second, .block(block)), atMS: 251) == [.pass(.block(block))])
+    }
+
+    @Test func aNodeosThatCatchesUpIsLeftAlone() { #expect(step(report(second, ageMS: 600_000)).isEmpty) }
+
+    @Test func aBlockThatNodeosLacksIsAGap() {
+        _ = step(report(second))
+        #expect(step(.fetched(second, .unavailable("no"))) == [.cannotRead(second, why: "no"), .pass(.gap)])
+    }
+}
