@@ -22,11 +22,13 @@ public struct NodeosCall<Answer: Sendable>: Sendable {
     var maxAnswerBytes = 256 << 10
     /// If set, it is no failure that nodeos lacks the block.
     var answerForUnknownBlock: Answer?
+    /// Otherwise all plug-ins but `chain` are expected at the address of the producer API.
+    var isBesideChainAPI = false
     let read: @Sendable ([UInt8]) throws -> Answer
 
     var path: String { "/v1/\(api.rawValue)/\(name)" }
     /// Equal for calls that ask the same question.
-    public var key: String { path + body }
+    public var key: String { "\(path) \(body) \(isBesideChainAPI)" }
 
     public func within(_ timeout: TimeAmount) -> Self {
         var call = self
@@ -38,7 +40,7 @@ public struct NodeosCall<Answer: Sendable>: Sendable {
     public var ifBlockIsKnown: NodeosCall<Answer?> {
         NodeosCall<Answer?>(
             api: api, name: name, body: body, timeout: timeout, maxAnswerBytes: maxAnswerBytes,
-            answerForUnknownBlock: .some(nil), read: { [read] in try read($0) })
+            answerForUnknownBlock: .some(nil), isBesideChainAPI: isBesideChainAPI, read: { [read] in try read($0) })
     }
 }
 
@@ -82,8 +84,9 @@ extension NodeosCall<[NodeosConnection]> {
 }
 
 extension NodeosCall<DatabaseSize> {
-    public static var databaseSize: Self {
-        Self(api: .databaseSize, name: "get") { try NodeosDocuments.databaseSize($0) }
+    /// An operator may serve it at either of nodeos's addresses.
+    public static func databaseSize(besideChainAPI: Bool = false) -> Self {
+        Self(api: .databaseSize, name: "get", isBesideChainAPI: besideChainAPI) { try NodeosDocuments.databaseSize($0) }
     }
 }
 

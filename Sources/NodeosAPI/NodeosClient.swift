@@ -24,6 +24,8 @@ public struct NodeosClient: Sendable {
         self.http = http
     }
 
+    public var hasTwoAddresses: Bool { url != producerURL }
+
     /// The same nodeos through other connections, so that another thread does the work.
     public func using(_ http: HTTPClient) -> NodeosClient {
         NodeosClient(url: url, producerURL: producerURL, http: http)
@@ -36,7 +38,7 @@ public struct NodeosClient: Sendable {
 
     /// The response, whatever its status, before it is parsed. Fails only with `NodeosFailure`.
     public func response<Answer>(to call: NodeosCall<Answer>) -> EventLoopFuture<NodeosResponse<Answer>> {
-        let server = call.api == .chain ? url : producerURL
+        let server = call.api == .chain || call.isBesideChainAPI ? url : producerURL
         let request = HTTPCall(
             .POST, server.appending(call.path), headers: Self.headers, body: ByteBuffer(string: call.body),
             timeout: call.timeout, maxAnswerBytes: call.maxAnswerBytes, repetition: .harmless)

@@ -43,6 +43,15 @@ extension FinalizerInfo {
         }
     }
 
+    /// Nil without Savanna.
+    var policy: StatusDocument.FinalizerPolicy? {
+        let entries = active.map {
+            StatusDocument.FinalizerPolicy.Entry(
+                publicKey: FinalizerKey(text: $0.publicKey)?.description ?? printable($0.publicKey), weight: $0.weight)
+        }
+        return entries.isEmpty ? nil : .init(threshold: threshold, finalizers: entries)
+    }
+
     func hasFinalizers(besides own: GuardedProducers) -> Bool {
         active.contains { (try? Name($0.description)).map(own.contains) != true }
     }

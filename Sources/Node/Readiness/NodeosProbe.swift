@@ -69,7 +69,10 @@ struct NodeosProbe: Sendable {
                 try readFinalizers(schedule: schedule, head: input.status.head?.blockNumber ?? 0, contract: contract)
             }
             try readLinks(gated: input.gatedNodes)
-            if isThorough { chain.blockLists = try ask(.blockLists).map { String($0.description.prefix(8)) } }
+            if isThorough {
+                chain.blockLists = try ask(.blockLists).map { String($0.description.prefix(8)) }
+                try readDatabaseSize()
+            }
             round += 1
         } catch {
             // nodeos did not answer. `NodeosControl` reports that, and the earlier results stand.
@@ -111,6 +114,7 @@ struct NodeosProbe: Sendable {
     private mutating func readFinalizers(schedule: ActiveSchedule, head: UInt32, contract: Name) throws {
         let info = try ask(.finalizerInfo)
         chain.activeFinalizers = info?.activeFinalizers(of: producers, in: schedule.turns.producers, head: head)
+        chain.finalizerPolicy = info?.policy
         hasOtherFinalizers = info?.hasFinalizers(besides: producers) ?? false
         guard let (account, key) = finalizer else { return }
         chain.finalizerRegistered = try ask(.finalizerKeys(of: account, contract: contract))?.contains(key)
@@ -121,6 +125,12 @@ struct NodeosProbe: Sendable {
         let found = connections.map { Set($0.compactMap { $0.addressPastGate(gatePort: gatePort, gated: gated) }) }
         chain.linksPastGate = found.map { Array($0.intersection(suspectedLinks).sorted().prefix(8)) }
         suspectedLinks = found ?? []
+    }
+
+    private mutating func readDatabaseSize() throws {
+        var size = try ask(.databaseSize())
+        if size == nil, client.hasTwoAddresses { size = try ask(.databaseSize(besideChainAPI: true)) }
+        chain.stateDatabase = size.map { .init(freeBytes: $0.freeBytes, totalBytes: $0.totalBytes) }
     }
 
     /// Returns nil if nodeos refuses, or if its answer has an unknown form. Throws if it does not answer.

@@ -96,6 +96,6 @@ import Vocabulary
 
     @Test func aLargeDatabaseHasItsSizeInQuotes() throws {
         let json = #"{"free_bytes":5,"used_bytes":"8589934587","size":"8589934592","indices":[]}"#
-        #expect(try answer(.databaseSize, json) == DatabaseSize(freeBytes: 5, totalBytes: 8 << 30))
+        #expect(try answer(.databaseSize(), json) == DatabaseSize(freeBytes: 5, totalBytes: 8 << 30))
     }
 }
