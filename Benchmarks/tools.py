@@ -11,6 +11,7 @@ from pathlib import Path
 sys.path.append(str(Path(__file__).resolve().parents[1] / 'Tests/Support/Python'))
 from harness.blocks import Client
 from harness.group import Group
+from harness.waiting import eventually
 from harness.workspace import Workspace, program
 
 parser = argparse.ArgumentParser(description=__doc__)
@@ -43,6 +44,9 @@ with Workspace(options.prodha) as workspace:
     client = Client(group.peers)
     client.commit()
     group.wait_until_agreed()
+    # A peer that started after the first election votes only from the next term on.
+    group[1].prodha('transfer', '--yes', must=True)
+    eventually('the group is well', lambda: ((region := group.status())['verdict'] == 'well', region))
     report('prodha --version', [run('--version') for _ in range(options.times)], 15)
     report('status of 6', [run('status', '--config', group[1].file) for _ in range(options.times)], 60)
     hanging = group.followers()[:2]
