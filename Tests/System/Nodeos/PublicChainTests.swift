@@ -65,7 +65,7 @@ extension Guarded {
                 try await chain.groupMakesATurn()
                 let last = try await chain.group.producer()
                 let others = chain.group.others(than: last)
-                for machine in others { try await machine.peer.terminate() }
+                for machine in others { try #require(try await machine.peer.terminate() == .exit(0)) }
                 try await eventually("a whole turn is counted and shown", within: RivalChain.patience) {
                     let status = try await last.peer.status()
                     let turn = status["evidence.chain.turns"]?.array?.last
