@@ -132,7 +132,8 @@ let layers: [Target] = [
     .target(
         name: "Setup",
         dependencies: [
-            "API", "Checks", "Configuration", "HTTP", "Keys", "NodeosAPI", "Operations", "POSIX", "Vocabulary",
+            "API", "Antelope", "Checks", "Configuration", "HTTP", "Keys", "NodeosAPI", "Operations", "POSIX",
+            "Vocabulary",
             product("Crypto", "swift-crypto"), product("SwiftASN1", "swift-asn1"),
             product("X509", "swift-certificates"), product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"),
         ]),
@@ -330,7 +331,7 @@ let tests: [Target] = [
     .testTarget(
         name: "SetupTests",
         dependencies: [
-            "Checks", "Configuration", "Keys", "NodeosAPI", "Operations", "Setup", "Vocabulary",
+            "Checks", "Configuration", "Keys", "NodeosAPI", "Operations", "POSIX", "Setup", "Vocabulary",
             product("SwiftASN1", "swift-asn1"),
             product("X509", "swift-certificates"),
         ]),

@@ -173,13 +173,13 @@ _prodha() {
     unset 'unparsed_words[0]'
     unparsed_words=("${unparsed_words[@]}")
     case "${subcommand}" in
-    status|doctor|history|log|bundle|console|setup|validate|activate|deactivate|member|certificate|transfer|maintenance|pause|resume|after-turn|failover|confirm|survive|rejoin|run|reload|demo|bench|help)
+    status|doctor|history|log|bundle|console|setup|validate|activate|deactivate|member|certificate|transfer|maintenance|pause|resume|after-turn|stop-nodeos|failover|confirm|survive|rejoin|run|reload|demo|bench|help)
         # Offer subcommand argument completions
         "_prodha_${subcommand}"
         ;;
     *)
         # Offer subcommand completions
-        COMPREPLY+=($(compgen -W 'status doctor history log bundle console setup validate activate deactivate member certificate transfer maintenance pause resume after-turn failover confirm survive rejoin run reload demo bench help' -- "${cur}"))
+        COMPREPLY+=($(compgen -W 'status doctor history log bundle console setup validate activate deactivate member certificate transfer maintenance pause resume after-turn stop-nodeos failover confirm survive rejoin run reload demo bench help' -- "${cur}"))
         ;;
     esac
 }
@@ -470,8 +470,8 @@ _prodha_console() {
 _prodha_setup() {
     repeating_flags=()
     non_repeating_flags=(--sole-producer --remote-prometheus --dry-run --yes -y --version -h --help)
-    repeating_options=(--nodeos-config --accept --witness)
-    non_repeating_options=(--nodeos-script --nodeos-arguments --nodeos-url --nodeos-version --name --add-peer --add-region --remove-peer --update --directory)
+    repeating_options=(--nodeos-config --nodeos-script --nodeos-arguments --accept --witness)
+    non_repeating_options=(--nodeos-url --nodeos-version --finalizer-permission --name --add-peer --add-region --remove-peer --update --install --directory --output -o)
     __prodha_offer_flags_options -1
 
     # Offer option value completions
@@ -493,8 +493,11 @@ _prodha_setup() {
     '--nodeos-version')
         return
         ;;
+    '--finalizer-permission')
+        return
+        ;;
     '--accept')
-        __prodha_add_completions -W 'closed-http'$'\n''open-api'$'\n''public-info'$'\n''finalizer-host'$'\n''real-keosd'$'\n''nodeos-errors'
+        __prodha_add_completions -W 'closed-http'$'\n''open-api'$'\n''public-info'$'\n''finalizer-host'$'\n''real-keosd'$'\n''host-network'$'\n''all-keys'$'\n''nodeos-errors'
         return
         ;;
     '--name')
@@ -516,8 +519,16 @@ _prodha_setup() {
         __prodha_add_completions -o plusdirs -fX '!*.@(tar)'
         return
         ;;
+    '--install')
+        __prodha_add_completions -o plusdirs -fX '!*.@(tar)'
+        return
+        ;;
     '--directory')
         __prodha_add_completions -d
+        return
+        ;;
+    '--output'|'-o')
+        __prodha_add_completions -W 'table'$'\n''json'
         return
         ;;
     esac
@@ -1203,6 +1214,22 @@ _prodha_after-turn() {
     repeating_options=()
     non_repeating_options=()
     __prodha_offer_flags_options -1
+}
+
+_prodha_stop-nodeos() {
+    repeating_flags=()
+    non_repeating_flags=(--version -h --help)
+    repeating_options=()
+    non_repeating_options=()
+    __prodha_offer_flags_options 1
+
+    # Offer positional completions
+    case "${positional_number}" in
+    1)
+        __prodha_add_completions -o plusdirs -fX '!*.@(ini)'
+        return
+        ;;
+    esac
 }
 
 _prodha_failover() {

@@ -9,14 +9,19 @@ import Operations
 public struct GroupSetup: Sendable {
     /// What the operator says about nodeos, beyond its `config.ini`.
     public struct Choices: Sendable {
-        /// A start script or systemd unit, and the arguments alone. At most one of them is given.
-        public var script: String?
-        public var arguments: String?
+        /// Start scripts or systemd units, and the arguments alone: none, one for all machines, or one for each.
+        public var scripts: [InputFile] = []
+        public var arguments: [String] = []
+        public var finalizerPermission: String?
+        var springUtil = SpringUtil()
         public var isSoleProducer = false
         public var version: NodeosVersion?
-        public var running: RunningNodeos?
+        var running: RunningNodeos?
+        /// The nodeos that `running` is to come from.
+        public var nodeosURL: String?
         public var accepted: Set<SetupConsent> = []
 
+        var hasCommandLineForEach: Bool { (arguments.isEmpty ? scripts.count : arguments.count) > 1 }
         var knownVersion: NodeosVersion? { version ?? running?.version }
 
         public init() {}
@@ -28,51 +33,65 @@ public struct GroupSetup: Sendable {
     private(set) var nodeos: [GroupPlan.Machine: GuardedNodeos] = [:]
     /// The machine that the first `config.ini` is from, which is taken to be the one that produces now.
     private var producer: GroupPlan.Machine?
-    /// The files of `--nodeos-config` as they were.
-    private(set) var originals: [(file: String, text: String)] = []
+    /// By the name of each machine that has a nodeos.
+    private(set) var services: [String: NodeosService] = [:]
+    private var finalizers = FinalizerKeys()
+    let request: SetupRequest
     public private(set) var findings: [Diagnostic] = []
     public private(set) var notes: [SetupNote] = []
-    /// False if a peer would not run with its files.
+    /// False if a file is refused, or a peer would not run with its files.
     public private(set) var isUsable = true
 
-    /// - Parameter nodeosFiles: none, one for all machines, or one for each machine that is not a witness.
-    public init(_ plan: GroupPlan, nodeosFiles: [String], choices: Choices = Choices()) throws(CommandError) {
-        self.plan = plan
-        let files = try Self.read(nodeosFiles, choices)
-        originals = nodeosFiles.map { ($0, (try? NodeosConfigFile.text(of: $0)) ?? "") }
-        if !files.isEmpty { try guardNodeos(files, choices) }
+    public init(_ request: SetupRequest) throws(CommandError) {
+        (self.request, plan) = (request, request.plan)
+        var choices = request.choices
+        var files = readFiles()
+        if let url = choices.nodeosURL {
+            let producers = files.flatMap { $0.options["producer-name"] }.map(\.value).uniqued()
+            choices.running = try RunningNodeos.ask(at: url, about: producers)
+        }
+        if !files.isEmpty {
+            if !files.contains(where: \.isRefused) {
+                SigningKeys(of: files, chain: choices.running?.authorities).complete(&files)
+            }
+            try guardNodeos(files, choices)
+        }
+        notes = (notes + finalizers.notes).uniqued()
+        isUsable = !notes.contains { $0.severity == .error }
         var check = NodeosConfigCheck()
         check.reportsExposure = !choices.accepted.contains(.openAPI)
-        for machine in self.plan.machines { validate(machine, with: &check) }
-        var seen: Set<SetupNote> = []
-        notes = self.plan.guarded.flatMap { nodeos[$0]?.ini.notes ?? [] }.filter { seen.insert($0).inserted }
+        for machine in plan.machines { validate(machine, with: &check) }
         if isUsable, let error = findings.first(where: { $0.severity == .error }) {
             notes.append(
                 SetupNote(
-                    place: SourcePlace(file: error.file),
-                    text:
-                        "unless the errors above are corrected, nodeos may not start or may be unsafe with the new file",
+                    .warning, at: SourcePlace(file: error.file),
+                    "unless the errors above are corrected, nodeos may not start or may be unsafe with the new file",
                     consent: .nodeosErrors))
         }
     }
 
-    private static func read(_ files: [String], _ choices: Choices) throws(CommandError) -> [EditedINI] {
-        func text(of file: String) throws(CommandError) -> String {
-            do { return try NodeosConfigFile.text(of: file) } catch { throw .badConfiguration("\(error)") }
-        }
-        var commandLine: NodeosCommandLine?
-        if let script = choices.script {
-            commandLine = try NodeosCommandLine(script: try text(of: script), file: script)
-        }
-        if let arguments = choices.arguments { commandLine = try NodeosCommandLine(arguments: arguments) }
-        return try files.map { file throws(CommandError) in
-            var ini = EditedINI(try text(of: file), file: file)
-            commandLine?.merge(into: &ini)
-            if commandLine == nil {
-                ini.note(
-                    at: nil,
-                    "options on nodeos's command line override this file, and peers or keys there would bypass the gates; "
-                        + "give --nodeos-script or --nodeos-arguments to learn which must be removed")
+    /// The file of each machine that has a nodeos, with the options of its command line.
+    private mutating func readFiles() -> [EditedINI] {
+        plan.guarded.enumerated().compactMap { index, machine in
+            guard let file = request.files.element(forMachine: index) else { return nil }
+            var ini = EditedINI(file.text, file: file.name)
+            // The other machines' files are copies, so only the first path can be a real one.
+            let path = request.files[0].name
+            do throws(SetupNote) {
+                let start = try NodeosStart(
+                    script: request.choices.scripts.element(forMachine: index),
+                    arguments: request.choices.arguments.element(forMachine: index), configFile: path)
+                services[machine.name] = start.service
+                ini.notes += start.notes
+                start.commandLine?.merge(into: &ini)
+                if start.commandLine == nil {
+                    ini.note(
+                        at: nil,
+                        "options on nodeos's command line override this file, and peers or keys there would bypass the gates; "
+                            + "give --nodeos-script or --nodeos-arguments to learn which must be removed")
+                }
+            } catch {
+                ini.notes.append(error)
             }
             return ini
         }
@@ -82,23 +101,31 @@ public struct GroupSetup: Sendable {
         let used = files.map { $0.options.usedPorts(in: plan) }
         try plan.avoid(ports: Set(used.joined()))
         let owners = files.map { $0.options.owner(in: plan) }
-        producer = (files.count == 1 ? owners[0] : nil) ?? plan.guarded.first
+        let isOnlyFile = request.files.count == 1
+        producer = (isOnlyFile ? owners[0] : nil) ?? plan.guarded.first
         var all: [GuardedNodeos] = []
         for (index, machine) in plan.guarded.enumerated() {
-            let file = files.count == 1 ? 0 : index
             let addresses = MachineAddresses(
-                of: machine, in: plan, ownsFile: files.count > 1 || machine == producer, taken: used[file])
-            var own = try GuardedNodeos(files[file], addresses: addresses, plan: plan, choices: choices)
-            if addresses.ownsFile { own.noteFinalizerKeys(owner: owners[file], isOnlyFile: files.count == 1) }
-            all.append(own)
+                of: machine, in: plan, ownsFile: !isOnlyFile || machine == producer, taken: used[index])
+            // Without its command line, a file may only seem to lack something.
+            guard !files[index].isRefused else {
+                notes += files[index].notes
+                continue
+            }
+            var own = GuardedNodeos(files[index], addresses: addresses, plan: plan, choices: choices)
+            own.dataFolder = services[machine.name]?.dataFolder
+            if addresses.ownsFile { own.noteFinalizerKeys(owner: owners[index], isOnlyFile: isOnlyFile) }
+            if own.ini.isRefused { notes += own.ini.notes } else { all.append(own) }
         }
+        if all.count == files.count { finalizers = FinalizerKeys(for: &all, choices) }
         let lists = all.map { NodeosAllowList($0.ini.options) }
         let key = lists.contains { $0.mode != .anybody } ? NewKey() : nil
-        for (index, machine) in plan.guarded.enumerated() {
-            var own = all[index]
+        for var own in all {
+            let machine = own.addresses.machine
             own.link(with: all.filter { $0.addresses.machine != machine })
             if let key { own.admitGroup(key: key, members: lists.flatMap(\.ownKeys)) }
             nodeos[machine] = own
+            notes += own.ini.notes
         }
     }
 
@@ -108,6 +135,8 @@ public struct GroupSetup: Sendable {
             bytes: Array(text.utf8), file: "\(machine.name)/group.yaml", environment: [:], purpose: .tool)
         var new = result.diagnostics.filter { $0.severity == .error }
         if !new.isEmpty { isUsable = false }
+        // These come from the arguments, which are the same for all machines.
+        new.removeAll { error in findings.contains { $0.key == error.key && $0.message == error.message } }
         if let ini = nodeos[machine]?.ini, var peer = result.configuration {
             // These files do not exist yet, and those of an earlier setup must not be taken for them.
             peer.nodeos.signer?.secretFile = nil
@@ -120,9 +149,8 @@ public struct GroupSetup: Sendable {
                 return finding
             }
         }
-        // The files of the machines are similar: report the same error once.
-        let known = Set(findings.map { [$0.key, $0.message] })
-        findings += new.filter { !known.contains([$0.key, $0.message]) }
+        // Several machines may have one file.
+        findings = (findings + new).uniqued { [$0.file, "\($0.line)", $0.key, $0.message] }
     }
 
     // MARK: - Output
@@ -147,18 +175,26 @@ public struct GroupSetup: Sendable {
         return lines.printedLines
     }
 
-    public func nextSteps(in folder: String) -> String {
+    /// - Parameter isDryRun: the steps are then left out, because the keys in them are not kept.
+    public func report(in folder: String, isDryRun: Bool = false) -> SetupReport {
+        SetupReport(
+            isChanged: true, isDryRun: isDryRun, directory: folder, machines: plan.machines, findings: findings,
+            notes: notes,
+            steps: isDryRun ? [] : steps(in: folder))
+    }
+
+    func steps(in folder: String) -> [SetupStep] {
         let old = producer.map { machine in
             InstallationSteps.Producer(
                 machine: machine, listener: nodeos[machine]?.formerListener, http: nodeos[machine]?.formerHTTP,
                 names: nodeos[machine]?.producers)
         }
-        let steps = InstallationSteps(plan: plan, hasNodeos: !nodeos.isEmpty, configFile: originals.first?.file)
-        return
-            (steps.start(after: old) + [
-                "", PrometheusFiles(plan: plan).hint(in: folder),
-                "Keep \(folder) where nobody else can read it: it has the group's keys.",
-            ])
-            .printedLines
+        let start = InstallationSteps(plan: plan, services: services).start(
+            after: old, preparation: finalizers.registration)
+        let last = [
+            PrometheusFiles(plan: plan).hint(in: folder),
+            "Keep \(folder) where nobody else can read it: it has the group's keys.",
+        ]
+        return start + finalizers.policy + [SetupStep(last)]
     }
 }

@@ -35,7 +35,7 @@ struct Prodha: ParsableCommand {
                 name: "Maintenance",
                 subcommands: [
                     TransferCommand.self, MaintenanceCommand.self, PauseCommand.self, ResumeCommand.self,
-                    AfterTurnCommand.self,
+                    AfterTurnCommand.self, StopNodeosCommand.self,
                 ]),
             CommandGroup(
                 name: "Failover and recovery",

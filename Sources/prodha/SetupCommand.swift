@@ -10,14 +10,14 @@ struct SetupCommand: Command {
         commandName: "setup",
         abstract: "Make or extend the files of a group: configuration, certificates and tokens.",
         discussion: """
-            Makes a folder with an archive for each machine, to be unpacked in /etc/prodha there, and with the group's \
+            Makes a folder with an archive for each machine, which --install unpacks there, and with the group's \
             own authority, which `prodha certificate` needs. Shows what it is going to write, and asks. Then \
             prints the commands for each machine, in a safe order. --add-peer, --add-region and --remove-peer change an \
-            existing folder, and can be repeated.
+            existing folder. Every form can be repeated: it then changes nothing, and exits with 0.
 
             With --nodeos-config the archives have a configuration for nodeos, too, that works behind prodha: \
             `nodeos.ini`, to take the place of config.ini. Keys that sign blocks move from it to prodha; those of a \
-            finalizer stay with one machine, since each nodeos has its own. Every other line stays in effect, or a \
+            finalizer stay with their machine, and the others get new ones from spring-util. Every other line stays in effect, or a \
             note says what becomes of it. What would open or close a service needs consent: an answer, or --accept.
 
             Examples:
@@ -25,11 +25,12 @@ struct SetupCommand: Command {
               prodha setup east=10.0.0.1,10.0.0.2,10.0.0.3 --nodeos-config config.ini
               prodha setup east=a,b,c --name wax --nodeos-config config.ini --nodeos-script start.sh
               prodha setup bp=paris/10.0.0.1,oslo/10.0.0.2,rome/10.0.0.3 --witness 10.0.0.3
+              prodha setup --install east-2.tar
               prodha setup --add-peer 10.0.0.4
               prodha setup --add-region west=10.1.0.1,10.1.0.2,10.1.0.3
 
-            Exit codes: 0 written, or shown with --dry-run; 1 nothing was written; 64 usage; 69 the nodeos of \
-            --nodeos-url does not answer; 74 the folder cannot be made; 78 nodeos's configuration cannot be used, or \
+            Exit codes: 0 written, there already, or shown with --dry-run; 1 nothing was written; 64 usage; 69 the nodeos of \
+            --nodeos-url does not answer; 74 the files cannot be written, or others are in their place; 78 nodeos's configuration cannot be used, or \
             needs an --accept.
             """)
 
@@ -47,20 +48,31 @@ struct SetupCommand: Command {
 
     @Option(
         help: ArgumentHelp(
-            "The script or systemd unit that starts nodeos, for its options. It is not run.", valueName: "file"),
+            "The script or systemd unit that starts nodeos: one for all, or one for each. It is not run.",
+            valueName: "file"),
         completion: .file())
-    var nodeosScript: String?
+    var nodeosScript: [String] = []
 
     @Option(
-        parsing: .unconditional,
-        help: ArgumentHelp("The arguments of nodeos in one string, in place of --nodeos-script.", valueName: "text"))
-    var nodeosArguments: String?
+        parsing: .unconditionalSingleValue,
+        help: ArgumentHelp(
+            "The arguments of nodeos in one string, in place of the script's: once, or once for each.",
+            valueName: "text"))
+    var nodeosArguments: [String] = []
 
-    @Option(help: ArgumentHelp("A running nodeos, to ask for its version and the chain's producers.", valueName: "url"))
+    @Option(
+        help: ArgumentHelp(
+            "A running nodeos, to ask for its version and the chain's producers and keys.", valueName: "url"))
     var nodeosUrl: String?
 
     @Option(help: ArgumentHelp("The version of nodeos, like 4.0, 5.0 or 1.2.", valueName: "version"))
     var nodeosVersion: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "A new permission of the producer's account, with which the leader activates its finalizer key.",
+            valueName: "name"))
+    var finalizerPermission: String?
 
     @Flag(help: "The group makes all blocks of the chain.")
     var soleProducer = false
@@ -95,6 +107,12 @@ struct SetupCommand: Command {
             valueName: "archive"), completion: .file(extensions: ["tar"]))
     var update: String?
 
+    @Option(
+        help: ArgumentHelp(
+            "On a machine: unpack its archive in /etc/prodha. No file is replaced.", valueName: "archive"),
+        completion: .file(extensions: ["tar"]))
+    var install: String?
+
     @Flag(help: "Let the APIs listen on the network, with TLS and a reading token, for a Prometheus elsewhere.")
     var remotePrometheus = false
 
@@ -107,18 +125,28 @@ struct SetupCommand: Command {
     @Flag(name: .shortAndLong, help: "Do not ask for confirmation.")
     var yes = false
 
-    private var changes: [String] { [addPeer, addRegion, removePeer, update].compactMap { $0 } }
+    @Option(
+        name: .shortAndLong,
+        help: ArgumentHelp("How to print the result. With json, nothing is asked.", valueName: "format"))
+    var output = ValidateCommand.ListFormat(rawValue: Invocation.current.defaultFormat.rawValue) ?? .table
+
+    var printsErrorsAsJSON: Bool { output == .json }
+
+    private var changes: [String] { [addPeer, addRegion, removePeer, update, install].compactMap { $0 } }
 
     func validate() throws {
-        let ofNewGroup = regions + nodeosConfig + [nodeosScript, nodeosArguments, nodeosUrl, name].compactMap { $0 }
+        let ofNewGroup = [
+            regions, nodeosConfig, nodeosScript, nodeosArguments,
+            [nodeosUrl, name, finalizerPermission].compactMap { $0 },
+        ].joined()
         guard changes.isEmpty || changes.count == 1 && ofNewGroup.isEmpty && !soleProducer else {
             throw ValidationError(
-                "give one of --add-peer, --add-region, --remove-peer and --update, without the arguments of a new group: "
+                "give one of --add-peer, --add-region, --remove-peer, --update and --install, without the arguments of a new group: "
                     + "the archives in the folder have the rest")
         }
         if update != nil, dryRun { throw ValidationError("--update has no --dry-run") }
-        guard nodeosScript == nil || nodeosArguments == nil else {
-            throw ValidationError("give either --nodeos-script or --nodeos-arguments")
+        if ["active", "owner"].contains(finalizerPermission) {
+            throw ValidationError("--finalizer-permission gets a new key, so name a new permission, such as finkeys")
         }
         if let nodeosVersion, NodeosVersion(nodeosVersion) == nil {
             throw ValidationError(
@@ -126,29 +154,28 @@ struct SetupCommand: Command {
         }
     }
 
-    private func changeFolder() throws {
-        if let update { return try Invocation.current.print(GroupFile.update(from: update), isJSON: false) }
+    func execute() throws {
+        let report = try changes.isEmpty ? makeFolder() : change()
+        try Invocation.current.print(
+            output == .json ? report.document.json() + "\n" : report.text, isJSON: output == .json)
+    }
+
+    private func change() throws -> SetupReport {
+        if let install { return try ArchiveInstallation.run(install, isDryRun: dryRun) }
+        if let update { return try GroupFile.update(from: update) }
         var change = try FolderChange(SetupFolder(directory))
         if let addPeer { try change.addPeer(addPeer, witnesses: witness) }
         if let addRegion { try change.addRegion(addRegion, witnesses: witness) }
         if let removePeer { try change.removePeer(removePeer) }
-        try change.write(isDryRun: dryRun)
-        try Invocation.current.print((dryRun ? "Nothing is written. Otherwise:\n" : "") + change.steps, isJSON: false)
+        return try change.write(isDryRun: dryRun)
     }
 
-    func execute() throws {
-        guard changes.isEmpty else { return try changeFolder() }
-        let invocation = Invocation.current
-        var choices = GroupSetup.Choices()
-        (choices.script, choices.arguments) = (nodeosScript, nodeosArguments)
-        choices.isSoleProducer = soleProducer
-        choices.version = nodeosVersion.flatMap(NodeosVersion.init)
-        choices.accepted = Set(accept)
+    private var ask: (@Sendable (String) -> String?)? { yes || output == .json ? nil : Invocation.current.ask }
+
+    private func request() throws -> SetupRequest {
         var (regions, nodeosConfig) = (regions, nodeosConfig)
         if regions.isEmpty {
-            guard let ask = invocation.ask, !yes else {
-                throw ValidationError("no region is named: write NAME=HOST,HOST,HOST")
-            }
+            guard let ask else { throw ValidationError("no region is named: write NAME=HOST,HOST,HOST") }
             (regions, nodeosConfig) = Self.answers(ask, nodeosConfig)
         }
         var plan: GroupPlan
@@ -156,44 +183,70 @@ struct SetupCommand: Command {
             throw ValidationError("\(error)")
         }
         if remotePrometheus { plan.hasReaderToken = true }
-        guard nodeosConfig.count <= 1 || nodeosConfig.count == plan.guarded.count else {
+        for (option, values) in [("config", nodeosConfig), ("script", nodeosScript), ("arguments", nodeosArguments)]
+        where values.count > 1 && values.count != plan.guarded.count {
             throw ValidationError(
-                "\(nodeosConfig.count) --nodeos-config and \(plan.guarded.count) peers with a nodeos: give one for all, or one for each"
+                "\(values.count) --nodeos-\(option) and \(plan.guarded.count) peers with a nodeos: give one for all, or one for each"
             )
         }
-        let hasCommandLine = nodeosScript != nil || nodeosArguments != nil
-        guard !nodeosConfig.isEmpty || !hasCommandLine && nodeosUrl == nil && !soleProducer else {
+        let hasCommandLine = !nodeosScript.isEmpty || !nodeosArguments.isEmpty
+        guard
+            !nodeosConfig.isEmpty || !hasCommandLine && nodeosUrl == nil && finalizerPermission == nil && !soleProducer
+        else {
             throw ValidationError("--nodeos-config is missing; give /dev/null if nodeos has no config.ini")
         }
-        let ask = yes || dryRun ? nil : invocation.ask
-        if let ask, !nodeosConfig.isEmpty, !hasCommandLine {
+        var choices = GroupSetup.Choices()
+        (choices.scripts, choices.arguments) = (try nodeosScript.map(InputFile.init(reading:)), nodeosArguments)
+        (choices.isSoleProducer, choices.finalizerPermission) = (soleProducer, finalizerPermission)
+        (choices.version, choices.nodeosURL) = (nodeosVersion.flatMap(NodeosVersion.init), nodeosUrl)
+        choices.accepted = Set(accept)
+        if let ask, !dryRun, !nodeosConfig.isEmpty, !hasCommandLine {
             let answer = ask("Options on nodeos's command line, as `ps -o args= -C nodeos` shows them [none]: ") ?? ""
-            if !answer.allSatisfy(\.isWhitespace) { choices.arguments = answer }
+            if !answer.allSatisfy(\.isWhitespace) { choices.arguments = [answer] }
         }
-        choices.running = try nodeosUrl.map(RunningNodeos.ask(at:))
-        let setup = try GroupSetup(plan, nodeosFiles: nodeosConfig, choices: choices)
-        for finding in setup.findings { invocation.sink.writeError(line: "\(finding)") }
-        guard setup.isUsable else { throw ExitCode.badConfiguration }
-        try invocation.print(setup.text, isJSON: false)
-        if !setup.notes.isEmpty { invocation.sink.writeError("\n") }
-        for note in setup.notes { invocation.sink.writeError(line: "\(note)") }
-        try obtain(Set(setup.notes.compactMap(\.consent)).subtracting(accept), ask)
-        guard !dryRun else { return }
+        return SetupRequest(plan, files: try nodeosConfig.map(InputFile.init(reading:)), choices: choices)
+    }
+
+    private func makeFolder() throws -> SetupReport {
+        let (request, folder) = (try request(), SetupFolder(directory))
+        if let earlier = try folder.repetition(of: request, isDryRun: dryRun) { return earlier }
+        let setup = try GroupSetup(request)
+        if output == .table { try show(setup) }
+        guard setup.isUsable else { throw refusal(of: setup, "correct the errors") }
+        try obtainConsent(for: setup)
+        guard !dryRun else { return setup.report(in: directory, isDryRun: true) }
         let question = ActQuestion(text: "Make the folder \(directory) with this?")
         if let ask, !question.isConfirmed(by: ask("\n" + question.prompt)) {
             throw CommandError("nothing was written", name: "not_confirmed", exitCode: 1)
         }
-        try SetupFolder(directory).create(setup)
-        try invocation.print("\n" + setup.nextSteps(in: directory), isJSON: false)
+        try folder.create(setup)
+        return setup.report(in: directory)
     }
 
-    private func obtain(_ consents: Set<SetupConsent>, _ ask: ((String) -> String?)?) throws {
-        let missing = SetupConsent.allCases.filter(consents.contains)
+    private func show(_ setup: GroupSetup) throws {
+        let sink = Invocation.current.sink
+        for finding in setup.findings { sink.writeError(line: "\(finding)") }
+        guard setup.isUsable else {
+            for note in setup.notes where note.finding != nil { sink.writeError(line: "\(note)") }
+            return
+        }
+        try Invocation.current.print(setup.text, isJSON: false)
+        if !setup.notes.isEmpty { sink.writeError("\n") }
+        for note in setup.notes { sink.writeError(line: "\(note)") }
+    }
+
+    private func refusal(of setup: GroupSetup, _ remedy: String) -> CommandError {
+        .badConfiguration(
+            "nothing was written; \(remedy)",
+            findings: output == .json ? setup.findings + setup.notes.compactMap(\.finding) : nil)
+    }
+
+    private func obtainConsent(for setup: GroupSetup) throws {
+        let missing = SetupConsent.allCases.filter(Set(setup.notes.compactMap(\.consent)).subtracting(accept).contains)
         guard !missing.isEmpty else { return }
-        guard let ask else {
+        guard let ask, !dryRun else {
             let options = missing.map { "--accept \($0.rawValue)" }.joined(separator: " ")
-            throw CommandError.badConfiguration(
-                "nothing was written; to go on despite the warning above, give \(options)")
+            throw refusal(of: setup, "to go on despite the warning above, give \(options)")
         }
         for consent in missing {
             let question = ActQuestion(text: "Go on despite the warning above (\(consent.rawValue))?")
@@ -224,54 +277,3 @@ struct SetupCommand: Command {
 }
 
 extension SetupConsent: ExpressibleByArgument {}
-
-struct CertificateCommand: Command {
-    static let configuration = CommandConfiguration(
-        commandName: "certificate",
-        abstract: "Renew the certificates of peers, or of the authority that setup made.",
-        discussion: """
-            Makes a new key and certificate, in an archive to be unpacked in /etc/prodha on the peer's machine. The \
-            peer uses them after a reload: `systemctl reload prodha@2`. The authority keeps its key, so old and \
-            new certificates accept each other, and the machines can follow one by one.
-
-            Examples:
-              prodha certificate east-2
-              prodha certificate --authority
-
-            Exit codes: 0 made; 64 usage; 74 it cannot be made.
-            """)
-
-    @Argument(help: ArgumentHelp("The peer: its region and id, like east-2.", valueName: "peer"))
-    var peer: String?
-
-    @Flag(help: "Renew the certificates of all peers.")
-    var all = false
-
-    @Flag(help: "Renew the authority's certificate for 3650 days, and those of all peers.")
-    var authority = false
-
-    @Option(help: ArgumentHelp("The folder that setup made.", valueName: "folder"), completion: .directory)
-    var directory = SetupFolder.usualPath
-
-    @Option(help: ArgumentHelp("The validity in days, at most 3650.", valueName: "days"))
-    var days = CertificateAuthority.defaultPeerDays
-
-    func validate() throws {
-        guard (1...3650).contains(days) else { throw ValidationError("--days \(days) is not from 1 to 3650") }
-        guard (peer == nil) == (all || authority) else {
-            throw ValidationError("give either a peer, or --all or --authority")
-        }
-        if let peer, peer.contains("/") || peer == "ca" {
-            throw ValidationError("\(peer) is no peer: write REGION-ID, like east-2")
-        }
-    }
-
-    func execute() throws {
-        let folder = SetupFolder(directory)
-        if authority { try folder.renewAuthority() }
-        for peer in try peer.map({ [$0] }) ?? folder.peerNames() {
-            let archive = try folder.renew(peer, days: days)
-            try? Invocation.current.sink.write(folder.renewalSteps(peer, archive))
-        }
-    }
-}

@@ -145,6 +145,7 @@ extension NodeosConfigRules {
 
     func checkProduction() {
         checkProducers()
+        checkStandstill()
         if !flag("pause-on-startup") {
             require(
                 "pause-on-startup", "true", near: Self.near, as: .warning,
@@ -161,6 +162,24 @@ extension NodeosConfigRules {
                 "nodeos produces on a head of any age, which is right only if this group makes all blocks, but prodha's file "
                     + "has nodeos.producers")
         default: break
+        }
+    }
+
+    /// Without a quorum the chain may stand still, and these limits then keep every nodeos from going on.
+    private func checkStandstill() {
+        if let entry = config.last("max-irreversible-block-age"), let seconds = Int(entry.value), seconds >= 0 {
+            report(
+                entry, as: .warning,
+                "nodeos does not produce once the last irreversible block is \(seconds) s old, so a chain that has stopped for "
+                    + "that long does not start again", write: "-1")
+        }
+        let usual = 3600
+        if let entry = config.last("max-reversible-blocks"), let blocks = Int(entry.value), (1..<usual).contains(blocks)
+        {
+            report(
+                entry, as: .warning,
+                "nodeos stops after only \(blocks) blocks without finality, and the chain may then not start again",
+                write: "\(usual)")
         }
     }
 

@@ -13,14 +13,18 @@ public struct FolderChange {
     private static let removedSuffix = ".removed"
 
     private let folder: SetupFolder
-    private var archives: [MachineArchive] = []
+    private(set) var archives: [MachineArchive] = []
     private var removed: [MachineArchive] = []
     private var new: [GroupPlan.Machine] = []
+    private var record: SetupRecord?
+    private var summary: [String] = []
     /// The commands that bring the change to the machines.
-    public private(set) var steps = ""
+    private var steps: [SetupStep] = []
+    var springUtil = SpringUtil()
 
     public init(_ folder: SetupFolder) throws(CommandError) {
         self.folder = folder
+        record = try SetupRecord.read(in: folder.path)
         for name in try folder.peerNames() where access("\(folder.path)/\(name).tar", F_OK) == 0 {
             archives.append(try MachineArchive(reading: "\(folder.path)/\(name).tar"))
         }
@@ -52,7 +56,12 @@ public struct FolderChange {
     }
 
     private var installation: InstallationSteps {
-        InstallationSteps(plan: plan, hasNodeos: archives.contains(where: \.hasNodeos))
+        let services = archives.filter(\.hasNodeos).map { ($0.machine.name, service(of: $0.machine)) }
+        return InstallationSteps(plan: plan, services: Dictionary(services) { $1 })
+    }
+
+    private func service(of machine: GroupPlan.Machine) -> NodeosService {
+        record?.services[machine.name] ?? NodeosService()
     }
 
     /// - Parameter text: `HOST`, `SITE/HOST`, or either after `REGION=`.
@@ -77,9 +86,9 @@ public struct FolderChange {
         var command: ShellCommand = "prodha member add \(machine.id) \(machine.address)"
         if let site = machine.site { command = "\(command) --site \(site)" }
         if machine.isWitness { command = "\(command) --witness" }
-        var lines = ["made \(folder.path)/\(machine.name).tar", "", "On \(member.address.host):"]
-        lines += ShellCommand.lines(["\(command) --wait 1s\(plan.configOption)"])
-        steps = (lines + updates(of: others) + installation(on: [machine])).printedLines
+        summary = ["made \(folder.path)/\(machine.name).tar"]
+        steps = [SetupStep(["On \(member.address.host):"], on: member, ["\(command) --wait 1s\(plan.configOption)"])]
+        steps += updates(of: others) + installation(on: [machine])
     }
 
     /// - Parameter text: like `west=HOST,HOST,HOST`.
@@ -91,10 +100,8 @@ public struct FolderChange {
         }
         var machines: [GroupPlan.Machine] = []
         for machine in wanted { machines.append(try add(machine)) }
-        let made = machines.map { "made \(folder.path)/\($0.name).tar" }
-        steps =
-            (made + installation(on: machines) + updates(of: plan.machines.filter { !machines.contains($0) }))
-            .printedLines
+        summary = machines.map { "made \(folder.path)/\($0.name).tar" }
+        steps = installation(on: machines) + updates(of: plan.machines.filter { !machines.contains($0) })
     }
 
     /// - Parameter name: like `east-1`.
@@ -106,12 +113,17 @@ public struct FolderChange {
         archives.removeAll { $0.machine == machine }
         removed.append(archive)
         let member = plan.machines.first { $0.region == machine.region } ?? machine
-        let nodeos: ShellCommand = archive.hasNodeos ? " nodeos" : ""
-        var lines = ["On \(member.address.host):"]
-        lines += ShellCommand.lines(["prodha member remove \(machine.id)\(plan.configOption)"])
-        lines += ["", "On \(machine.address.host), if it still runs:"]
-        lines += ShellCommand.lines(["systemctl disable --now \(plan.unit(of: machine))\(nodeos)"])
-        steps = (lines + updates(of: plan.machines)).printedLines
+        let stop = archive.hasNodeos ? service(of: machine).stop : nil
+        let remarks = archive.hasNodeos && stop == nil ? ["Stop its nodeos, too."] : []
+        summary = ["\(name) is in no archive of \(folder.path) any more"]
+        steps = [
+            SetupStep(
+                ["On \(member.address.host):"], on: member, ["prodha member remove \(machine.id)\(plan.configOption)"]),
+            SetupStep(
+                ["On \(machine.address.host), if it still runs:"] + remarks, on: machine,
+                ["systemctl disable --now \(plan.unit(of: machine))", stop].compactMap(\.self)),
+        ]
+        steps += updates(of: plan.machines)
     }
 
     /// Returns the machine as the folder has it now.
@@ -130,38 +142,65 @@ public struct FolderChange {
         let model = producers.last { $0.machine.region == wanted.region } ?? producers.last ?? archives[0]
         var machine = wanted
         if !machine.isPortGiven { machine.address.port = model.machine.address.port }
-        archives.append(model.copy(for: machine))
+        var copy = model.copy(for: machine)
+        if copy.hasNodeos, archives.contains(where: { $0.finalizer != nil }) {
+            do { copy.add(try springUtil.key()) } catch {
+                // The copy would activate its model's key. Without that setting, the steps tell the operator to add one.
+                guard model.configuration.nodeos.finalizer == nil else {
+                    throw .badConfiguration(
+                        "\(machine.name) needs a finalizer key: \(error); run setup where Spring is installed")
+                }
+            }
+        }
+        let service = service(of: model.machine)
+        if copy.hasNodeos { record?.services[machine.name] = service }
+        archives.append(copy)
         new.append(machine)
         return machine
     }
 
-    private func installation(on machines: [GroupPlan.Machine]) -> [String] {
-        let notes = [
-            "",
-            "A new nodeos needs the chain: start it from a snapshot or its genesis. With Savanna, give it a finalizer key",
-            "of its own.",
-        ]
-        return [""] + installation.preface + machines.flatMap(installation.section)
-            + (installation.hasNodeos ? notes : [])
+    private func installation(on machines: [GroupPlan.Machine]) -> [SetupStep] {
+        let guarded = archives.filter { machines.contains($0.machine) && $0.hasNodeos }
+        let hint =
+            guarded.isEmpty
+            ? [] : [SetupStep(["A new nodeos needs the chain: start it from a snapshot or its genesis."])]
+        return [installation.preface] + machines.map { installation.step(for: $0) } + hint
+            + guarded.map(finalizerStep).uniqued()
     }
 
-    private func updates(of machines: [GroupPlan.Machine]) -> [String] {
+    private func finalizerStep(for archive: MachineArchive) -> SetupStep {
+        guard let own = archive.finalizer else {
+            return SetupStep(["With Savanna, give it a finalizer key of its own."])
+        }
+        let key = try? springUtil.key(for: own.data)
+        if let key, case .only(let names) = archive.configuration.nodeos.producers, names.count == 1,
+            let account = names.first
+        {
+            return FinalizerKeys.registration(of: key, on: archive.machine, account: account, isNew: true)
+        }
+        return SetupStep(
+            ["Tell the chain the finalizer key of \(archive.machine.address.host):", own.publicKey, key?.proof]
+                .compactMap(\.self))
+    }
+
+    private func updates(of machines: [GroupPlan.Machine]) -> [SetupStep] {
         let verb = plan.regions.count > 1 ? "restart" : "reload"
-        return machines.flatMap { machine in
-            ["", "Copy \(machine.name).tar to \(machine.address.host), and run there:"]
-                + ShellCommand.lines([
-                    "prodha setup --update \(machine.name).tar", "systemctl \(verb) \(plan.unit(of: machine))",
-                ])
+        return machines.map { machine in
+            SetupStep(
+                ["Copy \(machine.name).tar to \(machine.address.host), and run there:"], on: machine,
+                ["prodha setup --update \(machine.name).tar", "systemctl \(verb) \(plan.unit(of: machine))"])
         }
     }
 
-    /// Writes all archives anew, unless one of them would not be valid.
-    public func write(isDryRun: Bool = false) throws(CommandError) {
+    /// Writes the archives that change, unless one of them would not be valid.
+    @discardableResult public func write(isDryRun: Bool = false) throws(CommandError) -> SetupReport {
         var archives = archives
         let gates = archives.map { $0.machine.isWitness ? nil : $0.gate }
         for index in archives.indices {
             let others = gates.indices.filter { $0 != index }.compactMap { gates[$0] }
             archives[index].describe(in: plan, gates: others, formerGates: removed.compactMap(\.gate))
+            archives[index].put(
+                .init(name: "tls/ca.pem", bytes: try folder.authority.read("ca.pem"), access: .everybody))
             let errors = ConfigurationLoader.load(
                 bytes: Array((archives[index].text(of: MachineArchive.groupFile) ?? "").utf8),
                 file: "\(archives[index].machine.name)/group.yaml", environment: [:], purpose: .tool
@@ -170,7 +209,14 @@ public struct FolderChange {
                 throw .badConfiguration("the files would not be valid, so nothing was written", findings: errors)
             }
         }
-        guard !isDryRun else { return }
+        archives.removeAll {
+            (try? MachineArchive(reading: "\(folder.path)/\($0.machine.name).tar"))?.hasSameFiles(as: $0) == true
+        }
+        let report = SetupReport(
+            isChanged: !archives.isEmpty, isDryRun: isDryRun, directory: folder.path, machines: plan.machines,
+            summary: summary, steps: steps)
+        guard !isDryRun else { return report }
+        try record?.write(in: folder.path)
         try PrometheusFiles(plan: plan).write(to: folder.authority)
         for var archive in archives.reversed() {
             if new.contains(archive.machine) {
@@ -178,7 +224,6 @@ public struct FolderChange {
                 let days = CertificateAuthority.defaultPeerDays
                 for entry in try folder.authority.issue(archive.machine.name, days: days) { archive.put(entry) }
             }
-            archive.put(.init(name: "tls/ca.pem", bytes: try folder.authority.read("ca.pem"), access: .everybody))
             try folder.pack(archive.entries, "\(archive.machine.name).tar")
         }
         for file in removed.flatMap({ ["\($0.machine.name).tar", "\($0.machine.name).cnf"] }).map(folder.authority.file)
@@ -187,5 +232,6 @@ public struct FolderChange {
                 throw .cannotWrite(file, number: errno)
             }
         }
+        return report
     }
 }

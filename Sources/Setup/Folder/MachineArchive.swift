@@ -28,7 +28,7 @@ struct MachineArchive {
         if !folder.isEmpty { groupName = String(folder.dropLast()) }
         for index in entries.indices { entries[index].name = String(entries[index].name.dropFirst(folder.count)) }
         self.entries = entries.filter { !$0.name.isEmpty }
-        guard groupName.map(UsualFile.isGroupName) ?? true,
+        guard groupName.map(UsualFile.isGroupName) ?? true, !entries.contains(where: { $0.name.contains("..") }),
             let configuration = ConfigurationLoader.load(
                 bytes: file.bytes, file: Self.groupFile, environment: [:], purpose: .tool
             ).configuration, let peer = configuration.selfPeer
@@ -53,7 +53,22 @@ struct MachineArchive {
         entries[index].bytes = Array(change(old).utf8)
     }
 
-    var hasNodeos: Bool { text(of: Self.nodeosFile) != nil }
+    var nodeosText: String? { text(of: Self.nodeosFile) }
+    var hasNodeos: Bool { nodeosText != nil }
+    var finalizer: NodeosSignatureProvider? {
+        nodeosText.flatMap { NodeosConfigFile.options(in: $0).finalizerProviders.first }
+    }
+
+    func hasSameFiles(as other: Self) -> Bool {
+        entries.elementsEqual(other.entries) { $0.name == $1.name && $0.bytes == $1.bytes }
+    }
+
+    /// Gives a copy a finalizer key in place of its model's.
+    mutating func add(_ key: FinalizerKeyPair) {
+        edit(Self.nodeosFile) { $0 + "signature-provider = \(key.provider)\n" }
+        guard let former = configuration.nodeos.finalizer?.finalizerKey else { return }
+        edit(Self.groupFile) { $0.replacing(former, with: key.publicKey) }
+    }
 
     /// Where the group's other gates connect to this machine's.
     var gate: HostPort? {

@@ -17,19 +17,19 @@ struct PrometheusFiles {
 
     /// Writes the scrape configuration anew. Paths in it are relative, so the files can be copied anywhere together.
     func write(to folder: CertificateAuthority) throws(CommandError) {
-        if plan.isAPIOpen { try NewFile.replace(folder.file(Self.authority), try folder.read("ca.pem")) }
+        if plan.isAPIOpen { try NewFile.update(folder.file(Self.authority), try folder.read("ca.pem")) }
         // Without a token, Prometheus can ask only the region of the machine that it runs on.
         let scraped = plan.hasReaderToken ? [plan.regions] : plan.regions.map { [$0] }
         for (index, regions) in scraped.enumerated() {
             let name = index == 0 ? "prometheus.yaml" : "prometheus-\(regions[0].name).yaml"
-            try NewFile.replace(folder.file(name), Array(configuration(of: regions.flatMap(\.machines)).utf8))
+            try NewFile.update(folder.file(name), Array(configuration(of: regions.flatMap(\.machines)).utf8))
         }
     }
 
     /// Prometheus's copy of the authority's certificate follows a renewal.
     static func renewAuthority(in folder: CertificateAuthority) throws(CommandError) {
         guard (try? folder.read(authority)) != nil else { return }
-        try NewFile.replace(folder.file(authority), try folder.read("ca.pem"))
+        try NewFile.update(folder.file(authority), try folder.read("ca.pem"))
     }
 
     /// What the operator is told after the setup.

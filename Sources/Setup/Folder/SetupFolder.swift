@@ -23,19 +23,44 @@ public struct SetupFolder: Sendable {
 
     public init(_ path: String) { authority = CertificateAuthority(folder: path) }
 
-    /// Creates the folder, which must not exist.
-    public func create(_ setup: GroupSetup) throws(CommandError) {
-        guard mkdir(path, 0o700) == 0 else {
-            let why =
-                errno == EEXIST
-                ? "it already exists; extend it with --add-peer or --add-region, or choose another one with --directory"
-                : errorText()
-            throw .cannotWrite("cannot make the folder \(path): \(why)")
+    /// The result of an earlier run with the same request. Nil if there was no run, and an error if it had another request.
+    public func repetition(of request: SetupRequest, isDryRun: Bool = false) throws(CommandError) -> SetupReport? {
+        guard let record = try SetupRecord.read(in: path) else { return nil }
+        let archives = try FolderChange(self).archives
+        let differences = request.differences(from: record, installed: archives.compactMap(\.nodeosText))
+        guard differences.isEmpty else {
+            // A dry run may show what another request would give.
+            if isDryRun { return nil }
+            throw cannotMake("it exists, and was made with other values of \(enumeration(differences)); \(Self.remedy)")
         }
+        return SetupReport(
+            isChanged: false, isDryRun: isDryRun, directory: path, machines: archives.map(\.machine),
+            summary: ["\(path) was made from the same arguments and files, and stays as it is."], steps: record.steps)
+    }
+
+    private static let remedy = "extend it with --add-peer or --add-region, or choose another one with --directory"
+
+    private func cannotMake(_ why: String) -> CommandError { .cannotWrite("cannot make the folder \(path): \(why)") }
+
+    /// Creates the folder, completely or not at all. It must be missing or empty.
+    public func create(_ setup: GroupSetup) throws(CommandError) {
+        let name = String(path.reversed().drop { $0 == "/" }.reversed())
+        let draft = SetupFolder("\(name).part-\(String(UInt32.random(in: 0 ... .max), radix: 36))")
+        guard mkdir(draft.path, 0o700) == 0 else { throw cannotMake(errorText()) }
+        defer { try? FileManager.default.removeItem(atPath: draft.path) }
+        try draft.fill(setup)
+        try SetupRecord(request: setup.request.digests, services: setup.services, steps: setup.steps(in: path)).write(
+            in: draft.path)
+        guard rename(draft.path, path) == 0 else {
+            throw cannotMake([EEXIST, ENOTEMPTY].contains(errno) ? "it already exists; \(Self.remedy)" : errorText())
+        }
+    }
+
+    private func fill(_ setup: GroupSetup) throws(CommandError) {
         try authority.create()
         if let name = setup.plan.name { try NewFile.write(authority.file(Self.nameFile), Array(name.utf8)) }
-        for (index, original) in setup.originals.enumerated() where !original.text.isEmpty {
-            let name = setup.originals.count == 1 ? "config.ini" : "\(setup.plan.guarded[index].name)-config.ini"
+        for (index, original) in setup.request.files.enumerated() where !original.text.isEmpty {
+            let name = setup.request.files.count == 1 ? "config.ini" : "\(setup.plan.guarded[index].name)-config.ini"
             try NewFile.write(authority.file("\(name).before-prodha"), Array(original.text.utf8))
         }
         var random = SystemRandomNumberGenerator()

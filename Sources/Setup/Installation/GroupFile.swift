@@ -65,12 +65,13 @@ public struct GroupFile {
 
     /// Updates this machine's file from its archive, and returns what to do next.
     /// - Parameter root: the folder in which the archive was unpacked.
-    public static func update(from path: String, in root: String = UsualFile.folder) throws(CommandError) -> String {
+    public static func update(from path: String, in root: String = UsualFile.folder) throws(CommandError) -> SetupReport
+    {
         let archive = try MachineArchive(reading: path)
         let file = "\(root)/\(archive.groupName.map { "\($0)/" } ?? "")\(MachineArchive.groupFile)"
         var status = stat()
         guard let data = try? Data(contentsOf: URL(filePath: file)), stat(file, &status) == 0 else {
-            throw .cannotWrite("cannot read \(file); on a new machine, unpack the archive instead")
+            throw .cannotWrite("cannot read \(file); on a new machine, give --install instead")
         }
         func load(_ bytes: [UInt8]) throws(CommandError) -> Configuration {
             let result = ConfigurationLoader.load(bytes: bytes, file: file, environment: [:], purpose: .tool)
@@ -89,13 +90,17 @@ public struct GroupFile {
         guard old.regionName == archive.machine.region, old.selfID == archive.machine.id else {
             throw .usage("\(path) is for \(archive.machine.name), and this machine is \(old.regionName)-\(old.selfID)")
         }
-        guard old != new else { return ["\(file) is up to date"].printedLines }
+        guard old != new else {
+            return SetupReport(isChanged: false, directory: file.parentFolder, summary: ["\(file) is up to date"])
+        }
         try NewFile.replace(file, Array(text.text.utf8))
         // Only root can give a file away, and any other user has written one of their own.
         _ = chown(file, status.st_uid, status.st_gid)
         guard chmod(file, status.st_mode & 0o777) == 0 else { throw .cannotWrite(file, number: errno) }
         let verb = old.regions == new.regions ? "reload" : "restart"
         let instance = archive.groupName ?? String(new.selfID)
-        return ["updated \(file); now run: " + shell("systemctl \(verb) prodha@\(instance)")].printedLines
+        return SetupReport(
+            isChanged: true, directory: file.parentFolder, summary: ["updated \(file)"],
+            steps: [SetupStep(["Now run:"], on: archive.machine, ["systemctl \(verb) prodha@\(instance)"])])
     }
 }

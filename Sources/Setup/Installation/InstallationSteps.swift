@@ -1,7 +1,22 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Configuration
+import Operations
 import Vocabulary
+
+/// A paragraph for the operator, with its commands.
+struct SetupStep: Hashable, Sendable, Codable {
+    var text: [String]
+    /// Nil if the commands belong to no machine of the group.
+    var host: String?
+    var commands: [String]
+
+    init(_ text: [String], on machine: GroupPlan.Machine? = nil, _ commands: [ShellCommand] = []) {
+        (self.text, host, self.commands) = (text, machine?.address.host, commands.map(\.description))
+    }
+
+    var lines: [String] { text + ShellCommand.lines(commands.map(ShellCommand.init(stringLiteral:))) }
+}
 
 /// The commands that put the archives of `prodha setup` to work, in an order that keeps the chain going.
 struct InstallationSteps {
@@ -14,64 +29,62 @@ struct InstallationSteps {
         var names: [String]?
     }
 
-    private static let usualConfigFile = "/etc/nodeos/config.ini"
-
     let plan: GroupPlan
-    let hasNodeos: Bool
-    /// The `config.ini` that setup has read. A relative path is taken for a copy.
-    var configFile: String?
+    /// By the name of each machine that has a nodeos.
+    let services: [String: NodeosService]
 
-    private var target: String {
-        configFile.flatMap { $0.hasPrefix("/") && $0.hasSuffix(".ini") ? $0 : nil } ?? Self.usualConfigFile
-    }
-
-    var preface: [String] {
-        ["Install the package on each machine, copy its archive there, and run these commands as root."]
-            + (hasNodeos
-                ? [
-                    "They assume that the unit and the user of nodeos are called nodeos, and that it reads",
-                    "\(target). The old file is kept beside it, with .~1~ after its name.",
-                ] : [])
-    }
-
-    /// - Parameter restartPrefix: a command that runs the restart of nodeos.
-    private func commands(for machine: GroupPlan.Machine, restartPrefix: ShellCommand = "") -> [ShellCommand] {
-        var commands: [ShellCommand] = ["tar -xkf \(machine.name).tar -C \(UsualFile.folder)"]
-        if hasNodeos, !machine.isWitness {
-            commands += [
-                "install --backup=numbered -m 600 -o nodeos \(plan.folder)/nodeos.ini \(target)",
-                "\(restartPrefix)systemctl restart nodeos",
-            ]
+    var preface: SetupStep {
+        var lines = ["Install the package on each machine, copy its archive there, and run these commands as root."]
+        if services.values.contains(where: \.isAssumed) {
+            lines.append(
+                "Without --nodeos-script, they assume the unit, the user and the folder of nodeos: check those.")
         }
-        return commands + ["systemctl enable --now \(plan.unit(of: machine))"]
+        if !services.isEmpty {
+            lines.append("The old config.ini is kept beside the new one, with .~1~ after its name.")
+        }
+        return SetupStep(lines)
     }
 
-    func section(for machine: GroupPlan.Machine) -> [String] {
-        ["", "On \(machine.address.host):"] + ShellCommand.lines(commands(for: machine))
+    /// - Parameter wait: a command that runs the one that stops nodeos.
+    func step(
+        for machine: GroupPlan.Machine, heading: String? = nil, wait: ShellCommand = "", then last: [ShellCommand] = []
+    ) -> SetupStep {
+        let service = services[machine.name]
+        var commands = (service?.precondition ?? []) + ["prodha setup --install \(machine.name).tar"]
+        if let service { commands += [service.install("\(plan.folder)/nodeos.ini")] + service.restart(after: wait) }
+        commands.append("systemctl enable --now \(plan.unit(of: machine))")
+        return SetupStep(
+            [heading ?? "On \(machine.address.host):"] + (service?.remarks ?? []), on: machine, commands + last)
     }
 
-    func start(after old: Producer?) -> [String] {
-        let lines = preface + plan.machines.filter { $0 != old?.machine }.flatMap(section)
+    /// - Parameter preparation: what must be done when the other machines run, and before the group produces.
+    func start(after old: Producer?, preparation: [SetupStep]) -> [SetupStep] {
+        let steps = [preface] + plan.machines.filter { $0 != old?.machine }.map { step(for: $0) } + preparation
         let region = old?.machine.region ?? plan.regions[0].name
         let operators = plan.machines.first { $0.region == region && $0 != old?.machine } ?? plan.machines[0]
         let activate: ShellCommand = "prodha activate\(plan.configOption)"
         guard let old else {
-            return lines + ["", "Then, on \(operators.address.host):"] + ShellCommand.lines([activate])
+            return steps + [SetupStep(["Then, on \(operators.address.host):"], on: operators, [activate])]
         }
         let host = old.machine.address.host
-        let wait = old.names.flatMap { names in
-            old.http.map { http -> ShellCommand in "prodha after-turn http://\(http) \(names.joined(separator: ",")) " }
+        var wait: ShellCommand = ""
+        if let names = old.names, let http = old.http {
+            wait = "prodha after-turn http://\(http) \(names.joined(separator: ",")) "
         }
-        let last = commands(for: old.machine, restartPrefix: wait ?? "")
         guard let listener = old.listener else {
-            return lines + [
-                "", "If \(host) produces now, production stops with these commands there, and goes on with the last:",
-            ]
-                + ShellCommand.lines(last + [activate])
+            let heading =
+                "If \(host) produces now, production stops with these commands there, and goes on with the last:"
+            return steps + [step(for: old.machine, heading: heading, wait: wait, then: [activate])]
         }
-        var ending = ["", "If \(host) produces now, run this on \(operators.address.host), and leave it waiting:"]
-        ending += ShellCommand.lines(["\(activate) --take-over \(listener)"])
-        ending += ["", "Last, on \(host):"] + ShellCommand.lines(last)
-        return lines + ending + ["", "If no nodeos produces now, do \(host) first, and leave out --take-over."]
+        return steps + [
+            SetupStep(
+                ["If \(host) produces now, run this on \(operators.address.host), and leave it waiting:"],
+                on: operators,
+                ["\(activate) --take-over \(listener)"]),
+            step(for: old.machine, heading: "Last, on \(host):", wait: wait),
+            SetupStep([
+                "If no nodeos produces now, the order does not matter: leave out after-turn and --take-over, and activate last."
+            ]),
+        ]
     }
 }

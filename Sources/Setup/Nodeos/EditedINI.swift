@@ -21,7 +21,7 @@ struct EditedINI: Sendable {
     private var lines: [Line]
     /// Removed lines, with `-` in front, and new ones, with `+`. Without secrets.
     private(set) var changes: [String] = []
-    private(set) var notes: [SetupNote] = []
+    var notes: [SetupNote] = []
     /// The options as they are now. The line of an entry is its index in `lines`, plus one.
     private(set) var options = NodeosConfigFile.options(in: "")
 
@@ -35,10 +35,8 @@ struct EditedINI: Sendable {
             return Line(text: text, place: SourcePlace(file: file, line: index + 1))
         }
         while lines.last?.text == "" { lines.removeLast() }
-        readOptions()
+        options = .options(in: self.text)
     }
-
-    private mutating func readOptions() { options = .options(in: lines.map { $0.text ?? "" }.joinedLines) }
 
     var text: String { lines.compactMap(\.text).joinedLines }
     var hasHeading: Bool { lines.contains { $0.text == Self.heading } }
@@ -59,7 +57,9 @@ struct EditedINI: Sendable {
 
     mutating func add(_ name: String, _ value: String, from place: SourcePlace? = nil) {
         lines.append(Line(text: "\(name) = \(value)", place: place ?? SourcePlace(file: file)))
-        readOptions()
+        // Only the new line is read. The empty ones before it give it its number.
+        let padding = String(repeating: "\n", count: lines.count - 1)
+        options.entries += NodeosConfigFile.options(in: "\(padding)\(name) = \(value)\n").entries
         if let entry = options.entries.last { changes.append("+ \(Self.shown(entry))") }
     }
 
@@ -97,8 +97,12 @@ struct EditedINI: Sendable {
     }
 
     mutating func note(at place: SourcePlace, _ text: String, needs consent: SetupConsent? = nil) {
-        notes.append(SetupNote(place: place, text: printable(text, limit: .max), consent: consent))
+        notes.append(SetupNote(consent == nil ? .note : .warning, at: place, text, consent: consent))
     }
+
+    mutating func warn(at place: SourcePlace, _ text: String) { notes.append(SetupNote(.warning, at: place, text)) }
+
+    var isRefused: Bool { notes.contains { $0.severity == .error } }
 
     private static func shown(_ entry: Entry) -> String { printable("\(entry.name) = \(entry.value)", limit: .max) }
 }

@@ -10,7 +10,7 @@ extension GuardedNodeos {
     private typealias Server = NodeosHTTPServer
     private static let neededPlugins = ["chain_api_plugin", "producer_api_plugin"]
 
-    mutating func guardHTTP(_ choices: GroupSetup.Choices) throws(CommandError) {
+    mutating func guardHTTP(_ choices: GroupSetup.Choices) throws(SetupNote) {
         useOwnAddresses()
         let loaded = ini.options.plugins
         if ini.options.usesHTTPCategories {
@@ -33,6 +33,68 @@ extension GuardedNodeos {
         where loaded.contains(plugin) {
             ini.load(plugin: plugin)
         }
+        serveDiagnostics()
+    }
+
+    /// The checks read nodeos's links and the size of its state, and a damaged nodeos is restored from another's snapshot.
+    /// These calls go where the producer API is, which nobody else may reach anyway.
+    private mutating func serveDiagnostics() {
+        let wanted = ["db_size", "net_ro", "snapshot"]
+        let plugins = wanted.compactMap(Server.plugin)
+        let own = producerHTTP ?? http
+        guard ini.options.usesHTTPCategories else {
+            let missing = plugins.filter { !ini.options.plugins.contains($0) }
+            let entry = ini.options.last(Server.option)
+            guard !missing.isEmpty else { return }
+            guard ini.options.httpServer?.isOnTheNetwork != true else {
+                return ini.warn(
+                    at: ini.place(of: entry),
+                    "setup does not load \(enumeration(missing)) at an address on the network, so the checks that need "
+                        + "them are skipped")
+            }
+            for plugin in missing { ini.load(plugin: plugin) }
+            return ini.note(
+                at: entry,
+                "for prodha's checks, \(own) now has \(enumeration(missing)); a proxy in front of it must refuse "
+                    + "/v1/net, like /v1/producer")
+        }
+        let served = ini.options.httpCategories.filter { $0.endpoint.map(Self.byAddress) == own }
+        for category in wanted where !served.contains(where: { $0.category == category }) {
+            // nodeos takes one port with one spelling of its host only.
+            ini.add(Server.categoryOption, "\(category),\(served.first?.address ?? "\(own)")")
+        }
+        for plugin in plugins { ini.load(plugin: plugin) }
+    }
+
+    /// Only p2p passes the gate. Everything else that the old file serves shows a block as soon as nodeos has made it.
+    mutating func noteUncommittedBlocks() {
+        let options = ini.options
+        func address(_ name: String, default usual: String = "") -> (entry: EditedINI.Entry?, address: String) {
+            (options.last(name), options.last(name)?.value ?? usual)
+        }
+        func http(_ category: String) -> [(entry: EditedINI.Entry?, address: String)] {
+            guard options.usesHTTPCategories else {
+                return [address(Server.option, default: "\(Server.usual)"), address(Server.socketOption)]
+            }
+            return options.httpCategories.filter { $0.category == category }.map { ($0.entry, $0.address) }
+        }
+        let history = [
+            address("state-history-endpoint", default: "127.0.0.1:8080"), address("state-history-unix-socket-path"),
+        ]
+        let services = [
+            ("chain_api_plugin", "the chain API", http("chain_ro")),
+            ("trace_api_plugin", "the trace API", http("trace_api")),
+            ("state_history_plugin", "state history", history),
+        ]
+        let harm =
+            "shows uncommitted blocks, which the group may abandon; serve its clients from a node outside the group"
+        for (plugin, name, places) in services where options.plugins.contains(plugin) {
+            for (entry, address) in places where !address.isEmpty {
+                ini.note(
+                    at: entry ?? options["plugin"].first { $0.value.contains(plugin) }, "\(name) at \(address) \(harm)")
+            }
+        }
+        if options.flag("deep-mind") { ini.note(at: options.last("deep-mind"), "the log of deep-mind \(harm)") }
     }
 
     /// Replaces the addresses of another machine.
@@ -71,7 +133,7 @@ extension GuardedNodeos {
         ini.set(Server.option, "\(http)")
     }
 
-    private mutating func guardLocalServer(_ choices: GroupSetup.Choices) throws(CommandError) {
+    private mutating func guardLocalServer(_ choices: GroupSetup.Choices) throws(SetupNote) {
         let (entry, server) = (ini.options.last(Server.option), ini.options.httpServer)
         let endpoint = entry == nil ? Server.usual : server?.endpoint
         let socket = ini.options.last(Server.socketOption)

@@ -29,7 +29,7 @@ extension GuardedNodeos {
     private static let serverOption = "p2p-server-address"
 
     /// - Parameter isNamed: whether the machine may serve several chains.
-    mutating func guardLinks(isNamed: Bool) throws(CommandError) {
+    mutating func guardLinks(isNamed: Bool) throws(SetupNote) {
         var old = try oldListeners()
         takeAdvertisedTraffic(&old)
         if takeLimits() { takeListeners(old) }
@@ -47,12 +47,12 @@ extension GuardedNodeos {
 
     private typealias Listener = (address: NodeosP2PAddress, entry: EditedINI.Entry?)
 
-    private func oldListeners() throws(CommandError) -> [Listener] {
+    private func oldListeners() throws(SetupNote) -> [Listener] {
         let entries = ini.options[Self.listenOption]
         guard let first = entries.first else { return NodeosP2PAddress("0.0.0.0:9876").map { [($0, nil)] } ?? [] }
         // An empty first value turns listening off.
         guard !first.value.isEmpty else { return [] }
-        return try entries.map { entry throws(CommandError) -> Listener in
+        return try entries.map { entry throws(SetupNote) -> Listener in
             guard let address = NodeosP2PAddress(entry.value) else {
                 throw problem(at: entry, "\(Self.listenOption) is not host:port")
             }

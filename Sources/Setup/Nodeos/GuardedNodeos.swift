@@ -34,7 +34,11 @@ struct GuardedNodeos: Sendable {
     var addresses: MachineAddresses
     var http = NodeosHTTPServer.usual
     var producerHTTP: HostPort?
+    /// On the machine, if the command line shows it.
+    var dataFolder: String?
     var links = GateLinks()
+    /// `nodeos.finalizer`, if the leader is to activate its finalizer key.
+    var activation: (finalizerKey: String, settings: FinalizerKeys.Activation)?
     let secret = SigningSecret()
     private var keys: [Key] = []
     /// Nil if the group makes all blocks.
@@ -46,9 +50,7 @@ struct GuardedNodeos: Sendable {
 
     var text: String { ini.text }
 
-    init(_ ini: EditedINI, addresses: MachineAddresses, plan: GroupPlan, choices: GroupSetup.Choices)
-        throws(CommandError)
-    {
+    init(_ ini: EditedINI, addresses: MachineAddresses, plan: GroupPlan, choices: GroupSetup.Choices) {
         self.ini = ini
         self.addresses = addresses
         let server = ini.options.last(NodeosHTTPServer.option).map(NodeosConfigFile.address) ?? NodeosHTTPServer.usual
@@ -56,22 +58,27 @@ struct GuardedNodeos: Sendable {
             guard ini.options.plugins.contains("chain_api_plugin") else { return nil }
             return address.isWildcard ? HostPort(host: "127.0.0.1", port: address.port) : address
         }
-        try refuseGuardedFile()
-        try refuseUnreadableValues()
+        // Each part is tried, so that the operator sees all errors at once.
+        do { try refuseGuardedFile() } catch {
+            self.ini.notes.append(error)
+            return
+        }
+        refuseUnreadableValues()
+        noteUncommittedBlocks()
         self.ini.addComment(EditedINI.heading)
-        try guardHTTP(choices)
-        try guardLinks(isNamed: plan.name != nil)
-        try guardProduction(choices)
-        try guardSigning()
+        do { try guardHTTP(choices) } catch { self.ini.notes.append(error) }
+        do { try guardLinks(isNamed: plan.name != nil) } catch { self.ini.notes.append(error) }
+        do { try guardProduction(choices) } catch { self.ini.notes.append(error) }
+        do { try guardSigning(hasOwnCommandLine: choices.hasCommandLineForEach) } catch { self.ini.notes.append(error) }
         if let version = choices.knownVersion { noteOptions(refusedBy: version) }
     }
 
-    func problem(at entry: EditedINI.Entry?, _ text: String) -> CommandError {
-        .badConfiguration("\(ini.place(of: entry)): error: \(text)")
+    func problem(at entry: EditedINI.Entry?, _ text: String) -> SetupNote {
+        SetupNote(.error, at: ini.place(of: entry), text)
     }
 
     /// A guarded file has neither the keys nor the peers any more, and its keosd is a signature gate.
-    private mutating func refuseGuardedFile() throws(CommandError) {
+    private mutating func refuseGuardedFile() throws(SetupNote) {
         let listeners = ini.options["p2p-listen-endpoint"].compactMap(NodeosConfigFile.address)
         let looksGuarded =
             ini.options.flag("pause-on-startup") && ini.options["p2p-peer-address"].isEmpty && !listeners.isEmpty
@@ -96,14 +103,15 @@ struct GuardedNodeos: Sendable {
     }
 
     /// Setup replaces these values, so the check of the new file would not see a wrong one.
-    private func refuseUnreadableValues() throws(CommandError) {
+    private mutating func refuseUnreadableValues() {
         for name in ["max-clients", "p2p-max-nodes-per-host", "keosd-provider-timeout"]
         where ini.options.number(name, default: 0) == nil {
-            throw problem(at: ini.options.last(name), "nodeos cannot read this \(name) as a number; write digits alone")
+            ini.notes.append(
+                problem(at: ini.options.last(name), "nodeos cannot read this \(name) as a number; write digits alone"))
         }
         for name in ["pause-on-startup", "enable-stale-production"] {
             guard let entry = ini.options.last(name), NodeosOptions.flag(entry.value) == nil else { continue }
-            throw problem(at: entry, "nodeos cannot read this \(name); write true or false")
+            ini.notes.append(problem(at: entry, "nodeos cannot read this \(name); write true or false"))
         }
     }
 
@@ -117,7 +125,7 @@ struct GuardedNodeos: Sendable {
 
     // MARK: - Production
 
-    private mutating func guardProduction(_ choices: GroupSetup.Choices) throws(CommandError) {
+    private mutating func guardProduction(_ choices: GroupSetup.Choices) throws(SetupNote) {
         let entries = ini.options["producer-name"]
         let names = Set(entries.map(\.value))
         guard !names.isEmpty else {
@@ -147,7 +155,7 @@ struct GuardedNodeos: Sendable {
 
     // MARK: - Signing
 
-    private mutating func guardSigning() throws(CommandError) {
+    private mutating func guardSigning(hasOwnCommandLine: Bool) throws(SetupNote) {
         for entry in ini.options["signature-provider"] {
             guard let provider = NodeosSignatureProvider(entry.verbatim), ["KEY", "KEOSD"].contains(provider.type)
             else {
@@ -155,6 +163,7 @@ struct GuardedNodeos: Sendable {
             }
             if provider.isFinalizer {
                 guard !addresses.ownsFile else { continue }
+                if hasOwnCommandLine, ini.place(of: entry).file != ini.file { continue }
             } else {
                 let key = try readKey(of: provider, entry)
                 // As in nodeos, the last provider of a key counts.
@@ -196,11 +205,11 @@ struct GuardedNodeos: Sendable {
                     needs: .finalizerHost)
             }
             guard isOnlyFile else { continue }
-            ini.note(at: entry, "only \(host) has the finalizer key; give each other nodeos a finalizer key of its own")
+            ini.note(at: entry, "only \(host) has the finalizer key of this line, because each nodeos needs its own")
         }
     }
 
-    private mutating func readKey(of provider: NodeosSignatureProvider, _ entry: EditedINI.Entry) throws(CommandError)
+    private mutating func readKey(of provider: NodeosSignatureProvider, _ entry: EditedINI.Entry) throws(SetupNote)
         -> Key
     {
         let publicKey: PublicKey
@@ -238,12 +247,20 @@ struct GuardedNodeos: Sendable {
         var files = keyFiles
         files.append((Self.secretFile, secret.text))
         if let key = links.key { files.append((Self.linkKeyFile, key.privateText)) }
+        if let activation { files.append((FinalizerKeys.Activation.keyFile, activation.settings.key.privateText)) }
         return files
     }
 
     private static let secretFile = "signer.secret"
     private static let linkKeyFile = "p2p.key"
     private static func keyFile(_ index: Int) -> String { index == 0 ? "bp.key" : "bp-\(index + 1).key" }
+
+    /// The folders whose disks prodha watches for nodeos, without those that its unit hides from it.
+    private var measuredFolders: [String] {
+        let named = ["blocks-dir", "state-dir", "state-history-dir"].map { ini.options.last($0)?.value }
+        return ([dataFolder] + named).compactMap { $0?.resolved(in: nil) }
+            .filter { !["/home", "/root", "/tmp", "/var/tmp"].contains(where: $0.isWithin) }.uniqued()
+    }
 
     /// The lines below `nodeos:` in prodha's file, which is in `folder`.
     func block(in folder: String) -> [String] {
@@ -253,6 +270,12 @@ struct GuardedNodeos: Sendable {
         var lines = ["  http: \(quoted("http://\(http)"))"]
         if let producerHTTP { lines.append("  producer_http: \(quoted("http://\(producerHTTP)"))") }
         if let producers { lines.append("  producers: \(list(producers))") }
+        if !measuredFolders.isEmpty { lines.append("  data_dirs: \(list(measuredFolders))") }
+        if let percent = ini.options.last("resource-monitor-space-threshold").flatMap({ Int($0.value) }),
+            (6...99).contains(percent)
+        {
+            lines.append("  disk_threshold: \(percent)")
+        }
         lines += ["  p2p:", "    node: \(quoted("\(links.node)"))"]
         if let first = links.listeners.first {
             let value = links.listeners.count == 1 ? quoted("\(first)") : list(links.listeners)
@@ -265,6 +288,7 @@ struct GuardedNodeos: Sendable {
         if links.key != nil { lines.append("    key_file: \(folder)/\(Self.linkKeyFile)") }
         lines +=
             [links.peers.isEmpty ? "    peers: []" : "    peers:"] + links.peers.map { "      - \(quoted("\($0)"))" }
+        if let activation { lines += activation.settings.block(finalizerKey: activation.finalizerKey, in: folder) }
         lines += ["  signer:", "    secret_file: \(folder)/\(Self.secretFile)"]
         for (index, key) in keys.enumerated() {
             if index == 1 { lines.append("    keys:") }

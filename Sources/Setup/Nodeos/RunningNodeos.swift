@@ -1,9 +1,11 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import API
+import Antelope
 import Checks
 import Configuration
 import HTTP
+import Keys
 import NIOCore
 import NIOPosix
 import NodeosAPI
@@ -44,13 +46,26 @@ public struct RunningNodeos: Hashable, Sendable {
     var version: NodeosVersion?
     /// The producers of the active, the pending and the proposed schedule.
     var producers: Set<String>
+    /// Those of the schedules, and the registered ones of the producers that were asked for.
+    var authorities: [ChainAuthority] = []
+    var hasSavanna = false
 
-    public static func ask(at address: String) throws(CommandError) -> RunningNodeos {
+    static func ask(at address: String, about own: [String]) throws(CommandError) -> RunningNodeos {
         let url: ServiceURL
         do { url = try ServiceURL(parsing: address) } catch { throw .usage("--nodeos-url: \(error)") }
         do {
             let (info, schedule) = (try send(.info, to: url), try send(.schedule, to: url))
-            return RunningNodeos(version: NodeosVersion(info), producers: Set(schedule.producers.map { "\($0.name)" }))
+            var running = RunningNodeos(
+                version: NodeosVersion(info), producers: Set(schedule.producers.map { "\($0.name)" }))
+            running.authorities = schedule.producers.compactMap { ChainAuthority($0.authority, of: $0.name) }
+            for name in own.compactMap({ try? Name($0) }) {
+                let registered = try sendIfServed(.registeredAuthority(of: name, contract: Name("eosio")), to: url)
+                if let registered, let authority = ChainAuthority(registered, of: name) {
+                    running.authorities.append(authority)
+                }
+            }
+            running.hasSavanna = try sendIfServed(.finalizerInfo, to: url)?.active.isEmpty == false
+            return running
         } catch {
             throw .unreachable(
                 "cannot ask the nodeos at \(url): \(error); it needs chain_api_plugin, or leave --nodeos-url out")
@@ -68,9 +83,27 @@ public struct RunningNodeos: Hashable, Sendable {
         }
     }
 
+    /// Nil if the chain has no such table, or nodeos no such call. A busy nodeos proves neither.
+    private static func sendIfServed<Answer>(_ call: NodeosCall<Answer>, to url: ServiceURL) throws -> Answer? {
+        do {
+            return try send(call, to: url)
+        } catch NodeosFailure.refused(let status, _) where ![429, 503].contains(status) {
+            return nil
+        }
+    }
+
     private static func send<Answer>(_ call: NodeosCall<Answer>, to url: ServiceURL) throws -> Answer {
         let http = HTTPClient(eventLoop: MultiThreadedEventLoopGroup.singleton.next())
         defer { _ = http.close() }
         return try NodeosClient(url: url, http: http).send(call.within(timeout)).wait()
+    }
+}
+
+extension ChainAuthority {
+    fileprivate init?(_ authority: SigningAuthority?, of producer: Name) {
+        guard let authority else { return nil }
+        let weights = authority.keys.compactMap { key in (try? PublicKey(text: key.text)).map { ($0, Int(key.weight)) }
+        }
+        self.init(producer: "\(producer)", threshold: Int(authority.threshold), weights: Dictionary(weights) { $1 })
     }
 }

@@ -6,19 +6,23 @@ import Operations
 
 /// The options on nodeos's command line, read as boost::program_options reads them. They override those of the
 /// `config.ini`, so the ones that a file can have move into it.
-struct NodeosCommandLine: Hashable, Sendable {
-    struct Option: Hashable, Sendable {
+struct NodeosCommandLine: Sendable {
+    struct Option: Sendable {
         var name: String
         var value: String
+        var isKnown = true
+        var place: SourcePlace
     }
 
-    /// The script, or the option of `prodha setup`.
-    let source: String
     private(set) var moved: [Option] = []
-    /// The names of the options that stay on the command line.
-    private(set) var staying: [String] = []
-    /// The script passes its own arguments on to nodeos.
-    private(set) var passesArguments = false
+    /// The options that stay on the command line, in any of its forms.
+    private(set) var staying: [Option] = []
+    /// The names of the options that are not the same in all forms.
+    private var varying: Set<String> = []
+    /// The names of the options that all forms have.
+    private var constant: Set<String> = []
+    /// Where the script passes its own arguments on to nodeos.
+    private var passedArguments: SourcePlace?
 
     private static let shortNames: [Character: String] = [
         "c": "config", "d": "data-dir", "e": "enable-stale-production", "l": "logconf", "p": "producer-name",
@@ -39,99 +43,116 @@ struct NodeosCommandLine: Hashable, Sendable {
         "allowed-connection", "http-category-address", "p2p-listen-endpoint", "p2p-server-address",
     ]
 
-    /// The arguments alone, as a shell would split them.
-    init(arguments: String) throws(CommandError) {
-        let script = StartScript(arguments)
-        guard script.commands.count(where: { $0.contains { $0.text.hasPrefix("--") } }) <= 1 else {
-            throw .badConfiguration(
-                "--nodeos-arguments: this is more than one command; put values with ; & | ( or ) in single quotes")
-        }
-        try self.init(script.nodeosCalls.first ?? script.commands.first ?? [], source: "--nodeos-arguments")
-    }
+    /// Options for a single start, with what they do at a restart.
+    private static let hazards = [
+        "delete-all-blocks": "deletes the chain at every start",
+        "snapshot": "does not start again while it has a state",
+        "replay-blockchain": "replays the whole chain at every start",
+        "hard-replay-blockchain": "replays the whole chain at every start",
+        "terminate-at-block": "ends at that block, also after a restart",
+        "max-irreversible-block-age": "may never produce again after a standstill",
+    ]
 
-    init(script: String, file: String) throws(CommandError) {
-        var calls: [Self] = []
-        let script = StartScript(script)
-        guard !script.isolatesNodeos else {
-            throw .badConfiguration(
-                "\(file): nodeos runs in a container with a network of its own, where prodha cannot reach it and its "
-                    + "addresses mean something else; start it with --network host")
-        }
-        for words in script.nodeosCalls { calls.append(try Self(words, source: file)) }
-        guard let first = calls.first else { throw Self.unclear(file, "it has no command that starts nodeos") }
-        guard calls.allSatisfy({ $0.moved == first.moved }) else {
-            throw Self.unclear(file, "it starts nodeos in several ways")
-        }
-        self = first
-    }
-
-    private init(_ words: [StartScript.Word], source: String) throws(CommandError) {
-        self.source = source
-        var rest = words[...]
-        while let word = rest.popFirst() {
-            if ["$@", "$*"].contains(word.text) {
-                passesArguments = true
-                continue
+    /// - Parameter forms: the arguments, once for each way in which the script may start nodeos.
+    init(forms: [[ScriptWord]]) throws(SetupNote) {
+        var all: [[Option]] = []
+        for words in forms { all.append(try options(in: words)) }
+        for (name, options) in Array(all.joined()).grouped(by: \.name) {
+            let values = Set(all.map { $0.filter { $0.name == name }.map(\.value) })
+            if values.count > 1 { varying.insert(name) }
+            if !values.contains([]) { constant.insert(name) }
+            // In a file, `#` would begin a comment.
+            let unfit = options.first { !$0.isKnown || $0.value.contains { $0 == "#" || $0.isNewline } }
+            if Self.concernsTheGates(name), let unfit {
+                let shown = name.contains("key") || name == "signature-provider" ? "" : ", \(Self.shown(unfit.value))"
+                throw Self.unclear(unfit.place, "setup needs the value of --\(name), which is not plain text\(shown)")
             }
-            let (name, attached) = try option(word, rest: &rest)
-            var values = attached.map { [StartScript.Word(text: $0, isKnown: word.isKnown)] } ?? []
+            if Self.concernsTheGates(name), values.count > 1 {
+                throw Self.unclear(
+                    options[0].place, "setup needs --\(name), which depends on a condition of the script")
+            }
+            // A path may differ from machine to machine.
+            let isOfAFile =
+                NodeosOptions.isOption(name) && !Self.ownNames.contains(name) && NodeosOptions.known[name] != .path
+            if isOfAFile, unfit == nil, values.count == 1 {
+                moved += all[0].filter { $0.name == name }
+            } else {
+                staying += options
+            }
+        }
+    }
+
+    private mutating func options(in words: [ScriptWord]) throws(SetupNote) -> [Option] {
+        var (rest, options) = (words[...], [Option]())
+        while let word = rest.popFirst() {
+            if word.isScriptArgument { passedArguments = word.place }
+            guard !word.isScriptArgument, !word.text.isEmpty else { continue }
+            let (name, attached) = try Self.option(word, rest: &rest)
+            var values = attached.map { [word.with(text: $0)] } ?? []
             let takesSeveral = NodeosOptions.known[name]?.isList == true
             while let next = rest.first, values.isEmpty || takesSeveral,
                 Self.isValue(next, isFirst: values.isEmpty, of: name)
             {
                 values.append(rest.removeFirst())
             }
-            try take(name, values.isEmpty ? [StartScript.Word(text: "true")] : values)
+            let kind = NodeosOptions.known[name]
+            if values.isEmpty, kind != nil, kind != .flag, Self.concernsTheGates(name) {
+                throw Self.unclear(word.place, "setup needs the value of --\(name), which may be missing")
+            }
+            let texts = values.isEmpty ? ["true"] : values.map(\.text)
+            options += (kind == .jsonList ? Self.asJSON(texts) : texts).map {
+                Option(name: name, value: $0, isKnown: values.allSatisfy(\.isKnown), place: word.place)
+            }
         }
+        return options
     }
 
-    private static func isValue(_ word: StartScript.Word, isFirst: Bool, of name: String) -> Bool {
-        guard !["$@", "$*"].contains(word.text) else { return false }
+    private static func isValue(_ word: ScriptWord, isFirst: Bool, of name: String) -> Bool {
         // A variable after a complete option may hold further options.
         let needsValue = isFirst && NodeosOptions.known[name] != .flag && !ownFlags.contains(name)
-        guard word.isKnown || needsValue else { return false }
+        guard needsValue || word.isKnown && !word.text.isEmpty else { return false }
         return !word.text.hasPrefix("-") || Int(word.text) != nil
     }
 
     /// The full name of the option that `word` begins, and the value that is attached to it.
-    private func option(
-        _ word: StartScript.Word, rest: inout ArraySlice<StartScript.Word>
-    ) throws(CommandError) -> (name: String, value: String?) {
-        if word.text.hasPrefix("--") {
-            let given = String(word.text.dropFirst(2).prefix { $0 != "=" })
-            guard !given.contains("$") else { throw Self.unclear(source, "the name of an option is in a variable") }
+    private static func option(_ word: ScriptWord, rest: inout ArraySlice<ScriptWord>) throws(SetupNote) -> (
+        name: String, value: String?
+    ) {
+        if word.text.hasPrefix("--"), case let given = String(word.text.dropFirst(2).prefix { $0 != "=" }),
+            !given.contains("$")
+        {
             let value = word.text.contains("=") ? String(word.text.dropFirst(given.count + 3)) : nil
-            let longer = Self.ownNames.union(NodeosOptions.known.keys).filter { $0.hasPrefix(given) }
+            let longer = allNames.contains(given) ? [] : allNames.filter { $0.hasPrefix(given) }
             return (longer.count == 1 ? longer.first ?? given : given, value)
         }
-        guard word.text.hasPrefix("-"), let name = word.text.dropFirst().first.flatMap({ Self.shortNames[$0] }) else {
-            let shown = printable(Scrubber().scrubbed(word.text), limit: 60)
-            throw Self.unclear(source, "\(shown) stands where an option of nodeos is expected")
+        guard word.text.hasPrefix("-"), let name = word.text.dropFirst().first.flatMap({ shortNames[$0] }) else {
+            let problem =
+                word.isKnown
+                ? "stands where an option of nodeos is expected" : "is unknown, and may give nodeos peers or keys"
+            throw unclear(word.place, "\(shown(word.text)) \(problem)")
         }
         let tail = String(word.text.dropFirst(2))
         guard NodeosOptions.known[name] == .flag, !tail.isEmpty else { return (name, tail.isEmpty ? nil : tail) }
         // `-ep eosio` is `-e -p eosio`.
-        rest.insert(StartScript.Word(text: "-\(tail)", isKnown: word.isKnown), at: rest.startIndex)
+        rest.insert(word.with(text: "-\(tail)"), at: rest.startIndex)
         return (name, nil)
     }
 
-    private mutating func take(_ name: String, _ values: [StartScript.Word]) throws(CommandError) {
-        // In a file, `#` would begin a comment.
-        let fitsIntoAFile = values.allSatisfy { $0.isKnown && !$0.text.contains { $0 == "#" || $0.isNewline } }
-        if !fitsIntoAFile, Self.concernsTheGates(name) {
-            throw Self.unclear(source, "the value of --\(name) is not plain text")
-        }
-        // A path may differ from machine to machine.
-        let isOfAFile =
-            NodeosOptions.isOption(name) && !Self.ownNames.contains(name) && NodeosOptions.known[name] != .path
-        if isOfAFile, fitsIntoAFile {
-            let texts = values.map(\.text)
-            moved += (NodeosOptions.known[name] == .jsonList ? Self.asJSON(texts) : texts).map {
-                Option(name: name, value: $0)
-            }
-        } else {
-            staying.append(name)
-        }
+    private static let allNames = ownNames.union(NodeosOptions.known.keys)
+
+    private static func shown(_ text: String) -> String { printable(Scrubber().scrubbed(text), limit: 60) }
+
+    /// The value of an option that stays, or `missing` without the option. Nil if it is not known.
+    func value(of name: String, missing: String? = nil) -> String? {
+        guard let option = staying.last(where: { $0.name == name }) else { return missing }
+        return option.isKnown && !varying.contains(name) ? option.value : nil
+    }
+
+    /// The file that nodeos reads, which may be relative to its working directory. Nil if it is not known.
+    func configFile(home: String?) -> String? {
+        guard let name = value(of: "config", missing: "config.ini") else { return nil }
+        let usual = home.map { "\($0)/.local/share/eosio/nodeos/config" }
+        return name.hasPrefix("/") ? name : value(of: "config-dir", missing: usual).map { "\($0)/\(name)" }
     }
 
     /// `ps` shows the keys of `peer-key` and `peer-private-key` in their JSON, whose quotes a shell's reading removes.
@@ -146,21 +167,22 @@ struct NodeosCommandLine: Hashable, Sendable {
 
     private static func concernsTheGates(_ name: String) -> Bool {
         [
-            "allowed-connection", "enable-stale", "http-alias", "http-category", "http-server", "keosd-", "max-clients",
-            "p2p-", "pause-", "peer-key", "peer-private", "plugin", "producer-name", "prometheus-",
-            "signature-provider",
-            "state-history-endpoint", "unix-socket",
+            "allowed-connection", "enable-stale", "http-category", "http-server", "keosd-", "max-clients",
+            "p2p-auto-bp",
+            "p2p-bp-gossip", "p2p-listen", "p2p-max-nodes", "p2p-peer", "p2p-server", "pause-", "peer-key",
+            "peer-private",
+            "plugin", "private-key", "producer-name", "prometheus-", "signature-provider", "state-history-endpoint",
+            "unix-socket",
         ].contains(where: name.hasPrefix)
     }
 
-    private static func unclear(_ source: String, _ reason: String) -> CommandError {
-        .badConfiguration(
-            "\(source): \(reason); give --nodeos-arguments the arguments as `ps -o args= -C nodeos` shows them")
+    static func unclear(_ place: SourcePlace, _ reason: String) -> SetupNote {
+        SetupNote(
+            .error, at: place, "\(reason); give --nodeos-arguments the arguments as `ps -o args= -C nodeos` shows them")
     }
 
     /// Moves the options into the file, and says which must be removed from the command line.
     func merge(into ini: inout EditedINI) {
-        let place = SourcePlace(file: source)
         let names = Set(moved.map(\.name))
         let overridden = ini.options.entries.filter {
             names.contains($0.name)
@@ -168,18 +190,28 @@ struct NodeosCommandLine: Hashable, Sendable {
         }
         for entry in overridden { ini.note(at: entry, "--\(entry.name) on the command line overrides this line") }
         ini.remove(overridden)
-        if !moved.isEmpty {
+        if let first = moved.first {
             ini.addComment("# From nodeos's command line:")
-            for option in moved { ini.add(option.name, option.value, from: place) }
-            ini.note(at: place, "remove \(Self.list(names)) from nodeos's command line: the new files take their place")
+            for option in moved { ini.add(option.name, option.value, from: option.place) }
+            ini.note(
+                at: first.place, "remove \(Self.list(moved)) from nodeos's command line: the new files take their place"
+            )
         }
-        if !staying.isEmpty { ini.note(at: place, "keep \(Self.list(Set(staying))) on nodeos's command line") }
-        if passesArguments {
-            ini.note(at: place, "the script passes its own arguments to nodeos, and setup cannot see those")
+        var kept: [Option] = []
+        for option in staying {
+            guard constant.contains(option.name), let harm = Self.hazards[option.name] else {
+                kept.append(option)
+                continue
+            }
+            ini.warn(at: option.place, "with --\(option.name), nodeos \(harm); remove it before you restart nodeos")
+        }
+        if let first = kept.first { ini.note(at: first.place, "keep \(Self.list(kept)) on nodeos's command line") }
+        if let passedArguments {
+            ini.note(at: passedArguments, "the script passes its own arguments to nodeos, and setup cannot see those")
         }
     }
 
-    private static func list(_ names: Set<String>) -> String {
-        names.sorted().map { "--\(Scrubber().scrubbed($0))" }.joined(separator: ", ")
+    static func list(_ options: [Option]) -> String {
+        Set(options.map(\.name)).sorted().map { "--\(Scrubber().scrubbed($0))" }.joined(separator: ", ")
     }
 }

@@ -1,282 +1,237 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-/// The commands of a shell script or a systemd unit, found without running anything. Variables are replaced where the
-/// script gives them one plain value, whichever way it runs.
+import Operations
+
+/// The commands that a shell script or a systemd unit may run, found without running anything. A command whose variables
+/// depend on a condition is there once for each of its forms.
 struct StartScript {
-    struct Word: Hashable {
-        var text = ""
-        /// False if it depends on something that only running the script would show. `text` has that part unreplaced.
-        var isKnown = true
+    /// Returns the content of a file that the script names, if that is at hand.
+    typealias FileReader = (_ path: String) -> InputFile?
+
+    private struct Block {
+        var kind: ShellSyntax.Block
+        var before: ScriptVariables
+        /// The variables after each branch that has ended, unless it ends the script.
+        var outcomes: [ScriptVariables] = []
+        var coversAllCases = false
+        var hasExited = false
+        /// The first arguments of the script that lead into the current branch.
+        var arguments: [String] = []
     }
 
-    private(set) var commands: [[Word]] = []
-    private var rest: ArraySlice<Character>
-    private var variables: [String: Word] = [:]
-    private var command: [Word] = []
-    private var word: Word?
-    /// The next word is the target of a redirection.
-    private var dropsNextWord = false
-    /// The command follows `&&` or `||`, so it may not run.
-    private var isConditional = false
-    /// The command has an assignment, which is no word of it.
-    private var hasAssigned = false
-    /// The open conditions, loops, functions and subshells, each with the word that ends it and the variables that have
-    /// their value only inside it.
-    private var blocks: [(end: String, assigned: Set<String>)] = []
-    private let isUnit: Bool
+    /// Of functions, files and `sh -c` within each other.
+    private static let deepestNesting = 8
+    /// Roughly in bytes that are read or produced. Real scripts need a few thousand.
+    private static let mostWork = 2 << 20
 
-    private static let blockEnds = [
-        "if": "fi", "case": "esac", "for": "done", "select": "done", "while": "done", "until": "done", "{": "}",
-    ]
+    private(set) var commands: [ScriptCommand] = []
+    /// The files that were read because the script names them.
+    private(set) var otherFiles: [String] = []
+    let unit: SystemdUnit?
+    var isComplete: Bool { work <= Self.mostWork }
 
-    init(_ text: String) {
-        let lines = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
-        let unit = SystemdUnit(lines: lines)
-        isUnit = unit != nil
-        rest = Array(unit?.script ?? lines.joined(separator: "\n"))[...]
-        while let character = rest.popFirst() { read(character) }
-        endCommand()
-    }
+    private var variables = ScriptVariables()
+    private var blocks: [Block] = []
+    private var functions: [String: (body: ArraySlice<ShellSyntax.Statement>, file: String, isCalled: Bool)] = [:]
+    private var locals: [String] = []
+    /// The command that runs the current statements, such as `su eos -c`.
+    private var outer = ScriptCommand()
+    private var (depth, work) = (0, 0)
+    private let read: FileReader
 
-    /// The arguments of each command that starts nodeos.
-    var nodeosCalls: [[Word]] {
-        commands.compactMap { words in Self.program(in: words).map { Array(words[($0 + 1)...]) } }
-    }
-
-    /// Whether nodeos runs in a container that does not share the machine's network.
-    var isolatesNodeos: Bool {
-        commands.contains { words in
-            guard let program = Self.program(in: words), Self.startsAContainer(words[..<program]) else { return false }
-            let options = words[..<program].flatMap { $0.text.split(separator: "=") }
-            return !zip(options, options.dropFirst()).contains { ["--net", "--network"].contains($0) && $1 == "host" }
+    /// - Parameter path: the script's absolute path, if it has one.
+    init(_ script: InputFile, at path: String? = nil, read: @escaping FileReader = { _ in nil }) {
+        self.read = read
+        unit = SystemdUnit(script)
+        if let unit {
+            run(unit, file: script.name)
+        } else {
+            variables.set("HOME", to: script.name.homeFolder)
+            for name in ["PWD", ShellSyntax.scriptFolder] { variables.set(name, to: path?.parentFolder) }
+            run(ShellSyntax(script.text).statements[...], file: script.name)
+        }
+        // A script may call the function that its argument names.
+        for name in functions.keys.sorted() where functions[name]?.isCalled == false {
+            blocks = [Block(kind: .group, before: variables, arguments: [name])]
+            call(name, with: ScriptCommand())
         }
     }
 
-    /// The word that is the program nodeos. A user, a container or a folder may have that name, too.
-    private static func program(in words: [Word]) -> Int? {
-        guard !["echo", "printf"].contains(words[0].text) else { return nil }
-        var naming: Set = ["-u", "--user", "-g", "--group", "--unit"]
-        if words.contains(where: { $0.text.hasSuffix("screen") }) { naming.formUnion(["-S", "-dmS"]) }
-        let isInAContainer = startsAContainer(words[...])
-        return words.indices.dropLast().first { index in
-            let (previous, next) = (index == 0 ? "" : words[index - 1].text, words[index + 1])
-            let isAValue =
-                naming.contains(previous)
-                || isInAContainer && (previous.hasPrefix("-") || words[index].text.hasPrefix("-"))
-            // Commands such as `killall nodeos` name it, too.
-            return isNodeos(words[index]) && !isAValue && (next.text.hasPrefix("-") || !next.isKnown)
+    private mutating func run(_ unit: SystemdUnit, file: String) {
+        for (name, value) in unit.specifiers { variables.set(name, to: value) }
+        func syntax(_ setting: SystemdUnit.Setting, after start: String = "") -> ArraySlice<ShellSyntax.Statement> {
+            ShellSyntax(start + setting.value.drop { "-@+!:".contains($0) }, line: setting.line, isUnit: true)
+                .statements[...]
         }
-    }
-
-    private static func startsAContainer(_ words: ArraySlice<Word>) -> Bool {
-        words.contains { ["docker", "podman"].contains($0.text.split(separator: "/").last) }
-            && words.contains { ["run", "create"].contains($0.text) }
-    }
-
-    private static func isNodeos(_ word: Word) -> Bool {
-        let name = word.text.split(separator: "/").last ?? ""
-        return name == "nodeos" || ["$NODEOS", "$NODEOS_BIN"].contains(name)
-    }
-
-    // MARK: - Reading
-
-    private mutating func read(_ character: Character) {
-        switch character {
-        case "\\": if let next = rest.popFirst(), next != "\n" { append(String(next)) }
-        case "'" where !isUnit: append(take(until: "'"))
-        case "\"", "'": readQuoted(until: character)
-        case "%" where isUnit: readSpecifier()
-        case _ where isUnit && "#<>;&|()".contains(character): append(String(character))
-        case "$", "`": expand(after: character, splitsWords: !isInAssignment)
-        case "#" where word == nil: rest = rest.drop { $0 != "\n" }
-        case " ", "\t": endWord()
-        case ">", "<":
-            // A number before it is a file descriptor.
-            if word?.text.allSatisfy(\.isNumber) == true { word = nil }
-            endWord()
-            rest = rest.drop { ">&<".contains($0) }
-            dropsNextWord = true
-        case "&" where rest.first == "&", "|" where rest.first == "|":
-            rest.removeFirst()
-            endCommand()
-            isConditional = true
-        case "(":
-            endCommand()
-            openBlock(until: ")")
-        case ")":
-            endCommand()
-            // Without a `(` it ends a pattern of `case`.
-            if blocks.last?.end == ")" { closeBlock() } else { endBranch() }
-        case "\n", ";", "&", "|": endCommand()
-        default: append(String(character))
+        variables.set("PWD", to: unit.workingFolder)
+        for setting in unit["Environment"] { run(syntax(setting, after: "export "), file: file) }
+        for setting in unit["EnvironmentFile"] {
+            guard let other = open(unit.expanded(String(setting.value.trimmingPrefix("-")))) else {
+                variables.noteUnseenSource()
+                continue
+            }
+            for variable in SystemdUnit.settings(in: other.text) {
+                variables.set(variable.name, to: variable.unquoted.replacing("\\\n", with: ""))
+            }
         }
+        for setting in unit.commands { run(syntax(setting), file: file) }
     }
 
-    /// `%i` and the like, which systemd replaces.
-    private mutating func readSpecifier() {
-        let isPercentSign = rest.first == "%"
-        if isPercentSign { rest.removeFirst() }
-        append("%", isKnown: isPercentSign)
+    private mutating func open(_ path: String?) -> InputFile? {
+        guard let path = path?.resolved(in: variables.text(of: "PWD")), let file = read(path) else { return nil }
+        work += file.text.utf8.count
+        otherFiles.append(file.name)
+        return file
     }
 
-    private mutating func readQuoted(until quote: Character) {
-        append("")
-        while let character = rest.popFirst(), character != quote {
-            if character == "\\", let next = rest.first, "\"\\$`\n".contains(next) {
-                rest.removeFirst()
-                if next != "\n" { append(String(next)) }
-            } else if character == "$" || character == "`" {
-                expand(after: character, splitsWords: false)
-            } else if character == "%", isUnit {
-                readSpecifier()
-            } else {
-                append(String(character))
+    // MARK: - Statements
+
+    private mutating func run(_ statements: ArraySlice<ShellSyntax.Statement>, file: String) {
+        guard depth < Self.deepestNesting else { return variables.noteUnseenSource() }
+        depth += 1
+        defer { depth -= 1 }
+        var rest = statements
+        while isComplete, let statement = rest.popFirst() {
+            work += 1 + variables.count + blocks.count
+            switch statement {
+            case .command(let command):
+                let before = variables
+                run(command, file: file)
+                if command.isConditional { variables.merge(before) }
+            case .function(let name): functions[name] = (Self.takeBlock(&rest), file, false)
+            case .open(let kind): blocks.append(Block(kind: kind, before: variables))
+            case .branch(let isLast, let isFirst, let arguments):
+                guard var block = blocks.popLast() else { continue }
+                if !isFirst, !block.hasExited { block.outcomes.append(variables) }
+                (block.coversAllCases, block.hasExited, block.arguments) = (isLast, false, arguments)
+                variables = block.before
+                blocks.append(block)
+            case .close: closeBlock()
             }
         }
     }
 
-    private mutating func expand(after sign: Character, splitsWords: Bool) {
-        if sign == "`" { return append("`\(take(until: "`"))`", isKnown: false) }
-        let name: String
-        switch rest.first {
-        case "(": return append("$\(takeParentheses())", isKnown: false)
-        case "{": name = String(take(until: "}").dropFirst())
-        case "@", "*": name = String(rest.removeFirst())
-        default:
-            name = String(rest.prefix(while: Self.isOfAName))
-            rest = rest.dropFirst(name.count)
-        }
-        guard !name.isEmpty else { return append("$") }
-        guard let value = variables[name] else { return append("$\(name)", isKnown: false) }
-        guard splitsWords else { return append(value.text, isKnown: value.isKnown) }
-        for character in value.text {
-            if character.isWhitespace { endWord() } else { append(String(character), isKnown: value.isKnown) }
-        }
-    }
-
-    private mutating func take(until end: Character) -> String {
-        let text = rest.prefix { $0 != end }
-        rest = rest.dropFirst(text.count + 1)
-        return String(text)
-    }
-
-    /// Takes `(...)` with all pairs inside it.
-    private mutating func takeParentheses() -> String {
-        var text = ""
-        var depth = 0
-        while let character = rest.popFirst() {
-            text.append(character)
-            if character == "(" { depth += 1 }
-            if character == ")" { depth -= 1 }
-            if depth == 0 { break }
-        }
-        return text
-    }
-
-    private mutating func append(_ text: String, isKnown: Bool = true) {
-        var longer = word.take() ?? Word()
-        // A script that doubles a variable in each line must not exhaust the memory.
-        let fits = longer.text.utf8.count + text.utf8.count <= Self.longestWord
-        if fits { longer.text += text }
-        longer.isKnown = longer.isKnown && isKnown && fits
-        word = longer
-    }
-
-    /// In bytes. Enough for a variable that holds hundreds of options.
-    private static let longestWord = 64 << 10
-
-    private mutating func endWord() {
-        guard let ended = word.take() else { return }
-        if dropsNextWord {
-            dropsNextWord = false
-        } else if isAtCommandStart, let name = Self.assignedName(in: ended.text) {
-            assign(ended, to: name)
-            hasAssigned = true
-        } else if !followStructure(ended.text) {
-            command.append(ended)
-        }
-    }
-
-    private mutating func endCommand() {
-        endWord()
-        // A line may end after `&&`.
-        if hasAssigned || !command.isEmpty { isConditional = false }
-        hasAssigned = false
-        guard let program = command.first?.text else { return }
-        if [".", "source", "eval"].contains(program) { forget(Array(variables.keys)) }
-        if ["for", "select", "read", "unset", "getopts", "mapfile", "declare", "typeset"].contains(program) {
-            forget(command.dropFirst().map { Self.assignedName(in: $0.text) ?? $0.text })
-        }
-        commands.append(command)
-        command = []
-    }
-
-    // MARK: - Variables
-
-    private mutating func assign(_ assignment: Word, to name: String) {
-        let value = Word(text: String(assignment.text.drop { $0 != "=" }.dropFirst()), isKnown: assignment.isKnown)
-        let appends = assignment.text.hasPrefix("\(name)+")
-        guard variables[name] != value || appends else { return }
-        // Which of several assignments counts may depend on a condition. An array looks empty here.
-        if variables[name] != nil || value.text.isEmpty || appends || isConditional {
-            forget([name])
-        } else {
-            variables[name] = value
-            if !blocks.isEmpty { blocks[blocks.count - 1].assigned.insert(name) }
-        }
-    }
-
-    private mutating func forget(_ names: some Sequence<String>) {
-        for name in names { variables[name] = Word(text: "$\(name)", isKnown: false) }
-    }
-
-    /// Follows the shell's reserved words. Returns true if `text` is one and is no part of a command.
-    private mutating func followStructure(_ text: String) -> Bool {
-        guard !isUnit, command.isEmpty || command[0].text == "function" && text == "{" else { return false }
-        if let end = Self.blockEnds[text] {
-            command = []
-            openBlock(until: end)
-            return !["case", "for", "select"].contains(text)
-        }
-        switch text {
-        case "elif", "else": endBranch()
-        case blocks.last?.end: closeBlock()
-        case "then", "do", "!": break
-        default: return false
-        }
-        return true
-    }
-
-    private mutating func openBlock(until end: String) {
-        blocks.append((end, []))
-        isConditional = false
-    }
-
-    private mutating func endBranch() {
-        guard let assigned = blocks.last?.assigned else { return }
-        forget(assigned)
-        blocks[blocks.count - 1].assigned = []
-    }
-
     private mutating func closeBlock() {
-        endBranch()
-        blocks.removeLast()
+        guard var block = blocks.popLast() else { return }
+        if !block.hasExited, block.kind != .subshell { block.outcomes.append(variables) }
+        if !block.coversAllCases { block.outcomes.append(block.before) }
+        variables = block.outcomes.first ?? block.before
+        for outcome in block.outcomes.dropFirst() { variables.merge(outcome) }
     }
 
-    private var isAtCommandStart: Bool {
-        command.allSatisfy { ["export", "local", "readonly"].contains($0.text) }
+    /// Takes one block, and returns what is inside it.
+    private static func takeBlock(_ rest: inout ArraySlice<ShellSyntax.Statement>) -> ArraySlice<ShellSyntax.Statement>
+    {
+        var depth = 0
+        let block = rest.prefix { statement in
+            if case .open = statement { depth += 1 }
+            if case .close = statement { depth -= 1 }
+            return depth > 0
+        }
+        rest = rest.dropFirst(block.count + 1)
+        return block.dropFirst()
     }
 
-    private var isInAssignment: Bool { isAtCommandStart && word.flatMap { Self.assignedName(in: $0.text) } != nil }
+    // MARK: - Commands
 
-    /// `NAME` of `NAME=value` or `NAME+=value`.
-    private static func assignedName(in text: String) -> String? {
-        let name = text.prefix(while: isOfAName)
-        let rest = text[name.endIndex...]
-        return !name.isEmpty && (rest.hasPrefix("=") || rest.hasPrefix("+=")) ? String(name) : nil
+    private mutating func run(_ command: ShellSyntax.Command, file: String) {
+        let first = command.words[0].literal
+        let isDeclaration = ["export", "local", "readonly", "declare", "typeset"].contains(first)
+        let assignments = isDeclaration ? command.words[...] : command.words.prefix { $0.assignment != nil }
+        if first == "local" { locals += assignments.compactMap { $0.assignment?.name ?? $0.literal } }
+        for (name, value) in assignments.compactMap(\.assignment) {
+            variables[name] = forms(of: [value], splitting: false).map { $0[0] }
+        }
+        let words = command.words.dropFirst(assignments.count)
+        if first == "exit", !command.isConditional, !blocks.isEmpty { blocks[blocks.count - 1].hasExited = true }
+        let before = variables
+        var after: ScriptVariables?
+        for form in forms(of: words.map(\.parts), splitting: true) where isComplete {
+            variables = before
+            let own = zip(words, form).flatMap { ScriptWord.words(of: $1, at: SourcePlace(file: file, line: $0.line)) }
+            run(
+                ScriptCommand(
+                    outer: outer.outer + outer.words, words: own, folder: variables.text(of: "PWD"),
+                    isInBackground: command.isInBackground || outer.isInBackground,
+                    scriptArguments: blocks.first { !$0.arguments.isEmpty }?.arguments ?? []))
+            if let after { variables.merge(after) }
+            after = variables
+        }
     }
 
-    private static func isOfAName(_ character: Character) -> Bool {
-        character.isASCII && (character.isLetter || character.isNumber) || character == "_"
+    private mutating func forms(of words: [[ShellSyntax.Part]], splitting: Bool) -> [[ScriptVariables.Value]] {
+        let forms = variables.forms(of: words, splitting: splitting)
+        work += forms.joined().reduce(0) { $0 + ScriptVariables.size(of: $1) }
+        return forms
+    }
+
+    private mutating func run(_ command: ScriptCommand) {
+        guard let program = command.words.first?.text else { return }
+        let arguments = command.words.dropFirst()
+        switch program {
+        case _ where functions[program] != nil: call(program, with: command)
+        case ".", "source":
+            guard let other = open(arguments.first?.known) else { return variables.noteUnseenSource() }
+            run(ShellSyntax(other.text).statements[...], file: other.name)
+        case "eval":
+            guard let place = arguments.first?.place else { return }
+            run(
+                ShellSyntax(arguments.map(\.text).joined(separator: " "), line: place.line ?? 1).statements[...],
+                file: place.file)
+            if !arguments.allSatisfy(\.isKnown) { variables.noteUnseenSource() }
+        case "cd", "pushd", "popd": variables.set("PWD", to: arguments.last?.known?.resolved(in: command.folder))
+        case "for", "select", "read", "unset", "getopts", "mapfile", "readarray":
+            for name in arguments.prefix(while: { $0.text != "in" }) { variables.set(name.text, to: nil) }
+        case "set" where arguments.first?.text == "--": setArguments(arguments.dropFirst())
+        case "shift" where variables["@"] != nil:
+            for name in Self.argumentNames { variables[name] = [[.unknown("$(shift)")]] }
+        default:
+            commands.append(command)
+            if command.nodeos == nil { follow(command) }
+        }
+    }
+
+    /// Reads the script that a command hands to a shell, as text or as a file.
+    private mutating func follow(_ command: ScriptCommand) {
+        let saved = (variables, outer, blocks)
+        defer { (variables, outer, blocks) = saved }
+        outer = command
+        if let index = command.inlineScript {
+            let word = command.words[index]
+            outer.words.remove(at: index)
+            run(ShellSyntax(word.text, line: word.place.line ?? 1).statements[...], file: word.place.file)
+        } else if let index = command.scriptFile, let other = open(command.words[index].known) {
+            outer.words.removeSubrange(index...)
+            variables.set(
+                ShellSyntax.scriptFolder, to: command.words[index].text.resolved(in: command.folder)?.parentFolder)
+            setArguments(command.words[(index + 1)...])
+            run(ShellSyntax(other.text).statements[...], file: other.name)
+        }
+    }
+
+    private mutating func call(_ name: String, with command: ScriptCommand) {
+        guard let function = functions[name] else { return }
+        functions[name]?.isCalled = true
+        let (before, saved) = (variables, (locals, outer))
+        defer { (locals, outer) = saved }
+        (locals, outer.isInBackground) = (Self.argumentNames, command.isInBackground)
+        setArguments(command.words.dropFirst())
+        run(function.body, file: function.file)
+        for name in locals { variables[name] = before[name] }
+        let mayEndEarly = function.body.dropLast().contains {
+            if case .command(let command) = $0 { command.words[0].literal == "return" } else { false }
+        }
+        if mayEndEarly { variables.merge(before) }
+    }
+
+    private static let argumentNames = ["@"] + (1...9).map(String.init)
+
+    private mutating func setArguments(_ words: ArraySlice<ScriptWord>) {
+        let parts = words.map { word -> ShellSyntax.Part in word.isKnown ? .text(word.text) : .unknown(word.text) }
+        variables["@"] = [[.separator] + parts.flatMap { [$0, .separator] }]
+        for number in 1...9 {
+            let isCertain = !words.prefix(number).contains(where: \.isScriptArgument)
+            variables["\(number)"] = isCertain ? [Array(parts.dropFirst(number - 1).prefix(1))] : nil
+        }
     }
 }

@@ -2,38 +2,126 @@
 
 import Operations
 
-/// The settings of a systemd unit, read as systemd.syntax(7) describes.
+/// The settings of a systemd unit, or of Podman's `.container` file, read as systemd.syntax(7) describes.
 struct SystemdUnit {
-    private var settings: [(name: String, value: String)] = []
+    struct Setting {
+        var name: String
+        var value: String
+        var line: Int
 
-    /// Nil if the lines have no `ExecStart=`.
-    init?(lines: [Substring]) {
-        var pending = ""
-        // Unlike a shell, systemd skips a comment inside a continued line.
-        for line in lines.map(\.trimmed) + [""] where !line.hasPrefix("#") && !line.hasPrefix(";") {
-            pending += line
-            guard !line.hasSuffix("\\") else {
-                pending.removeLast()
-                pending += " "
-                continue
-            }
-            if let equals = pending.firstIndex(of: "=") {
-                settings.append((pending[..<equals].trimmed, pending[equals...].dropFirst().trimmed))
-            }
-            pending = ""
+        var unquoted: String {
+            value.count > 1 && value.first == value.last && ["\"", "'"].contains(value.first)
+                ? String(value.dropFirst().dropLast()) : value
         }
-        guard settings.contains(where: { $0.name == "ExecStart" }) else { return nil }
     }
 
-    /// The variables, then the commands that start the service.
-    var script: String {
-        // The variables of an `EnvironmentFile` override those of the unit.
-        let variables = values(of: "EnvironmentFile").isEmpty ? values(of: "Environment") : []
-        return (variables.map { "export \($0)" } + values(of: "ExecStart")).joined(separator: "\n")
+    private let settings: [Setting]
+    private let file: String
+    /// Where the unit is installed, if that is known, and otherwise `file`.
+    private let path: String
+
+    /// Nil if the file is no unit.
+    init?(_ file: InputFile) {
+        guard !file.text.hasPrefix("#!") else { return nil }
+        (settings, self.file) = (Self.settings(in: file.text), file.name)
+        // `systemctl cat` begins with the path.
+        let heading = file.text.prefix { !$0.isNewline }
+        path = heading.hasPrefix("# /") && heading.hasSuffix(".service") ? String(heading.dropFirst(2)) : file.name
+        guard settings.contains(where: { $0.name == "ExecStart" }) || file.text.contains("[Container]") else {
+            return nil
+        }
+    }
+
+    /// A continued value keeps its backslashes and line breaks, so that each word has its own line.
+    static func settings(in text: String) -> [Setting] {
+        var (settings, pending, first) = ([Setting](), "", 1)
+        let lines = text.trimmingPrefix("\u{FEFF}").split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
+        for (number, line) in zip(1..., lines.map(\.trimmed) + [""]) {
+            if pending.isEmpty { first = number }
+            // Unlike a shell, systemd skips a comment inside a continued line.
+            if line.hasPrefix("#") || line.hasPrefix(";") {
+                if !pending.isEmpty { pending += "\\\n" }
+            } else if line.hasSuffix("\\") {
+                pending += "\(line.dropLast()) \\\n"
+            } else {
+                pending += line
+                if let equals = pending.firstIndex(of: "=") {
+                    settings.append(
+                        Setting(
+                            name: pending[..<equals].trimmed, value: pending[equals...].dropFirst().trimmed, line: first
+                        ))
+                }
+                pending = ""
+            }
+        }
+        return settings
     }
 
     /// An empty value discards the earlier ones.
-    private func values(of name: String) -> [String] {
-        settings.filter { $0.name == name }.map(\.value).reversed().prefix { !$0.isEmpty }.reversed()
+    subscript(name: String) -> [Setting] {
+        settings.filter { $0.name == name }.reversed().prefix { !$0.value.isEmpty }.reversed()
+    }
+
+    /// The commands that start the service.
+    var commands: [Setting] {
+        guard var image = self["Image"].last else { return self["ExecStart"] }
+        let options = ["Network", "Volume", "Mount", "User"].flatMap { name in
+            self[name].map { "--\(name.lowercased())=\($0.value)" }
+        }
+        let rest = (self["PodmanArgs"] + [image] + self["Exec"]).map(\.value)
+        image.value = (["podman run"] + options + rest).joined(separator: " ")
+        return [image]
+    }
+
+    /// Without `.service`. Nil if the file's name does not show it, as that of a template does not.
+    var name: String? {
+        let names = path.split(separator: "/").suffix(2).compactMap {
+            $0.wholeMatch(of: /(.*[^@])\.(service|service\.d|container)/)?.1
+        }
+        return names.last.map(String.init)
+    }
+
+    /// The user whose own service manager runs the unit.
+    var manager: String? { path.contains("/.config/") ? path.homeFolder?.lastPathPart : nil }
+
+    /// Nil if it is not known before the service runs.
+    var user: String? {
+        guard !Self.isTrue(self["DynamicUser"].last?.value ?? "") else { return nil }
+        return expanded(self["User"].last?.value ?? manager ?? "root")
+    }
+
+    var workingFolder: String? {
+        expanded(String((self["WorkingDirectory"].last?.value ?? (manager == nil ? "/" : "%h")).trimmingPrefix("-")))?
+            .resolved(in: nil)
+    }
+
+    /// Those of `%i` and the like that are known.
+    var specifiers: [String: String] {
+        var all = manager == nil ? ["%E": "/etc", "%S": "/var/lib", "%h": "/root"] : ["%h": path.homeFolder ?? ""]
+        all["%i"] = name?.split(separator: "@").dropFirst().first.map(String.init)
+        return all
+    }
+
+    /// Nil if an unknown specifier remains.
+    func expanded(_ value: String) -> String? {
+        let text = specifiers.reduce(value) { $0.replacing($1.key, with: $1.value) }
+        return text.contains("%") ? nil : text
+    }
+
+    var isolation: Launcher.Isolation? {
+        ["PrivateNetwork", "NetworkNamespacePath"].compactMap { self[$0].last }.first {
+            Self.isolates($0.name, $0.value)
+        }.map {
+            Launcher.Isolation(
+                place: SourcePlace(file: file, line: $0.line), cause: $0.name, remedy: "remove this line")
+        }
+    }
+
+    static func isolates(_ name: String, _ value: String) -> Bool {
+        name == "NetworkNamespacePath" || name == "PrivateNetwork" && isTrue(value)
+    }
+
+    private static func isTrue(_ value: String) -> Bool {
+        ["1", "yes", "y", "true", "t", "on"].contains(value.lowercased())
     }
 }

@@ -31,6 +31,7 @@ import Testing
 
     private func change(_ folder: SetupFolder, _ body: (inout FolderChange) throws -> Void) throws {
         var change = try FolderChange(folder)
+        change.springUtil = .missing
         try body(&change)
         try change.write()
     }
@@ -90,8 +91,9 @@ import Testing
             for _ in 0..<2 { try change(folder) { try $0.addRegion("west=10.1.0.1,10.1.0.2,10.1.0.3", witnesses: []) } }
             #expect(try !archive(folder, "west-1").configuration.joins)
             #expect(throws: CommandError.self) { try GroupFile.update(from: "\(folder.path)/east-1.tar", in: scratch) }
-            #expect(try GroupFile.update(from: "\(folder.path)/east-2.tar", in: scratch).contains("restart prodha@2"))
-            #expect(try GroupFile.update(from: "\(folder.path)/east-2.tar", in: scratch).contains("up to date"))
+            #expect(
+                try GroupFile.update(from: "\(folder.path)/east-2.tar", in: scratch).text.contains("restart prodha@2"))
+            #expect(try GroupFile.update(from: "\(folder.path)/east-2.tar", in: scratch).text.contains("up to date"))
             let loaded = ConfigurationLoader.load(file: "\(scratch)/group.yaml", environment: [:], purpose: .tool)
             let file = try #require(loaded.configuration)
             #expect(file.isActive && file.apiHostNames == ["bp2"] && file.apiTLS != nil && file.regions.count == 2)

@@ -1,32 +1,113 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Foundation
+import POSIX
 import Testing
 
 @testable import Setup
 
-/// What bash prints for a script, as if it were pasted: a failure does not end the shell.
-private func bash(_ script: String) throws -> String {
-    let (process, output) = (Process(), Pipe())
-    process.executableURL = URL(filePath: "/bin/bash")
-    process.arguments = ["-c", script]
-    (process.standardOutput, process.standardError) = (output, output)
-    try process.run()
-    defer { process.waitUntilExit() }
-    return String(decoding: output.fileHandleForReading.readDataToEndOfFile(), as: UTF8.self)
-}
-
 @Suite struct InstallationStepsTests {
     @Test func nodeosIsNotRestartedIfItsFileWasNotInstalled() throws {
         let plan = try GroupPlan(["east=a,b,c"])
-        let steps = InstallationSteps(plan: plan, hasNodeos: true, configFile: "/main net;/config.ini")
-        let pasted = steps.section(for: plan.machines[0]).dropFirst(2).joined(separator: "\n")
+        let steps = InstallationSteps(
+            plan: plan, services: ["east-1": NodeosService(configFile: "/main net;/config.ini")])
+        let pasted = steps.step(for: plan.machines[0]).lines.dropFirst().joined(separator: "\n")
         func run(installExits code: Int) throws -> String {
             try bash(
-                "tar() { :; }; install() { echo \"${@: -1}\"; return \(code); }; systemctl() { echo $1; }\n" + pasted)
+                "prodha() { :; }; install() { echo \"${@: -1}\"; return \(code); }; systemctl() { echo $1; }\n" + pasted
+            )
         }
         #expect(try run(installExits: 0) == "/main net;/config.ini\nrestart\nenable\n")
         #expect(try run(installExits: 1) == "/main net;/config.ini\n")
+    }
+
+    private static let machines: [(file: String, script: String, wanted: [String])] = [
+        (
+            "start.sh", "D=/opt/main\nnodeos --data-dir $D/data --config-dir $D &",
+            [
+                "-o \"$(stat -Lc %U /opt/main/data)\"", "bp prodha stop-nodeos /opt/main/config.ini",
+                "'cd /opt/main && bash ./start.sh'",
+            ]
+        ),
+        (
+            "/srv/bp/node",
+            "cd \"$(dirname \"$0\")\"\ncase \"$1\" in\nstart) sudo -u eos nodeos --config-dir etc -c bp.ini & ;;\nesac",
+            ["-o eos /etc/prodha/nodeos.ini /srv/bp/etc/bp.ini", "su - root", "./node start'"]
+        ),
+        (
+            "/home/eos/run.sh", "exec nodeos --config-dir ~/main",
+            ["/home/eos/main/config.ini", "setsid -f bash ./run.sh"]
+        ),
+        (
+            "node@wax.service", "User=%i\nWorkingDirectory=/srv/%i\nExecStart=/bin/nodeos --config-dir . -e",
+            [
+                "-o wax /etc/prodha/nodeos.ini /srv/wax/config.ini", "First remove --enable-stale", "daemon-reload",
+                "restart node@wax",
+            ]
+        ),
+        (
+            "/dev/fd/9", "# /lib/systemd/system/eos.service\nExecStart=/bin/nodeos",
+            ["-o root", "/root/.local/share/eosio", "restart eos"]
+        ),
+        (
+            "/home/a/.config/systemd/user/n.service", "ExecStart=nodeos --config-dir %h",
+            ["-o a ", "--user -M a@ restart n"]
+        ),
+        (
+            "/srv/run.sh",
+            "docker run -d --name bp --net host -u 1000:1000 -v /srv/eos:/eos img nodeos --config-dir /eos/etc",
+            ["-o 1000 /etc/prodha/nodeos.ini /srv/eos/etc/config.ini", "docker restart -t 600 bp"]
+        ),
+        ("/srv/run.sh", "docker run -d --name bp --net host img nodeos -e -d /data", ["${NODEOS_RESTART:?}"]),
+        (
+            "unit", "User=%i\nExecStart=nodeos --config-dir $D",
+            ["${NODEOS_CONFIG:?}", "${NODEOS_UNIT:?}", "${NODEOS_USER:?}"]
+        ),
+    ]
+
+    @Test(arguments: machines) func theCommandsFitTheScriptOrUnit(_ file: String, _ script: String, _ wanted: [String])
+        throws
+    {
+        let steps = try Outcome("") { $0.scripts = [InputFile(name: file, text: script)] }.setup.nextSteps(in: "f")
+        for text in wanted { #expect(steps.contains(text)) }
+        #expect(!steps.contains("/etc/nodeos") && !steps.contains("restart nodeos &&"))
+    }
+
+    @Test func eachMachineKeepsItsOwnUnitAndANewOneGetsTheLast() throws {
+        let units = ["a", "b", "c"].map {
+            InputFile(name: "\($0).service", text: "ExecStart=nodeos --config-dir /\($0)")
+        }
+        let (setup, scratch) = (try Outcome("") { $0.scripts = units }.setup, try Scratch())
+        #expect(setup.steps(in: "f").first { $0.host == "192.0.2.2" }?.commands.contains("systemctl restart b") == true)
+        try SetupFolder(scratch.path).create(setup)
+        var change = try FolderChange(SetupFolder(scratch.path))
+        try change.addPeer("192.0.2.4", witnesses: [])
+        #expect(try change.write().text.contains("/c/config.ini") && !scratch.state().isEmpty)
+    }
+
+    @Test func onlyTheNodeosThatReadsTheFileIsStopped() throws {
+        let scratch = try Scratch()
+        try FileManager.default.createSymbolicLink(atPath: "\(scratch.path)/nodeos", withDestinationPath: "/bin/bash")
+        let input = Pipe()
+        defer { try? input.fileHandleForWriting.close() }
+        let processes = try ["eos", "wax"].map { chain -> pid_t in
+            let (file, output) = (try scratch.write("\(chain)/config.ini", ""), Pipe())
+            // bash runs what follows -c, and setup reads the last --config.
+            let id = try spawn(
+                ["\(scratch.path)/nodeos", "-c", "echo; read", "--config", file], environment: [:], isolation: .none,
+                input: .descriptor(input.fileHandleForReading.fileDescriptor),
+                output: .descriptor(output.fileHandleForWriting.fileDescriptor))
+            _ = output.fileHandleForReading.readData(ofLength: 1)
+            return id
+        }
+        defer { for id in processes where kill(id, SIGKILL) == 0 { waitpid(id, nil, 0) } }
+        func running(_ chain: String) throws -> [NodeosProcess] {
+            try NodeosProcess.all(reading: "\(scratch.path)/\(chain)/config.ini")
+        }
+        let found = try running("eos")
+        try #require(found.map(\.id) == [processes[0]])
+        try found[0].stop()
+        #expect(try running("eos").isEmpty && running("wax").count == 1)
     }
 
     @Test func aTurnEndsWithTheFirstBlockOfTheNextProducer() {

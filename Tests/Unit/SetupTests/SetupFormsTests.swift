@@ -11,70 +11,12 @@ import Vocabulary
 @testable import Configuration
 @testable import Setup
 
-private let publicKey = "EOS6MRyAjQq8ud7hVNYcfnVPJqcVpscN5So8BhtHuGYqET5GDW5CV"
-private let privateKey = "5KQwrPbwdL6PhXujxW37FSSQZ1JiwsST4cqQzDeyXtP79zkvFD3"
-private let friend = "EOS7s7hn59GKtNjiQ2t9CHwB9RWsdNDNecnqm9ZthD1TYrpQTFPp4"
-private let producer = "producer-name = yourbp\nsignature-provider = \(publicKey)=KEY:\(privateKey)\n"
-private let chainAPI = "plugin = eosio::chain_api_plugin\n"
-
-/// The result of setup for one file and the machines 192.0.2.1 to 192.0.2.3.
-private struct Outcome {
-    struct Files {
-        var host: String
-        var prodha: Configuration
-        var gate: NodeosSettings.P2P
-        var text: String
-        var nodeos: NodeosConfigFile { .options(in: text) }
-
-        func values(_ name: String) -> [String] { nodeos[name].map(\.value) }
-    }
-
-    let setup: GroupSetup
-    let machines: [Files]
-    var consents: Set<SetupConsent> { Set(setup.notes.compactMap(\.consent)) }
-
-    init(
-        _ text: String, start: String = producer + chainAPI, hosts: String = "192.0.2.1,192.0.2.2,192.0.2.3",
-        name: String? = nil, others: [String] = [], choose: (inout GroupSetup.Choices) -> Void = { _ in }
-    ) throws {
-        let files = try ([text] + others).map { text in
-            let file = FileManager.default.temporaryDirectory.appending(path: "prodha-form-\(UUID()).ini")
-            try (start + text).write(to: file, atomically: true, encoding: .utf8)
-            return file.path
-        }
-        defer { for file in files { try? FileManager.default.removeItem(atPath: file) } }
-        var choices = GroupSetup.Choices()
-        choose(&choices)
-        let setup = try GroupSetup(GroupPlan(["east=\(hosts)"], name: name), nodeosFiles: files, choices: choices)
-        self.setup = setup
-        machines = try setup.plan.machines.map { machine in
-            let nodeos = try #require(setup.nodeos[machine])
-            let bytes = Array(setup.plan.configuration(of: machine, beside: nodeos).utf8)
-            let result = ConfigurationLoader.load(bytes: bytes, file: "group.yaml", environment: [:], purpose: .tool)
-            let prodha = try #require(result.configuration, "\(result.diagnostics)")
-            return Files(
-                host: machine.address.host, prodha: prodha, gate: try #require(prodha.nodeos.p2p), text: nodeos.text)
-        }
-    }
-
-    func notes(_ words: String) -> Bool { setup.notes.contains { $0.text.contains(words) } }
-}
-
 private struct SeededNumbers: RandomNumberGenerator {
     var state: UInt64
 
     mutating func next() -> UInt64 {
         state = state &* 6_364_136_223_846_793_005 &+ 1_442_695_040_888_963_407
         return (state ^ state >> 32) &* 0x9e37_79b9_7f4a_7c15
-    }
-}
-
-private func refusal(_ body: () throws -> Outcome) -> String {
-    do {
-        _ = try body()
-        return "none"
-    } catch {
-        return "\(error)"
     }
 }
 
@@ -122,6 +64,62 @@ private func refusal(_ body: () throws -> Outcome) -> String {
         #expect(try !Outcome(lines) { $0.accepted = [.openAPI] }.machines[0].nodeos.usesHTTPCategories)
         let before = try Outcome(lines + "\nplugin = eosio::producer_api_plugin")
         #expect(before.consents == [] && !before.machines[0].nodeos.usesHTTPCategories)
+    }
+
+    @Test(arguments: [
+        "", "http-server-address = 0.0.0.0:8888", "plugin = eosio::producer_api_plugin", "http-server-address =",
+        """
+        plugin = eosio::producer_api_plugin
+        http-server-address = http-category-address
+        http-category-address = chain_ro,0.0.0.0:8888
+        http-category-address = chain_rw,0.0.0.0:8888
+        http-category-address = producer_ro,localhost:8889
+        http-category-address = producer_rw,localhost:8889
+        """,
+    ])
+    func linksStateSizeAndSnapshotsAreServedWithTheProducerAPIOnly(_ lines: String) throws {
+        let nodeos = try Outcome(lines).machines[1].nodeos
+        #expect(nodeos.plugins.isSuperset(of: ["net_api_plugin", "db_size_api_plugin"]))
+        func addresses(_ category: String) -> [String] {
+            nodeos.httpCategories.filter { $0.category == category }.map(\.address)
+        }
+        for category in ["net_ro", "db_size", "snapshot"] { #expect(addresses(category) == addresses("producer_rw")) }
+        #expect(addresses("net_rw") == [])
+    }
+
+    @Test func theCheckOfDisksLearnsWhereNodeosWrites() throws {
+        let lines = "blocks-dir = /blocks\nstate-dir = /home/eos/state\nresource-monitor-space-threshold = 96"
+        let settings = try Outcome(lines) { $0.arguments = ["-d /data"] }.machines[0].prodha.nodeos
+        #expect(settings.dataDirectories == ["/data", "/blocks"] && settings.diskThreshold == 96)
+    }
+
+    @Test func anAddressOnTheNetworkGetsNoNetAPI() throws {
+        let outcome = try Outcome("http-server-address = 0.0.0.0:8888") { $0.accepted = [.openAPI] }
+        #expect(!outcome.machines[0].text.contains("net_api") && outcome.notes("are skipped"))
+    }
+
+    @Test func everyPortThatShowsUncommittedBlocksIsNamed() throws {
+        let outcome = try Outcome("plugin = eosio::state_history_plugin\nhttp-server-address = 0.0.0.0:80")
+        let notes = outcome.setup.notes.filter { $0.text.contains("uncommitted") }
+        #expect(notes.map(\.place.line) == [5, 4] && outcome.notes("state history at 127.0.0.1:8080"))
+        #expect(try !Outcome("state-history-endpoint = 0.0.0.0:8080", start: producer).notes("uncommitted"))
+    }
+
+    @Test func optionsThatKeepAStoppedChainFromStartingGetAWarning() throws {
+        let limits = try Outcome("max-irreversible-block-age = 1800\nmax-reversible-blocks = 100")
+        #expect(limits.setup.findings.map(\.line) == [4, 5] && limits.consents == [])
+        #expect(try Outcome("max-irreversible-block-age = -1\nmax-reversible-blocks = 0").setup.findings == [])
+        #expect(try Outcome("") { $0.arguments = ["--delete-all-blocks"] }.notes("deletes the chain"))
+        let once = InputFile(name: "start.sh", text: "[ -d state ] || S='--snapshot s'\nnodeos -d d $S")
+        #expect(try !Outcome("") { $0.scripts = [once] }.notes("does not start again"))
+    }
+
+    @Test func everyFileGetsAllItsFindings() throws {
+        let warning = "max-irreversible-block-age = 60"
+        #expect(try Outcome(warning, others: [warning, ""]).setup.findings.map(\.file) == ["1.ini", "2.ini"])
+        let errors = "max-clients = many\np2p-listen-endpoint = x"
+        let text = refusal { try Outcome(errors, others: [errors, warning]) }
+        for place in ["1.ini:4:", "1.ini:5:", "2.ini:4:", "2.ini:5:", "3.ini:4:"] { #expect(text.contains(place)) }
     }
 
     // MARK: - Links
@@ -282,11 +280,11 @@ private func refusal(_ body: () throws -> Outcome) -> String {
         let pair = "[\"\(publicKey)\",\"\(privateKey)\"]"
         for own in [pair, "'\(pair)'", pair.replacing(",", with: ", ")] {
             let arguments = "nodeos --allowed-connection specified --peer-key \"\(friend)\" --peer-private-key \(own)"
-            let moved = try NodeosCommandLine(arguments: arguments).moved
+            let moved = try #require(NodeosStart(arguments: arguments).commandLine).moved
             #expect(moved.map(\.value) == ["specified", "\"\(friend)\"", pair])
         }
-        #expect(throws: CommandError.self) {
-            try NodeosCommandLine(arguments: "nodeos --agent-name A&B --p2p-peer-address a:1")
+        #expect(throws: SetupNote.self) {
+            try NodeosStart(arguments: "nodeos --agent-name A&B --p2p-peer-address a:1")
         }
     }
 
@@ -303,9 +301,10 @@ private func refusal(_ body: () throws -> Outcome) -> String {
         let outcome = try Outcome(
             "http-server-address = 127.0.0.1:1111\np2p-peer-address = a:1\n", start: chainAPI
         ) {
-            $0.arguments =
+            $0.arguments = [
                 "/usr/bin/nodeos -ep yourbp -d /data --http-server-addr=127.0.0.1:2222 --p2p-peer-address b:1 "
-                + "--signature-provider \(publicKey)=KEY:\(privateKey) --blocks-dir /blocks --max-transaction-time -1"
+                    + "--signature-provider \(publicKey)=KEY:\(privateKey) --blocks-dir /blocks --max-transaction-time -1"
+            ]
         }
         let files = outcome.machines[0]
         #expect(files.values("http-category-address").first == "chain_ro,127.0.0.1:2222")
@@ -314,38 +313,6 @@ private func refusal(_ body: () throws -> Outcome) -> String {
         #expect(outcome.notes("--p2p-peer-address, --producer-name, --signature-provider from nodeos's command line"))
         #expect(outcome.notes("keep --blocks-dir, --data-dir on"))
         #expect(!(files.text + outcome.setup.text + "\(outcome.setup.notes)").contains(privateKey))
-    }
-
-    @Test(arguments: [
-        "PORT=9010\nHERE=$(pwd)\n$HERE/bin/nodeos \\\n  --p2p-listen-endpoint 0.0.0.0:$PORT \\\n  --data-dir $HERE\"/d\" -p 'bp' \"$@\" >> log 2>&1 & echo $! > pid",
-        "# nodeos --p2p-peer-address a:1\nexport ARGS=\"--p2p-listen-endpoint=0.0.0.0:9010 -pbp\"\nkillall nodeos\nexec nodeos ${ARGS}",
-        "[Service]\nEnvironment=\"NAME=bp\"\nExecStart=/usr/bin/nodeos --p2p-listen-endpoint 0.0.0.0:9010 \\\n --producer-name ${NAME}\nUser=eos",
-        "D=\"$( cd \"$( dirname \"$0\" )\" && pwd )\"\nnodeos -d \"$D\" --p2p-listen-endpoint 0.0.0.0:9010 -p bp",
-        "A='--p2p-listen-endpoint 0.0.0.0:9010 -p bp'\nif [ -d data ]; then nodeos $A; else nodeos --genesis-json g.json $A; fi",
-        "[Service]\n ExecStart = -/usr/bin/nodeos \\\n# --p2p-peer-address a:1 \\\n --p2p-listen-endpoint 0.0.0.0:9010 \\\n  ; why\n -p ${N}\nEnvironment=N=bp",
-        "ExecStart=/bin/nodeos -p old\nExecStart=\nExecStart=/bin/nodeos -d /a;b/%i --p2p-listen-endpoint 0.0.0.0:9010 -p bp",
-        "docker run --name nodeos --net=host -v /a:/nodeos -d img nodeos --p2p-listen-endpoint 0.0.0.0:9010 -p bp",
-        "sudo -u nodeos -H nodeos -d /var/nodeos --p2p-listen-endpoint 0.0.0.0:9010 -p bp",
-        "[ -d d ] || X=1\nP=9010\nmain() {\n N=bp\n if true; then nodeos --p2p-listen-endpoint 0.0.0.0:$P -p $N; fi\n}\nmain",
-    ])
-    func theOptionsOfAStartScriptAreFound(_ script: String) throws {
-        let moved = try NodeosCommandLine(script: script, file: "start.sh").moved
-        #expect(moved.map { "\($0.name)=\($0.value)" } == ["p2p-listen-endpoint=0.0.0.0:9010", "producer-name=bp"])
-    }
-
-    @Test(arguments: [
-        "echo hello", "nodeos --p2p-peer-address $SEED", "nodeos -e $MORE", "nodeos -p a\nnodeos -p b",
-        "P=a\n[ -f x ] && P=b\nnodeos -p $P", "A=(--p2p-peer-address a:1)\nnodeos \"${A[@]}\"",
-        "nodeos -p a $(cat more)", "if [ -f x ]; then\n X=\"--http-server-address 0.0.0.0:8888\"\nfi\nnodeos -e $X",
-        "if a; then P=a; else nodeos -p $P; fi", "[ -f x ] &&\n P=a\nnodeos -p $P", "a || { b; P=a; }\nnodeos -p $P",
-        "case $1 in a) P=a;; b) nodeos -p $P;; esac", "function f { P=a; }\nnodeos -p $P", "(P=a)\nnodeos -p $P",
-        "while a; do P=a; done\nnodeos -p $P", "P=a\nfor P in b; do nodeos -p $P; done", "P=a\n. ./env\nnodeos -p $P",
-        "P=a\nread P\nnodeos -p $P", "P=a\nP+=a\nnodeos -p $P", "ExecStart=/bin/nodeos -p %i",
-        "docker run --name nodeos -p 8888:8888 img nodeos -p bp",
-        "Environment=P=a\nEnvironmentFile=/etc/p\nExecStart=/bin/nodeos -p ${P}",
-    ])
-    func aScriptThatOnlyAShellCouldUnderstandIsRefused(_ script: String) {
-        #expect(throws: CommandError.self) { try NodeosCommandLine(script: script, file: "start.sh") }
     }
 
     // MARK: - Addresses

@@ -1,0 +1,33 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import FoundationEssentials
+import Operations
+import POSIX
+
+/// `setup.json` in the setup folder: what the folder was made from, and what its archives do not tell.
+struct SetupRecord: Codable {
+    private static let file = "setup.json"
+
+    /// `SetupRequest.digests`.
+    var request: [String: [String]]
+    /// By the name of each machine that has a nodeos.
+    var services: [String: NodeosService]
+    var steps: [SetupStep]
+
+    /// Nil for a folder of an older version.
+    static func read(in folder: String) throws(CommandError) -> Self? {
+        let path = "\(folder)/\(file)"
+        if access(path, F_OK) != 0, [ENOENT, ENOTDIR].contains(errno) { return nil }
+        do { return try JSONDecoder().decode(Self.self, from: Data(contentsOf: URL(filePath: path))) } catch {
+            throw .cannotWrite(
+                "cannot read \(path): check its permissions, or restore the setup folder from its backup")
+        }
+    }
+
+    func write(in folder: String) throws(CommandError) {
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
+        guard let json = try? encoder.encode(self) else { preconditionFailure("a record has only texts and flags") }
+        try NewFile.update("\(folder)/\(Self.file)", Array(json) + "\n".utf8)
+    }
+}

@@ -1,0 +1,59 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Configuration
+import FoundationEssentials
+import Operations
+import POSIX
+
+/// One of the operator's files. It is read once, because it may be a pipe.
+public struct InputFile: Hashable, Sendable {
+    /// As the operator gave it. A relative path is taken for a copy.
+    var name: String
+    var text: String
+
+    /// Its absolute path on this machine. Nil for a pipe.
+    var path: String? {
+        name.isWithin("/dev") || name.isWithin("/proc")
+            ? nil : name.resolved(in: FileManager.default.currentDirectoryPath)
+    }
+
+    /// A file that this one names. A copy of it may lie beside this one.
+    func neighbour(_ path: String) -> InputFile? {
+        let places = [path, self.path.flatMap { path.lastPathPart.resolved(in: $0.parentFolder) }].compactMap(\.self)
+        let found = (name.hasPrefix("/") ? places : places.reversed()).first { place in
+            var status = stat()
+            return place != self.path && stat(place, &status) == 0 && status.st_mode & S_IFMT == S_IFREG
+        }
+        return found.flatMap { try? InputFile(reading: $0) }
+    }
+}
+
+extension InputFile {
+    public init(reading name: String) throws(CommandError) {
+        do { self.init(name: name, text: try NodeosConfigFile.text(of: name)) } catch {
+            throw .badConfiguration("\(error)")
+        }
+    }
+}
+
+/// Paths as text, because they are of another machine.
+extension String {
+    var lastPathPart: String { String(split(separator: "/").last ?? "") }
+    var parentFolder: String { "/" + split(separator: "/").dropLast().joined(separator: "/") }
+    /// `/home/NAME`, if the path is below that.
+    var homeFolder: String? { hasPrefix("/home/") ? "/" + split(separator: "/").prefix(2).joined(separator: "/") : nil }
+
+    func isWithin(_ folder: String) -> Bool {
+        hasPrefix("/") && split(separator: "/").starts(with: folder.split(separator: "/"))
+    }
+
+    /// The absolute path, without `.` and `..`. Nil if it is relative to an unknown folder.
+    func resolved(in folder: String?) -> String? {
+        guard let whole = hasPrefix("/") ? self : folder.map({ "\($0)/\(self)" }) else { return nil }
+        var parts: [Substring] = []
+        for part in whole.split(separator: "/") where part != "." {
+            if part == ".." { _ = parts.popLast() } else { parts.append(part) }
+        }
+        return "/" + parts.joined(separator: "/")
+    }
+}

@@ -1,0 +1,84 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Configuration
+import FoundationEssentials
+import Operations
+import POSIX
+import Vocabulary
+
+/// Unpacks a machine's archive. It replaces no file, so the files of two groups or machines never mix, and it can be
+/// repeated, also after an interruption.
+public enum ArchiveInstallation {
+    public static func run(_ path: String, in root: String = UsualFile.folder, isDryRun: Bool = false)
+        throws(CommandError) -> SetupReport
+    {
+        let archive = try MachineArchive(reading: path)
+        let folder = root + (archive.groupName.map { "/\($0)" } ?? "")
+        guard access(root, W_OK | X_OK) == 0 else {
+            throw .cannotWrite("cannot write \(root): \(errorText()); install the package, and run this as root")
+        }
+        var entries =
+            (archive.groupName == nil ? [] : [Tar.Entry(name: "", bytes: [], access: .folder)]) + archive.entries
+        // The archives of version 0.1.0 may lack this entry.
+        if let first = entries.firstIndex(where: { $0.name.hasPrefix("tls/") }), entries[first].name != "tls/" {
+            entries.insert(Tar.Entry(name: "tls/", bytes: [], access: .folder), at: first)
+        }
+        for index in entries.indices { entries[index].name = "\(folder)/\(entries[index].name)" }
+        let others = entries.filter {
+            !$0.name.hasSuffix("/") && access($0.name, F_OK) == 0 && !NewFile.holds($0.name, $0.bytes)
+        }
+        guard others.isEmpty else {
+            throw .cannotWrite(
+                "nothing was installed, because \(path) differs from \(enumeration(others.map(\.name))); take a change of "
+                    + "members with --update, or remove the files if no group uses them")
+        }
+        let due = entries.filter { !isInPlace($0) }
+        for entry in due where !isDryRun { try put(entry) }
+        let name = archive.machine.name
+        return SetupReport(
+            isChanged: !due.isEmpty, isDryRun: isDryRun, directory: folder,
+            summary: [
+                due.isEmpty
+                    ? "\(folder) has the files of \(name) already" : "installed the files of \(name) in \(folder)"
+            ])
+    }
+
+    private static func mode(of entry: Tar.Entry) -> mode_t { (mode_t(entry.access.mode, radix: 8) ?? 0o600) & 0o755 }
+
+    /// As with tar, the files stay with the caller unless that is root and the user exists.
+    private static func owner(of entry: Tar.Entry) -> (user: uid_t, group: gid_t) {
+        guard geteuid() == 0, let user = getpwnam(entry.access.owner)?.pointee else { return (geteuid(), getegid()) }
+        return (user.pw_uid, user.pw_gid)
+    }
+
+    private static func isInPlace(_ entry: Tar.Entry) -> Bool {
+        var status = stat()
+        return stat(entry.name, &status) == 0 && status.st_mode & 0o777 == mode(of: entry)
+            && status.st_uid == owner(of: entry).user
+    }
+
+    private static func put(_ entry: Tar.Entry) throws(CommandError) {
+        if entry.name.hasSuffix("/") {
+            guard mkdir(entry.name, 0o700) == 0 || errno == EEXIST else {
+                throw .cannotWrite(entry.name, number: errno)
+            }
+        } else if access(entry.name, F_OK) != 0 {
+            try NewFile.write(entry.name, entry.bytes)
+        }
+        let (user, group) = owner(of: entry)
+        guard chown(entry.name, user, group) == 0, chmod(entry.name, mode(of: entry)) == 0 else {
+            throw .cannotWrite(entry.name, number: errno)
+        }
+    }
+}
+
+extension NewFile {
+    static func holds(_ path: String, _ bytes: [UInt8]) -> Bool {
+        (try? Data(contentsOf: URL(filePath: path))) == Data(bytes)
+    }
+
+    /// Like `replace`, but leaves a file alone that has this content.
+    static func update(_ path: String, _ bytes: [UInt8]) throws(CommandError) {
+        if !holds(path, bytes) { try replace(path, bytes) }
+    }
+}

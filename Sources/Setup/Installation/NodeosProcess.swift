@@ -1,0 +1,65 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import FoundationEssentials
+import Operations
+import POSIX
+
+/// A nodeos on this machine that no service manager knows. Its `config.ini` tells it from those of other chains.
+public struct NodeosProcess {
+    public static let timeout = NodeosService.stopTimeout
+    private static let interval = Duration.milliseconds(20)
+
+    public let id: pid_t
+
+    public static func all(reading file: String) throws(CommandError) -> [Self] {
+        guard let wanted = identity(of: file) else { throw .usage("cannot find \(file): \(errorText())") }
+        let ids = ((try? FileManager.default.contentsOfDirectory(atPath: "/proc")) ?? []).compactMap { pid_t($0) }
+        return ids.sorted().map(Self.init).filter { $0.configFile.flatMap(identity) == wanted }
+    }
+
+    /// Asks it to end, and waits. It is never killed, because that would leave its database dirty.
+    public func stop() throws(CommandError) {
+        guard kill(id, SIGTERM) == 0 || errno == ESRCH else {
+            throw CommandError(
+                "cannot stop process \(id): \(errorText()); run this as root", name: "not_stopped", exitCode: 1)
+        }
+        let deadline = ContinuousClock.now + .seconds(Self.timeout)
+        while isRunning {
+            guard ContinuousClock.now < deadline, !Invocation.current.isStopped else {
+                throw CommandError(
+                    "process \(id) has not ended yet; see nodeos's log, and repeat this", name: "not_stopped",
+                    exitCode: 1)
+            }
+            Pause.until(.now + Self.interval)
+        }
+    }
+
+    /// A zombie has released its files and ports.
+    private var isRunning: Bool { read("stat").split(separator: ")").last.map { !$0.hasPrefix(" Z") } ?? false }
+
+    /// As a path that is right here even if the process has other mounts. Nil if it is no nodeos.
+    private var configFile: String? {
+        let words = read("cmdline").split(separator: "\0", omittingEmptySubsequences: false).map(String.init)
+        guard words[0].lastPathPart.hasPrefix("nodeos") else { return nil }
+        let home = read("environ").split(separator: "\0").first { $0.hasPrefix("HOME=") }.map {
+            String($0.dropFirst(5))
+        }
+        let arguments = words.dropFirst().map { ScriptWord(text: $0, place: SourcePlace(file: words[0])) }
+        let path = (try? NodeosCommandLine(forms: [arguments]))?.configFile(home: home)
+        return path.map { "/proc/\(id)/\($0.hasPrefix("/") ? "root" : "cwd/")\($0)" }
+    }
+
+    /// Empty if the process has ended.
+    private func read(_ name: String) -> String {
+        guard let file = fopen("/proc/\(id)/\(name)", "re") else { return "" }
+        defer { fclose(file) }
+        var bytes = [UInt8](repeating: 0, count: 128 << 10)
+        let count = fread(&bytes, 1, bytes.count, file)
+        return String(decoding: bytes.prefix(count), as: UTF8.self)
+    }
+
+    private static func identity(of path: String) -> [UInt]? {
+        var status = stat()
+        return stat(path, &status) == 0 ? [status.st_dev, status.st_ino] : nil
+    }
+}

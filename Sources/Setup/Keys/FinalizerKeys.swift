@@ -1,0 +1,137 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Configuration
+import Keys
+import Operations
+import Vocabulary
+
+/// Gives each nodeos on a chain with Savanna a finalizer key of its own, and has the commands that tell the chain.
+struct FinalizerKeys: Sendable {
+    /// How the leader makes its key the one that the chain counts.
+    struct Activation: Sendable {
+        static let keyFile = "finalizer-permission.key"
+
+        var account: String
+        var permission: String
+        let key = NewKey()
+
+        func block(finalizerKey: String, in folder: String) -> [String] {
+            [
+                "  finalizer:", "    finalizer_key: \(finalizerKey)", "    account: \(quoted(account))",
+                "    permission: \(quoted(permission))", "    key_file: \(folder)/\(Self.keyFile)",
+            ]
+        }
+    }
+
+    private(set) var notes: [SetupNote] = []
+    /// Before the group produces, because its checks want the keys registered.
+    private(set) var registration: [SetupStep] = []
+    /// When all machines run, because the keys of a new policy must vote.
+    private(set) var policy: [SetupStep] = []
+
+    init() {}
+
+    init(for all: inout [GuardedNodeos], _ choices: GroupSetup.Choices) {
+        let old = all.map { $0.ini.options.finalizerProviders.first }
+        let permission = choices.finalizerPermission
+        guard old.contains(where: { $0 != nil }) || choices.running?.hasSavanna == true || permission != nil else {
+            return
+        }
+        let (place, producers) = (all[0].ini.place(of: nil), all[0].producers)
+        // What the operator has asked for must not be left out.
+        let severity: SetupNote.Severity = permission == nil ? .warning : .error
+        if let obstacle = Self.obstacle(producers: producers, choices) {
+            notes = [SetupNote(severity, at: place, obstacle)]
+            return
+        }
+        if producers != nil, permission == nil {
+            let text =
+                "the chain counts one of your finalizer keys, so your votes stop with the machine that has it; with "
+                + "--finalizer-permission finkeys, the leader activates its own"
+            notes.append(SetupNote(.warning, at: place, text))
+        }
+        guard old.contains(where: { $0 == nil }) || permission != nil else { return }
+        var keys: [FinalizerKeyPair] = []
+        do throws(PlainError) {
+            for provider in old { keys.append(try choices.springUtil.key(for: provider?.data)) }
+        } catch {
+            let text =
+                "setup has made no finalizer keys, although each nodeos needs its own: \(error); run setup where Spring is installed"
+            notes.append(SetupNote(severity, at: place, text))
+            return
+        }
+        let machines = all.map(\.addresses.machine)
+        for index in all.indices where old[index] == nil {
+            all[index].ini.add("signature-provider", keys[index].provider)
+            all[index].ini.note(at: nil, "\(machines[index].address.host) gets a new finalizer key")
+        }
+        guard let account = producers?.first else {
+            setPolicy(of: keys, on: machines, at: place)
+            return
+        }
+        registration = keys.indices.map {
+            Self.registration(of: keys[$0], on: machines[$0], account: account, isNew: old[$0] == nil)
+        }
+        guard let permission else { return }
+        let activation = Activation(account: account, permission: permission)
+        for index in all.indices { all[index].activation = (keys[index].publicKey, activation) }
+        registration.append(
+            SetupStep(
+                ["With the same wallet, make a permission that can only activate these keys:"],
+                [
+                    "cleos set account permission \(account) \(permission) \(activation.key.publicKey) active -p \(account)",
+                    "cleos set action permission \(account) eosio actfinkey \(permission) -p \(account)",
+                ]))
+    }
+
+    private static func obstacle(producers: [String]?, _ choices: GroupSetup.Choices) -> String? {
+        if let version = choices.knownVersion, version.family == .leap {
+            return "\(version.name) has no finalizer keys"
+        }
+        guard let producers else {
+            return choices.finalizerPermission == nil
+                ? nil : "a group that makes all blocks activates no key; leave out --finalizer-permission"
+        }
+        return producers.count == 1
+            ? nil : "setup makes finalizer keys for one producer only; give each nodeos its own for each producer"
+    }
+
+    static func registration(of key: FinalizerKeyPair, on machine: GroupPlan.Machine, account: String, isNew: Bool)
+        -> SetupStep
+    {
+        let data = [account, key.publicKey, key.proof].document.json(.oneLine)
+        return SetupStep(
+            [
+                "With the wallet of \(account), register the finalizer key of \(machine.address.host)\(isNew ? "" : ", unless the chain has it"):"
+            ],
+            ["cleos push action eosio regfinkey \(data) -p \(account)"])
+    }
+
+    private mutating func setPolicy(
+        of keys: [FinalizerKeyPair], on machines: [GroupPlan.Machine], at place: SourcePlace
+    ) {
+        let finalizers = zip(machines, keys).map { machine, key -> Tree in
+            ["description": machine.name, "weight": 1, "public_key": key.publicKey, "pop": key.proof]
+        }
+        let threshold = keys.count / 2 + 1
+        let data: Tree = ["threshold": threshold, "finalizers": finalizers]
+        var text = [
+            "When all machines run, replace the chain's finalizer policy, with the bios contract and the wallet of eosio:"
+        ]
+        let regions = machines.grouped(by: \.region).map(\.elements.count)
+        if keys.count - (regions.count > 1 ? regions.max() ?? 1 : 1) < threshold {
+            let risk =
+                "with only these \(keys.count) finalizers, the loss of one \(regions.count > 1 ? "region" : "machine") stops finality"
+            notes.append(SetupNote(.warning, at: place, "\(risk); add finalizers elsewhere before you set the policy"))
+            text.append("First add finalizers elsewhere to this command: \(risk).")
+        }
+        policy = [SetupStep(text, ["cleos push action eosio setfinalizer \([data].document.json(.oneLine)) -p eosio"])]
+    }
+}
+
+extension NodeosConfigFile {
+    /// With their private keys.
+    var finalizerProviders: [NodeosSignatureProvider] {
+        self["signature-provider"].compactMap { NodeosSignatureProvider($0.verbatim) }.filter(\.isFinalizer)
+    }
+}

@@ -1,0 +1,134 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Configuration
+import Keys
+import Operations
+import Testing
+
+@testable import Setup
+
+@Suite struct SigningKeysTests {
+    private let main = NewKey()
+    private let backup = NewKey()
+
+    private func outcome(chain: [[NewKey]]?, threshold: Int = 1, mainIsInKeosd: Bool = false, more: String = "") throws
+        -> Outcome
+    {
+        let place = mainIsInKeosd ? "KEOSD:http://127.0.0.1:8900/v1/wallet/sign_digest" : "KEY:\(main.privateText)"
+        let first = "signature-provider = \(main.publicKey)=\(place)"
+        let second = "signature-provider = \(backup.publicKey)=KEY:\(backup.privateText)\n\(more)"
+        let authorities = chain?.map { keys in
+            ChainAuthority(
+                producer: "bp", threshold: threshold, weights: Dictionary(keys.map { ($0.publicKey, 1) }) { $1 })
+        }
+        return try Outcome(first, start: "producer-name = bp\n", others: [second, first]) { choices in
+            choices.running = authorities.map { RunningNodeos(producers: ["bp", "other"], authorities: $0) }
+        }
+    }
+
+    private func keyCounts(_ outcome: Outcome) -> [Int?] {
+        outcome.machines.map { $0.prodha.nodeos.signer?.keys.count }
+    }
+
+    @Test func aMachineGetsOnlyTheKeysThatTheChainWantsOfIt() throws {
+        let cases: [(Outcome, [Int])] = try [
+            (outcome(chain: [[main]]), [1, 2, 1]), (outcome(chain: [[backup]]), [2, 1, 2]),
+            (outcome(chain: [[main, backup]]), [1, 1, 1]),
+            (outcome(chain: [[main, backup]], threshold: 2), [2, 2, 2]),
+            (outcome(chain: [[main], [backup]]), [2, 2, 2]),
+        ]
+        for (outcome, counts) in cases {
+            #expect(keyCounts(outcome) == counts && outcome.consents == [] && outcome.setup.findings == [])
+            let shown = outcome.setup.text + outcome.setup.report(in: "f").document.json() + outcome.machines[1].text
+            #expect(!shown.contains(main.privateText) && !shown.contains(backup.privateText))
+        }
+    }
+
+    @Test func whatTheChainDoesNotSettleIsOneQuestion() throws {
+        for outcome in try [
+            outcome(chain: nil), outcome(chain: []), outcome(chain: [[NewKey()]]),
+            outcome(chain: [[main]], mainIsInKeosd: true),
+            outcome(chain: [[main]], more: "producer-name = second"),
+        ] {
+            #expect(outcome.setup.notes.compactMap(\.consent) == [.allKeys] && keyCounts(outcome) == [2, 2, 2])
+            #expect(Set(outcome.machines.map(\.prodha.nodeos.producers)).count == 1)
+        }
+    }
+}
+
+/// A script stands in for spring-util: it prints in the same form, but its keys have no arithmetic behind them.
+@Suite struct FinalizerKeysTests {
+    private static let keys = (0..<9).compactMap { FinalizerKey(bytes: Array(repeating: $0, count: 96))?.description }
+    private let scratch: Scratch
+    private let tool: SpringUtil
+
+    init() throws {
+        scratch = try Scratch()
+        let script = """
+            #!/bin/bash
+            keys=(\(Self.keys.joined(separator: " ")))
+            case "$*" in
+            "bls create key --to-console") echo >> "$0.made"; n=$(wc -l < "$0.made"); echo "Private key: PVT_BLS_$n" ;;
+            "bls create pop --file "*) n=$(tr -dc 0-9 < "$5") ;;
+            *) exit 1 ;;
+            esac
+            echo "Public key: ${keys[n]}"; echo "Proof of Possession: SIG_BLS_$n"
+            """
+        tool = SpringUtil(program: try scratch.write("spring-util", script))
+    }
+
+    private func outcome(_ choose: (inout GroupSetup.Choices) -> Void) throws -> Outcome {
+        try Outcome("signature-provider = \(Self.keys[0])=KEY:PVT_BLS_0\np2p-server-address = 192.0.2.1:9876") {
+            $0.springUtil = tool
+            choose(&$0)
+        }
+    }
+
+    @Test func eachMachineGetsItsOwnKeyAndTheCommandThatRegistersIt() throws {
+        let outcome = try outcome { $0.finalizerPermission = "finkeys" }
+        let steps = outcome.setup.nextSteps(in: "f")
+        for (index, files) in outcome.machines.enumerated() {
+            #expect(files.nodeos.finalizerProviders.map(\.data) == ["PVT_BLS_\(index)"])
+            #expect(files.prodha.nodeos.finalizer?.finalizerKey == Self.keys[index])
+            #expect(steps.contains(#"regfinkey '["yourbp", "\#(Self.keys[index])", "SIG_BLS_\#(index)"]' -p yourbp"#))
+        }
+        #expect(outcome.consents == [] && !(steps + outcome.setup.text).contains("PVT_"))
+
+        let folder = SetupFolder("\(scratch.path)/group")
+        try folder.create(outcome.setup)
+        var change = try FolderChange(folder)
+        change.springUtil = .missing
+        #expect(throws: CommandError.self) { try change.addPeer("192.0.2.4", witnesses: []) }
+        change.springUtil = tool
+        try change.addPeer("192.0.2.4", witnesses: [])
+        #expect(try change.write().text.contains("SIG_BLS_3"))
+        let new = try MachineArchive(reading: "\(folder.path)/east-4.tar")
+        #expect(new.finalizer?.data == "PVT_BLS_3" && new.configuration.nodeos.finalizer?.finalizerKey == Self.keys[3])
+        let permission = try PrivateKey(text: #require(new.text(of: "finalizer-permission.key")).trimmed).publicKey
+        #expect(steps.contains("permission yourbp finkeys \(permission) active"))
+    }
+
+    @Test func aSoleProducerGetsAPolicyWithAMajorityOfItsKeys() throws {
+        let steps = try outcome { $0.isSoleProducer = true }.setup.nextSteps(in: "f")
+        #expect(
+            steps.contains(#"setfinalizer '[{"threshold": 2,"#) && Self.keys.prefix(3).allSatisfy { steps.contains($0) }
+        )
+    }
+
+    @Test func onlyAChainWithSavannaGetsKeys() throws {
+        for hasSavanna in [false, true] {
+            let outcome = try Outcome("") {
+                ($0.springUtil, $0.running) = (tool, RunningNodeos(producers: ["a"], hasSavanna: hasSavanna))
+            }
+            #expect(
+                outcome.machines[0].text.contains("PVT_BLS") == hasSavanna && outcome.notes("votes stop") == hasSavanna)
+        }
+    }
+
+    @Test func aMissingToolIsReported() throws {
+        #expect(try outcome { $0.springUtil = .missing }.notes("has made no finalizer keys"))
+        #expect(
+            refusal { try outcome { ($0.springUtil, $0.finalizerPermission) = (.missing, "finkeys") } }.contains(
+                "cannot run"))
+    }
+}

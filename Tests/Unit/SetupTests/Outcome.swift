@@ -1,0 +1,111 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Configuration
+import Foundation
+import Testing
+import Vocabulary
+
+@testable import Setup
+
+let publicKey = "EOS6MRyAjQq8ud7hVNYcfnVPJqcVpscN5So8BhtHuGYqET5GDW5CV"
+let privateKey = "5KQwrPbwdL6PhXujxW37FSSQZ1JiwsST4cqQzDeyXtP79zkvFD3"
+let friend = "EOS7s7hn59GKtNjiQ2t9CHwB9RWsdNDNecnqm9ZthD1TYrpQTFPp4"
+let producer = "producer-name = yourbp\nsignature-provider = \(publicKey)=KEY:\(privateKey)\n"
+let chainAPI = "plugin = eosio::chain_api_plugin\n"
+
+/// The result of setup for one file and the machines 192.0.2.1 to 192.0.2.3.
+struct Outcome {
+    struct Files {
+        var host: String
+        var prodha: Configuration
+        var gate: NodeosSettings.P2P
+        var text: String
+        var nodeos: NodeosConfigFile { .options(in: text) }
+
+        func values(_ name: String) -> [String] { nodeos[name].map(\.value) }
+    }
+
+    let setup: GroupSetup
+    let machines: [Files]
+    var consents: Set<SetupConsent> { Set(setup.notes.compactMap(\.consent)) }
+
+    init(
+        _ text: String, start: String = producer + chainAPI, hosts: String = "192.0.2.1,192.0.2.2,192.0.2.3",
+        name: String? = nil, others: [String] = [], choose: (inout GroupSetup.Choices) -> Void = { _ in }
+    ) throws {
+        let files = zip(1..., [text] + others).map { InputFile(name: "\($0).ini", text: start + $1) }
+        var choices = GroupSetup.Choices()
+        choices.springUtil = .missing
+        choose(&choices)
+        let setup = try GroupSetup(
+            SetupRequest(GroupPlan(["east=\(hosts)"], name: name), files: files, choices: choices))
+        guard setup.isUsable else { throw PlainError("\(setup.notes) \(setup.findings)") }
+        self.setup = setup
+        machines = try setup.plan.machines.map { machine in
+            let nodeos = try #require(setup.nodeos[machine])
+            let bytes = Array(setup.plan.configuration(of: machine, beside: nodeos).utf8)
+            let result = ConfigurationLoader.load(bytes: bytes, file: "group.yaml", environment: [:], purpose: .tool)
+            let prodha = try #require(result.configuration, "\(result.diagnostics)")
+            return Files(
+                host: machine.address.host, prodha: prodha, gate: try #require(prodha.nodeos.p2p), text: nodeos.text)
+        }
+    }
+
+    func notes(_ words: String) -> Bool { setup.notes.contains { $0.text.contains(words) } }
+}
+
+func refusal(_ body: () throws -> Outcome) -> String {
+    do {
+        _ = try body()
+        return "none"
+    } catch {
+        return "\(error)"
+    }
+}
+
+extension GroupSetup {
+    init(_ plan: GroupPlan, nodeosFiles: [String]) throws {
+        var choices = Choices()
+        choices.springUtil = .missing
+        try self.init(SetupRequest(plan, files: nodeosFiles.map(InputFile.init(reading:)), choices: choices))
+    }
+
+    func nextSteps(in folder: String) -> String { report(in: folder).text }
+}
+
+extension SpringUtil {
+    /// So that a test does not depend on what is installed.
+    static let missing = SpringUtil(program: "/nonexistent/spring-util")
+}
+
+/// A folder that is removed with this object.
+final class Scratch: Sendable {
+    let path = FileManager.default.temporaryDirectory.appending(path: "prodha-setup-\(UUID())").path
+
+    init() throws { try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true) }
+    deinit { try? FileManager.default.removeItem(atPath: path) }
+
+    @discardableResult func write(_ name: String, _ text: String) throws -> String {
+        let file = "\(path)/\(name)"
+        try FileManager.default.createDirectory(atPath: file.parentFolder, withIntermediateDirectories: true)
+        try text.write(toFile: file, atomically: true, encoding: .utf8)
+        chmod(file, 0o700)
+        return file
+    }
+
+    func read(_ name: String) throws -> String { try String(contentsOfFile: "\(path)/\(name)", encoding: .utf8) }
+
+    /// Changes when a file is written, even with the same content.
+    func state() throws -> String { try bash(shell("find \(path) -type f -printf '%p %i %m %C@\\n' | sort")) }
+}
+
+/// What bash prints for a script, as if it were pasted: a failure does not end the shell.
+func bash(_ script: String) throws -> String {
+    let (process, output) = (Process(), Pipe())
+    process.executableURL = URL(filePath: "/bin/bash")
+    process.arguments = ["-c", script]
+    (process.standardOutput, process.standardError) = (output, output)
+    try process.run()
+    defer { process.waitUntilExit() }
+    return String(decoding: output.fileHandleForReading.readDataToEndOfFile(), as: UTF8.self)
+}
