@@ -30,7 +30,7 @@ INSTALLED = $(PROGRAM):$(PREFIX)/bin/prodha \
     $(foreach file,$(wildcard Completions/_*),$(file):$(ZSHDIR)/$(notdir $(file))) \
     $(foreach file,$(wildcard Completions/*.fish),$(file):$(FISHDIR)/$(notdir $(file))) \
     $(foreach file,$(filter-out $(SYSTEM),$(wildcard Config/*)),$(file):$(DOCDIR)/examples/$(notdir $(file))) \
-    $(foreach file,$(PAGES),$(file):$(DOCDIR)/$(notdir $(file))) \
+    $(foreach file,$(PAGES) $(wildcard Documentation/*.svg),$(file):$(DOCDIR)/$(notdir $(file))) \
     $(if $(LICENSEDIR),LICENSE:$(LICENSEDIR)/LICENSE) \
     $(foreach file,$(wildcard $(dir $(PROGRAM))third-party-notices),$(file):$(DOCDIR)/third-party-notices) \
     Config/$(UNIT):$(UNITDIR)/$(UNIT) \
