@@ -31,7 +31,7 @@ let layers: [Target] = [
     .systemLibrary(name: "CYAML", providers: [.apt(["libyaml-dev"])]),
     .target(name: "Configuration", dependencies: ["API", "Antelope", "CYAML", "Keys", "POSIX", "Vocabulary"]),
     .target(name: "ProducerHA", dependencies: ["Antelope", "Raft", "Vocabulary"]),
-    .target(name: "Leadership", dependencies: ["ProducerHA", "Raft", "Vocabulary"]),
+    .target(name: "Leadership", dependencies: ["Antelope", "ProducerHA", "Raft", "Vocabulary"]),
     .target(
         name: "Guard",
         dependencies: [

@@ -59,7 +59,7 @@ let package = Package(
                 "Accepting.swift", "RemotePeer.swift",
             ]),
         layer("HTTP", ["Names", "POSIX", "Pacing", "Vocabulary"]),
-        layer("Leadership", ["ProducerHA", "Raft", "Vocabulary"]),
+        layer("Leadership", ["Antelope", "ProducerHA", "Raft", "Vocabulary"]),
         layer("Guard", ["Antelope", "Keys", "Leadership", "ProducerHA", "Raft", "Vocabulary"]),
         layer("NodeosAPI", ["Antelope", "Guard", "HTTP", "Keys", "Vocabulary"]),
         layer(

@@ -169,6 +169,8 @@ extension StatusDocument {
         /// Null unless nodeos has `net_api_plugin`.
         @Nullable public var linksPastGate: [String]?
         @Nullable public var signerTest: SignerTest?
+        /// Null unless this peer leads, and its nodeos has left the latest slots empty.
+        @Nullable public var emptySlots: EmptySlots?
         @Nullable public var authorities: [Authority]?
         /// Those of `nodeos.producers` that the system contract does not list as active.
         @Nullable public var unregistered: [String]?
@@ -200,6 +202,29 @@ extension StatusDocument {
             self.slots = slots
             self.made = made
             self.kept = kept
+        }
+    }
+
+    /// What the signature gate saw while slots stayed empty.
+    public struct EmptySlots: Codable, Hashable, Sendable {
+        public struct Requests: Word {
+            public let rawValue: String
+            public init(rawValue: String) { self.rawValue = rawValue }
+
+            public static let missing: Self = "missing"
+            public static let unknownKey: Self = "unknown_key"
+            public static let refused: Self = "refused"
+            /// The gate signed, and no block followed.
+            public static let unused: Self = "unused"
+        }
+
+        public var requests: Requests
+        /// The key that nodeos asked for.
+        @Nullable public var key: String?
+
+        public init(requests: Requests, key: String?) {
+            self.requests = requests
+            self.key = key
         }
     }
 

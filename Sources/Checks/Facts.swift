@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import API
+import Vocabulary
 
 /// Everything that a check may look at.
 public struct Facts: Sendable {
@@ -94,7 +95,7 @@ public enum Margin {
     /// Blocks that a nodeos may lack of the group's, even for a moment.
     static let blocks: Int64 = 6
     /// nodeos stamps its blocks, and a slot lasts 500 ms.
-    public static let clock = Milliseconds(250)
+    public static let clock = Milliseconds(clockTolerance)
     /// nodeos's time arrives with a delay, so a small difference means nothing, and a late clock even less.
     static let nodeosClock = -5000.0...1000.0
     public static let certificate = Milliseconds(14 * 86_400_000)

@@ -226,6 +226,9 @@ extension Check {
             alert: Alert("ProdhaSignerFails")
         ) { facts in
             guard facts.status.nodeos?.signer != nil else { return .skipped("there is no signature gate") }
+            if let empty = facts.status.evidence?.chain?.emptySlots, empty.requests == .unknownKey {
+                return .failed(empty.symptom)
+            }
             guard let test = facts.status.evidence?.chain?.signerTest else { return .skipped("not tested yet") }
             return test.problem.map { .its("signer fails: \($0)") } ?? .passed
         },
@@ -308,7 +311,8 @@ extension Check {
             ]
         ) { facts in
             facts.withChain { nodeos, chain in
-                nodeos.condition == .well && !chain.steady ? .its("nodeos hangs or makes no block") : .passed
+                if let empty = chain.emptySlots { return .failed(empty.symptom) }
+                return nodeos.condition == .well && !chain.steady ? .its("nodeos hangs or makes no block") : .passed
             }
         },
         diskSpace, stateSpace,

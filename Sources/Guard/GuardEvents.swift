@@ -37,6 +37,9 @@ extension NodeosGuard {
         case reportSent
         /// This peer has just gone on alone.
         case survived
+        /// The ledger knows how many of a turn's blocks the chain has dropped.
+        /// - start: the time of its first slot, in milliseconds since 1970.
+        case turnSettled(start: Int64, dropped: Int)
     }
 
     package enum NodeosEvent {
@@ -92,6 +95,7 @@ extension NodeosGuard {
             searchForBase(facts)
         case .reportSent: noteReportToAll(facts)
         case .survived: requestLostBlocks(facts)
+        case .turnSettled(let start, let dropped): turnWasSettled(beginningAt: start, dropped: dropped, facts)
         }
     }
 
@@ -104,7 +108,10 @@ extension NodeosGuard {
             proofAnswered(result, facts)
             followGroup(facts)
         case .answered(.base, let result): baseWasFetched(result, facts)
-        case .schedule(let schedule): if scheduleWasRead(schedule, at: facts.now) { followGroup(facts) }
+        case .schedule(let schedule):
+            guard scheduleWasRead(schedule, at: facts.now) else { break }
+            forgiveEarlierSlots(facts)
+            followGroup(facts)
         case .activeFinalizerKey(let key, let term): finalizerTableWasRead(key, in: term, facts)
         case .finalizerActionEnded(let outcome, let term): finalizerActionEnded(outcome, in: term, facts)
         }

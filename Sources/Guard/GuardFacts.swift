@@ -12,9 +12,10 @@ extension NodeosGuard {
             let peer: PeerID
             /// By how much its clock is ahead of this machine's; nil until that is measured.
             let clockOffset: Duration?
+            let roundTrip: Duration
 
-            package init(to peer: PeerID, clockOffset: Duration?) {
-                (self.peer, self.clockOffset) = (peer, clockOffset)
+            package init(to peer: PeerID, clockOffset: Duration?, roundTrip: Duration = .zero) {
+                (self.peer, self.clockOffset, self.roundTrip) = (peer, clockOffset, roundTrip)
             }
         }
 
@@ -27,7 +28,9 @@ extension NodeosGuard {
         var latestVotes: LatestVotes
         var groupObstacle: CanProduceReason?
 
-        package init(_ replica: consuming Replica, links: [Link], latestVotes: LatestVotes, now: Instant, wallClock: Int64) {
+        package init(
+            _ replica: consuming Replica, links: [Link], latestVotes: LatestVotes, now: Instant, wallClock: Int64
+        ) {
             (self.links, self.latestVotes, self.now, self.wallClock) = (links, latestVotes, now, wallClock)
             groupObstacle = replica.obstacle(at: now)
             self.replica = replica

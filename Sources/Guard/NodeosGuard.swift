@@ -81,6 +81,7 @@ package struct NodeosGuard {
     // The group.
     /// What the linked peers reported last.
     package internal(set) var peers: [PeerID: GuardReport] = [:]
+    package internal(set) var record = ProductionRecord()
     var reported = ReportedState()
     package internal(set) var baseSearch = BaseSearch()
     var survivorSearch = SurvivorSearch()
@@ -161,6 +162,7 @@ package struct NodeosGuard {
         if isDue(proofs.nextWake) { advanceProofs(facts) }
         if isDue(survivorSearch.secondRequestAt) { repeatRequestForLostBlocks(facts) }
         if isDue(baseSearch.activation?.deadline) { endActivation(.refused(.busy)) }
+        watchOwnSlots(facts)
         if isDue(routineDue) { runRoutine(facts) }
     }
 
@@ -168,6 +170,8 @@ package struct NodeosGuard {
         routineDue = facts.now + Self.routineInterval
         searchForSurvivor(facts)
         agreedClock.update(wall: facts.wallClock, isOff: facts.isClockOff, at: facts.now)
+        record.offerRetry(isLeader: facts.isLeader, at: facts.now)
+        record.sawClock(lead: facts.clockLead, at: facts.now)
         searchForBase(facts)
         readSchedule(at: facts.now)
         widenLogIfAllAgree(facts)

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Antelope
 import ProducerHA
 import Raft
 
@@ -10,6 +11,8 @@ import Raft
 public struct HandOverPolicy: Sendable {
     /// In the order of urgency.
     public enum Reason: Hashable, Sendable, CaseIterable {
+        /// This peer loses blocks, whatever the cause, and another one is not known to lose as many.
+        case results
         /// The local nodeos is unhealthy, or does not make the block that is due.
         case nodeos
         /// This peer's file says `is_active_raft_cluster: false`, but no quorum of files does.
@@ -43,6 +46,10 @@ public struct HandOverPolicy: Sendable {
         public var hasNodeos = false
         /// The local nodeos is unhealthy, or its block is overdue.
         public var hasNodeosFault = false
+        /// That fault shows only in missing blocks, so a peer that is known to make none is no better.
+        public var onlyLacksBlocks = false
+        /// See `LeadingRecord.expectedLoss`.
+        public var expectedLoss: UInt8 = 0
         /// The producer's turn is in progress or about to begin.
         public var isInTurn = false
         /// In milliseconds since 1970.
@@ -58,6 +65,8 @@ public struct HandOverPolicy: Sendable {
         var pause: Duration
     }
 
+    /// In blocks of a turn. One dropped block is common where the next producer is far away.
+    public static let worthwhileGain = 2
     /// The pause after an attempt doubles up to this.
     static let longestPause = Duration.seconds(60)
 
@@ -80,11 +89,22 @@ public struct HandOverPolicy: Sendable {
 
     private func option(for reason: Reason, _ replica: Replica, _ facts: Facts, at now: Instant) -> Option? {
         switch reason {
+        case .results:
+            guard facts.expectedLoss > 0, replica.state.region.activity == .active else { return nil }
+            // If all lose alike, the fault is the chain's, and leadership stays.
+            let better = replica.raft.progress.keys.filter {
+                replica.expectedLoss(of: $0) + Self.worthwhileGain <= Int(facts.expectedLoss)
+            }
+            return Option(reason, successor: replica.readySuccessor(among: better, hasNodeos: true, at: now))
         case .nodeos:
             // A new group needs a healthy nodeos to begin. A standby region needs none.
             let needsNodeos = replica.state.region.activity == .active || replica.state.region.epoch == 0
             guard facts.hasNodeosFault, needsNodeos else { return nil }
-            return Option(reason, successor: replica.bestSuccessor(among: replica.peersWithHealthyNodeos, at: now))
+            let healthy = replica.peersWithHealthyNodeos
+            let useful = healthy.filter {
+                !facts.onlyLacksBlocks || replica.expectedLoss(of: $0) < ProducerSchedule.turn
+            }
+            return Option(reason, successor: replica.bestSuccessor(among: useful, at: now))
         case .file: return replica.successorByFiles(at: now).map { Option(reason, successor: $0) }
         case .maintenance:
             guard replica.isInMaintenance(replica.raft.id) else { return nil }
@@ -138,7 +158,9 @@ public struct HandOverPolicy: Sendable {
     public mutating func watchPreferredSite(peers: Set<PeerID>, _ replica: Replica, hasNodeos: Bool, at now: Instant) {
         // Only a leader knows the state of the other peers, so the delay restarts with each leadership.
         let leads = replica.raft.role == .leader && replica.state.region.activity == .active
-        let able = peers.filter { leads && replica.obstacleToLeading($0, hasNodeos: hasNodeos) == nil }
+        let able = peers.filter {
+            leads && replica.expectedLoss(of: $0) == 0 && replica.obstacleToLeading($0, hasNodeos: hasNodeos) == nil
+        }
         settledInPreferredSite = preferredSite?.settled(among: able, at: now) ?? []
     }
 }

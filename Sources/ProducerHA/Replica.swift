@@ -48,6 +48,8 @@ public struct Replica: Sendable {
     public internal(set) var flags: FileFlags
     /// The peers that report a healthy nodeos. They are preferred as successors.
     public var peersWithHealthyNodeos: Set<PeerID> = []
+    /// What the linked peers report of their results.
+    public var leadingRecords: [PeerID: LeadingRecord] = [:]
     /// New members that must not get their vote yet, because they lack links.
     public var poorlyLinkedLearners: Set<PeerID> = []
     public var returnCheck = ReturnCheck()
@@ -177,17 +179,18 @@ public struct Replica: Sendable {
     }
 
     /// The best successor. A recent answer counts most, since a peer that hangs may keep its link; then a healthy
-    /// nodeos; then the length of the log.
+    /// nodeos; then its record; then the length of the log.
     public func bestSuccessor(among peers: Set<PeerID>? = nil, at now: Instant) -> PeerID? {
         bestSuccessor(at: now) { !hasLowPriority($0) && peers?.contains($0) ?? true }
     }
 
     private func bestSuccessor(at now: Instant, _ isIncluded: (PeerID) -> Bool) -> PeerID? {
         let recent = raft.settings.heartbeatInterval * 3 + raft.electionTook
-        func merits(_ peer: PeerID, _ follower: Progress) -> (Int, Int, LogIndex, Int) {
-            (
+        func merits(_ peer: PeerID, _ follower: Progress) -> (Int, Int, Int, Term, LogIndex, Int) {
+            let (byLoss, byFailure) = (leadingRecords[peer] ?? LeadingRecord()).rank
+            return (
                 follower.hasAnswered(within: recent, at: now) ? 1 : 0, peersWithHealthyNodeos.contains(peer) ? 1 : 0,
-                follower.match, -peer.value
+                byLoss, byFailure, follower.match, -peer.value
             )
         }
         return raft.progress.filter { peer, follower in

@@ -10,7 +10,10 @@ extension NodeosGuard {
     /// Must be called after anything that may have changed what the group wants.
     mutating func followGroup(_ facts: Facts) {
         let new = revisedOrders(facts)
-        if !new.mayProduce || new.lacksVotes { overdue.stop() }
+        if !new.mayProduce || new.lacksVotes {
+            overdue.stop()
+            record.stoppedProducing()
+        }
         followPublicBlocks(facts)
         if new != orders {
             orders = new
@@ -85,6 +88,7 @@ extension NodeosGuard {
             recentBlocks.insert(irreversible)
             votes.sawIrreversible(irreversible.blockNumber, now: facts.now)
         }
+        if status.isPortClosed { record.nodeosEnded() }
         publicBlocks.nodeosChanged()
         proofs.nodeosChanged()
         followPublicBlocks(facts)

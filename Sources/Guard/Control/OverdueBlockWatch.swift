@@ -13,7 +13,7 @@ public struct OverdueBlockWatch: Sendable {
     static let longestDelivery = Duration.milliseconds(400)
 
     private let producers: GuardedProducers
-    private var readySince: Instant?
+    private(set) var readySince: Instant?
     private var lastRequest: (at: Instant, wasSigned: Bool)?
 
     public init(producers: GuardedProducers) { self.producers = producers }
@@ -28,6 +28,30 @@ public struct OverdueBlockWatch: Sendable {
     /// nodeos may no longer produce.
     public mutating func stop() { readySince = nil }
 
+    private func nextSlot(after slot: BlockTimestamp, _ schedule: ProducerSchedule?) -> BlockTimestamp? {
+        producers == .all
+            ? BlockTimestamp(slot: slot.slot &+ 1) : schedule?.nextSlot(of: producers.contains, after: slot)
+    }
+
+    /// Whether so many of the slots that nodeos was ready for have passed since `last`. Unlike `isOverdue`, this also
+    /// judges a nodeos that has taken over a turn or a chain which stood still.
+    func hasLeftEmpty(
+        slots: Int, after last: BlockTimestamp, schedule: ProducerSchedule?, at now: Instant, wallClock: Int64
+    ) -> Bool {
+        guard let readySince,
+            let ready = BlockTimestamp(containingUnixMilliseconds: wallClock - Int64((now - readySince).inMilliseconds))
+        else { return false }
+        // The slot that had begun does not count.
+        var slot = max(last, BlockTimestamp(slot: ready.slot &+ 1))
+        for _ in 0..<slots {
+            guard let next = nextSlot(after: slot, schedule),
+                Duration.milliseconds(wallClock - next.unixMilliseconds) > Self.longestDelay
+            else { return false }
+            slot = next
+        }
+        return true
+    }
+
     /// - Parameters:
     ///   - head: the slot of the latest block of any producer.
     ///   - isSignatureOutstanding: the gate has signed a block that is not committed.
@@ -39,11 +63,7 @@ public struct OverdueBlockWatch: Sendable {
         let owesSignedBlock = isSignatureOutstanding && lastRequest?.wasSigned == true
         let tolerated = owesSignedBlock ? Self.longestDelivery : Self.longestSilence
         guard let readySince, now - (lastRequest?.at ?? readySince) > tolerated else { return false }
-        let due =
-            producers == .all
-            ? head.unixMilliseconds + BlockTimestamp.slotMilliseconds
-            : schedule?.nextSlot(of: { producers.contains($0) }, after: head)?.unixMilliseconds
-        guard let due else { return false }
+        guard let due = nextSlot(after: head, schedule)?.unixMilliseconds else { return false }
         let delay = Duration.milliseconds(wallClock - due)
         // A slot that began before nodeos was ready says nothing about it. Otherwise leadership would keep moving while
         // the chain is halted.

@@ -76,6 +76,8 @@ extension NodeosGuard {
 
     private mutating func committed(_ block: BlockRef, _ bytes: [UInt8], _ facts: Facts) {
         soleCheck.ownNames.insert(block.producer)
+        // A leader is resumed only after it has applied all blocks of earlier leaders.
+        record.blockWasCommitted(isOwn: overdue.hasStarted)
         publish(block, bytes, facts)
     }
 

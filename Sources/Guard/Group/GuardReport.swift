@@ -46,8 +46,12 @@ package struct GuardReport: Hashable, Sendable {
     package var nodeos: Nodeos?
     /// nil from the released version 0.1.0.
     package var chain: Chain?
+    /// Versions up to 0.2.0 report none, and so seem never to have failed.
+    package var record = LeadingRecord()
 
-    package init(nodeos: Nodeos?, chain: Chain?) { (self.nodeos, self.chain) = (nodeos, chain) }
+    package init(nodeos: Nodeos?, chain: Chain?, record: LeadingRecord) {
+        (self.nodeos, self.chain, self.record) = (nodeos, chain, record)
+    }
 
     package init(withoutNodeos replica: Replica) {
         chain = Chain(acceptsOtherProducers: replica.options.producers == .several || replica.isWitness)
@@ -64,6 +68,7 @@ extension NodeosGuard {
     /// - Parameter votingKeys: the finalizer keys with which the p2p gate has seen nodeos vote.
     package func report(votingKeys: [FinalizerKey], _ facts: Facts) -> GuardReport {
         var report = GuardReport(withoutNodeos: facts.replica)
+        report.record = record.forOthers
         report.nodeos = status.chainID.map {
             // A peer with `is_active_raft_cluster: false` must not be chosen as a successor.
             GuardReport.Nodeos(
@@ -100,6 +105,7 @@ extension Replica {
     /// Keeps what the choice of a successor needs. A witness has no guard, and chooses successors, too.
     /// - Parameter report: nil if the link to that peer is down.
     package mutating func keep(_ report: GuardReport?, of peer: PeerID) {
+        leadingRecords[peer] = report?.record
         peersWithHealthyNodeos.remove(peer)
         if report?.nodeos?.isHealthy == true { peersWithHealthyNodeos.insert(peer) }
     }

@@ -29,18 +29,32 @@ extension NodeosGuard {
         var result = HandOverPolicy.Facts(wallClock: facts.wallClock)
         result.isHandingOver = drain.isBusy
         result.hasNodeos = true
-        result.hasNodeosFault = fault(facts) != nil
+        let fault = fault(facts)
+        result.hasNodeosFault = fault != nil
+        result.onlyLacksBlocks = onlyLacksBlocks(fault)
+        result.expectedLoss = record.forOthers.expectedLoss
         result.isInTurn = turnEndsIn(facts) ?? .zero != .zero
         return result
+    }
+
+    /// nodeos answers and is resumed, and nothing explains why it makes no block.
+    private func onlyLacksBlocks(_ fault: NodeosFault?) -> Bool {
+        (fault == .overdueBlock || fault == .unhealthy) && status.isReadyToProduce
     }
 
     /// Must be called after anything that may have given a leader a reason to hand over.
     mutating func reviewLeadership(_ facts: Facts) { if facts.isLeader { actions.append(.reviewLeadership) } }
 
     mutating func handOver(to successor: PeerID, _ reason: HandOverPolicy.Reason, _ facts: Facts) {
-        guard reason == .nodeos else { return beginDrain(for: .transfer(to: successor), facts) }
+        let fault = fault(facts)
+        let isUrgent = reason == .nodeos || record.shortfall == .emptySlots || fault != nil
+        guard isUrgent else { return beginDrain(for: .transfer(to: successor), facts) }
+        let isOverdue = isBlockOverdue(facts)
+        if isOverdue || onlyLacksBlocks(fault) {
+            record.madeNoBlock(in: facts.replica.raft.term, isProved: false)
+        }
         drain.begin(for: .transfer(to: successor), expectsBlock: false, at: facts.now)
-        advanceDrain(facts, nodeosHangs: isBlockOverdue(facts))
+        advanceDrain(facts, nodeosHangs: isOverdue)
     }
 
     mutating func beginDrain(for purpose: Drain.Purpose, _ facts: Facts) {

@@ -34,6 +34,7 @@ extension NodeosGuard {
             case .sign(let request): actions.append(.sign(request))
             case .respond(let request, let response):
                 actions.append(.respond(to: request, response))
+                record.saw(request, response)
                 sawRequest(wasSigned: response.signature != nil, facts)
             case .askForHead(let question): driveControl(.confirm(question), facts)
             case .newConnection: driveControl(.signing(.newConnection), facts)

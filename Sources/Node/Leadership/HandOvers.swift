@@ -35,6 +35,11 @@ final class HandOvers {
         case nil: break
         case .stayInMaintenance:
             group.logger.warning("is in maintenance and leads nevertheless: no other peer could take over")
+        case .handOver(let successor, .results):
+            guard let attachment, let shortfall = attachment.nodeosGuard.record.shortfall?.text else { return }
+            group.logger.warning("hands leadership to peer \(successor), which may keep more blocks: \(shortfall)")
+            leaders.intendHandOver(because: shortfall, at: now)
+            attachment.handle(.request(.handOver(to: successor, .results)))
         case .handOver(let successor, .nodeos):
             guard let attachment else { return }
             let fault = (attachment.nodeosGuard.fault(attachment.facts) ?? .unhealthy).text
@@ -74,6 +79,16 @@ extension PreferredSite {
     /// The members in the site that are not witnesses.
     func peers(among members: [Peer]) -> Set<PeerID> {
         Set(members.filter { $0.site == site && !$0.isWitness }.map { PeerID($0.id) })
+    }
+}
+
+extension ProductionRecord.Shortfall {
+    fileprivate var text: String {
+        switch self {
+        case .emptySlots: NodeosFault.overdueBlock.text
+        case .droppedBlocks(let count): "the chain has dropped \(count) or more blocks of each of its last two turns"
+        case .clock(let offset): "its clock differs from the other peers' by \(Int(offset.inMilliseconds)) ms"
+        }
     }
 }
 

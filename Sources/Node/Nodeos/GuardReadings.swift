@@ -10,7 +10,9 @@ import Raft
 extension Group {
     func guardFacts(latestVotes: LatestVotes) -> NodeosGuard.Facts {
         let linked = links?.links.compactMap { peer, link in
-            link.connectedSince == nil ? nil : NodeosGuard.Facts.Link(to: peer, clockOffset: link.clockOffset)
+            link.connectedSince == nil
+                ? nil
+                : NodeosGuard.Facts.Link(to: peer, clockOffset: link.clockOffset, roundTrip: link.roundTrip ?? .zero)
         }
         return NodeosGuard.Facts(
             replica, links: linked ?? [], latestVotes: latestVotes, now: Clock.now(),

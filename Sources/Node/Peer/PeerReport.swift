@@ -18,6 +18,8 @@ struct PeerReport {
     var chain: Chain?
     /// They follow `chain`.
     var departures: [Departures.Departure] = []
+    /// It follows `departures`, unless it is clean.
+    var record = LeadingRecord()
 
     typealias Chain = GuardReport.Chain
     typealias Nodeos = GuardReport.Nodeos
@@ -58,7 +60,12 @@ struct PeerReport {
             out.writeBytes(report)
         }
         chain?.write(to: &out)
-        if chain != nil, !departures.isEmpty { Departures.write(departures, to: &out) }
+        let hasRecord = record != LeadingRecord()
+        if chain != nil, !departures.isEmpty || hasRecord { Departures.write(departures, to: &out) }
+        if chain != nil, hasRecord {
+            // No leader has the term 0.
+            out.writeMultipleIntegers(record.failedInTerm ?? 0, record.expectedLoss, endianness: .little)
+        }
         return Array(buffer: out)
     }
 }
@@ -93,7 +100,10 @@ extension PeerReport {
             regions.append(SecondHandReport(report: report.asSecondHand, sourcePeer: PeerID(Int(peer)), ageMS: age))
         }
         chain = Chain(from: &input)
-        if chain != nil { departures = Departures.read(from: &input) }
+        guard chain != nil else { return }
+        departures = Departures.read(from: &input)
+        guard let (term, loss) = input.readMultipleIntegers(endianness: .little, as: (Term, UInt8).self) else { return }
+        record = LeadingRecord(failedInTerm: term == 0 ? nil : term, expectedLoss: loss)
     }
 }
 

@@ -55,22 +55,20 @@ extension Configuration {
     }
 }
 
-enum ClockLead {
+extension ClockLead {
     static func of(links: [PeerID: LinkStatus]) -> Duration? {
         of(links.values.compactMap { link in link.clockOffset.map { ($0, link.roundTrip ?? .zero) } })
     }
+}
 
-    /// By how much this machine's clock is ahead of the median of all clocks, at least; nil without a measurement. Of two
-    /// clocks that differ, both count as off, because nobody can tell which is right.
-    /// - Parameter links: each other clock minus this one, which is uncertain by half the round trip.
-    static func of(_ links: [(offset: Duration, roundTrip: Duration)]) -> Duration? {
-        let certain = links.map { offset, roundTrip in
-            offset > .zero ? max(.zero, offset - roundTrip / 2) : min(.zero, offset + roundTrip / 2)
+extension StatusDocument.EmptySlots {
+    fileprivate init(_ seen: ProductionRecord.EmptySlots) {
+        switch seen {
+        case .noRequest: self.init(requests: .missing, key: nil)
+        case .unknownKey(let key): self.init(requests: .unknownKey, key: "\(key)")
+        case .refused(let key): self.init(requests: .refused, key: "\(key)")
+        case .unused(let key): self.init(requests: .unused, key: "\(key)")
         }
-        guard certain.count > 1 else { return certain.first.map { .zero - $0 } }
-        let all = (certain + [.zero]).sorted()
-        let (lower, upper) = (all[(all.count - 1) / 2], all[all.count / 2])
-        return .zero - (lower > .zero ? lower : min(upper, .zero))
     }
 }
 
@@ -81,6 +79,7 @@ extension NodeosAttachment {
         var chain = probe?.chain ?? StatusDocument.Chain()
         chain.steady = nodeosGuard.isSteady(at: now) && !isOrphaned
         chain.obstacle = nodeosGuard.obstacle(facts) ?? (nodeosGuard.lacksVotes(facts) ? .nodeosWithoutVotes : nil)
+        chain.emptySlots = nodeosGuard.record.emptySlots.map { .init($0) }
         chain.headAgeMS = status.headTime.map { Milliseconds(Double(max(0, wall - $0.unixMilliseconds))) }
         chain.irreversibleAgeMS = readiness.progress.irreversibleAge(at: now).map { Milliseconds($0) }
         chain.amongOthers = isAmongOthers

@@ -72,7 +72,12 @@ final class SlotCounter {
                 trustsClock: abs(group.clockLead?.inSeconds ?? 0) < 1 && !isLagging,
                 isOtherRegionActive: isOtherRegionActive))
         askNodeos()
-        announcements.due(in: ledger).forEach(onTurn)
+        for turn in announcements.due(in: ledger) {
+            if let kept = turn.kept, turn.made > 0 {
+                attachment.handle(.group(.turnSettled(start: turn.at.unixMilliseconds, dropped: turn.made - kept)))
+            }
+            onTurn(turn)
+        }
     }
 
     private func logState(_ now: Instant, _ lastContact: [PeerID: Instant], isOtherRegionActive: Bool)

@@ -22,6 +22,9 @@ final class ChainCheckers {
     private var renewingHost: Int?
     private var lastElected: Int?
     private var operatorActs: [Time] = []
+    private var shortTurns: Set<Turn> = []
+    /// When the chain had dropped blocks of two turns in a row.
+    private var repeatedLosses: [Time] = []
 
     init(_ plan: ChainPlan, on timeline: Timeline) {
         self.plan = plan
@@ -233,9 +236,30 @@ final class ChainCheckers {
         return max(0, Int(before.number) - Int(first.number) + 1)
     }
 
+    func noteSettled(_ turn: Turn, dropped: Int) {
+        guard dropped > 1, shortTurns.insert(turn).inserted else { return }
+        if plan.ownTurns.last(where: { $0 < turn }).map(shortTurns.contains) == true {
+            repeatedLosses.append(timeline.time)
+        }
+    }
+
+    /// Call this at the end of the run. The comparison with a plain producer shows that the spared peer leads in the end.
+    func checkTries() {
+        guard let handicaps = plan.handicaps else { return }
+        // While no peer makes any block, each is tried again after a minute.
+        let end = handicaps.hitsAll && handicaps.kind != .endsTurnsLate ? handicaps.from + milliseconds(60_000) : .max
+        let (changes, others) = (
+            elections.count { (handicaps.from..<end).contains($0) }, plan.group.peers - plan.group.witnesses - 1
+        )
+        // A leader may leave after one late block, which proves nothing. If all others fail, too, it gets a second try.
+        check(
+            changes <= (handicaps.hitsAll ? 2 * others + 1 : others), "one try for each peer",
+            "leadership has changed \(changes) times among \(others + 1) nodeos")
+    }
+
     /// Otherwise a group could buy itself lost blocks with changes of leader.
     func checkElections(disturbed: Range<Time>?, faults: [PlannedFault]) {
-        let causes = [0] + faults.filter(\.mayMoveLeadership).map(\.at) + operatorActs
+        let causes = [0] + faults.filter(\.mayMoveLeadership).map(\.at) + operatorActs + repeatedLosses
         for time in elections where disturbed?.contains(time) != true {
             check(
                 causes.contains { ($0..<$0 + Self.aftermath).contains(time) }, "no needless change of leader",

@@ -64,6 +64,7 @@ public struct ChainPlan: Sendable {
     /// `nodeos.finalizer.delay`. Nil: only one nodeos has a finalizer key.
     var finalizerDelay: Time?
     var interlude: Interlude?
+    var handicaps: Handicaps?
     var faults: [PlannedFault] = []
     /// All faults of a `World` hit the group during this time.
     var badTimes: Range<Time>?
@@ -107,6 +108,10 @@ public struct ChainPlan: Sendable {
             finalizerDelay = random.pick([nil, milliseconds(10_000), milliseconds(600_000)])
         }
         if isSole, hasBlockLog, random.chance(1, in: 3) { drawInterlude(&random) }
+        guard othersAreVotedIn == nil, random.chance(1, in: 25) else { return }
+        // Only other producers can drop blocks.
+        let kind = random.pick(Handicap.allCases.filter { !isSole || $0 != .endsTurnsLate })
+        giveHandicaps(kind, from: random.milliseconds(8000...26_000), hitsAll: random.chance(1, in: 3))
     }
 
     static func names(ofOthers count: UInt64) -> [Name] { (0..<count).map { Name(rawValue: ($0 + 7) << 59) } }
@@ -155,6 +160,7 @@ extension ChainPlan: CustomStringConvertible {
         return
             "\(chain), \(otherProducers.count) other producers, \(group.peers) peers (\(group.witnesses) witnesses)"
             + votedIn + bad
+            + (handicaps.map { "; \($0.kind) on \($0.hitsAll ? "all" : "some") from \($0.from.inSeconds) s" } ?? "")
     }
 }
 

@@ -44,7 +44,7 @@ public struct ChainReport: Sendable {
                 "finalizer actions",
             ], 0.02
         ),
-        (["former producers", "survivors", "regions that stood by"], 0.005),
+        (["former producers", "survivors", "regions that stood by", "runs with handicaps"], 0.005),
     ]
 
     /// The counts that are below their minimum.
@@ -89,6 +89,7 @@ extension ChainPlan {
             run.checkers.compare(
                 run.chain, plain: runPlainProducer(isPrinted: isPrinted),
                 disturbed: run.disturbed, faults: run.injected)
+            run.checkers.checkTries()
             run.checkers.checkElections(disturbed: run.disturbed, faults: run.injected)
         }
         var violation = run.broken.map { Violation(seed: seed, checker: $0.checker, facts: "\($0.facts) (\(self))") }

@@ -62,6 +62,8 @@ final class GuardedRun: PeerProgram {
         chain.repeatedly(every: milliseconds(1000)) { [unowned self] in sendReportsOfWitnesses() }
         chain.repeatedly(every: milliseconds(250)) { [unowned self] in noteTrouble() }
         scheduleFaults()
+        scheduleHandicaps()
+        settleTurns()
         for case let machine? in machines { watch(machine) }
         // The group must stop when nodeos announces the other producers, or has their blocks.
         if let turn = plan.othersAreVotedIn { disturbed = turn.start..<Time.max }

@@ -89,6 +89,15 @@ public struct Moment: Sendable, CustomStringConvertible {
             plan.finalizerDelay = milliseconds(600_000)
             plan.faults = [PlannedFault(at: turn.start + offset, kind: .group(.finalizerIsLost))]
         },
+        Moment("spares-make-no-blocks", at: [milliseconds(-2000)], mostChanges: 2) { plan, offset in
+            plan.giveHandicaps(.asksForNoSignature, from: turn.start + offset, hitsAll: false)
+        },
+        Moment("blocks-are-dropped", on: [.savanna], at: [milliseconds(-2000)], mostChanges: 2) { plan, offset in
+            plan.giveHandicaps(.endsTurnsLate, from: turn.start + offset, hitsAll: false)
+        },
+        Moment("clock-is-slow", on: [.savanna], at: [milliseconds(-5000)]) { plan, offset in
+            plan.giveHandicaps(.slowClock, from: turn.start + offset, hitsAll: false)
+        },
         // Later in the slot, this can cost a third block. Documentation/other-producers.md states this.
         Moment("two-nodeos-hang", on: [.leap], at: (0...8).map { milliseconds(25 * $0) }, mostChanges: 2) {
             plan, offset in
@@ -108,7 +117,7 @@ extension ChainPlan {
         order.insert(Self.ownProducer, at: turn.number % (order.count + 1))
         schedules = [(Turn(number: 0), order)]
         (faults, badTimes, keyChange, othersAreVotedIn, othersShareKey) = ([], nil, nil, nil, false)
-        (interlude, finalizerDelay) = (nil, nil)
+        (interlude, finalizerDelay, handicaps) = (nil, nil, nil)
         (group.peers, group.quorum, group.witnesses, group.spares) = (3, 2, 0, 0)
         (group.producers, group.settingsDiffer) = (.several, false)
         duration = (turn + 2).end

@@ -27,6 +27,7 @@ final class Nodeos {
     var ports: [Port] = []
     var finalizer: Finalizer?
     var hasBlockLog = true
+    var handicap: Handicap?
     /// False with `production-pause-vote-timeout-ms = 0`.
     var pausesForVotes = false
 

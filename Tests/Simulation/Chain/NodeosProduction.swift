@@ -78,7 +78,7 @@ extension Nodeos {
     private func mayProduce(_ slot: BlockTimestamp) -> Bool {
         let turn = Turn(containing: slot)
         guard !production.isPaused, production.hasSeenRecentBlock, chain.plan.producer(in: turn) == producer,
-            !chain.absentTurns.contains(turn), !isPausedForVotes
+            !chain.absentTurns.contains(turn), !isPausedForVotes, handicap != .asksForNoSignature
         else { return false }
         return production.watermark.map { $0.number <= head.number && $0.slot < slot } ?? true
     }
@@ -141,7 +141,7 @@ extension Nodeos {
             whenNotHanging { [self] in
                 guard isRunning, production.signing == request else { return }
                 production.signing = nil
-                if let signature {
+                if let signature, handicap != .ignoresSignatures {
                     requestSignatures(for: block, digest: digest, keys: keys.dropFirst(), first: first ?? signature)
                 } else {
                     signingFailed(for: block)
@@ -157,6 +157,9 @@ extension Nodeos {
         block.isSignedByGate = block.isSignedByGate || machine != nil
         if machine == nil, producer == ChainPlan.ownProducer { chain.lastBlockOfPlainNodeos = block }
         note { "makes \(block) on \(head)" }
+        if handicap == .endsTurnsLate, Int(block.slot.slot) % Turn.slots == Turn.slots - 3 {
+            for (_, port) in chain.own { port.stalledUntil = Turn(containing: block.slot).end + milliseconds(2500) }
+        }
         add(block, from: nil, isOwn: true)
         startBlock()
     }

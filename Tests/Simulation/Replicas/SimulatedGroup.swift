@@ -131,6 +131,8 @@ package final class SimulatedGroup {
         for host in world.hosts { host.clock.wallError = 0 }
     }
 
+    package func setClockError(_ error: Int64, of host: Int) { world.hosts[host].clock.wallError = error }
+
     package func kill(_ host: Int) { world.crash(host, restartsAfter: nil, .cache) }
 
     package func start(_ host: Int, after delay: Int64) { world.agenda.add(.start(host: host), at: world.time + delay) }

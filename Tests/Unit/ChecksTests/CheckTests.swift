@@ -68,6 +68,8 @@ import Testing
             "nodeos_head", "7 blocks behind",
             Group { ($0.peers[0].nodeos!.condition, $0.peers[0].nodeos!.distance) = (.behind, 7) }
         ),
+        ("nodeos_obeys", "asked for no signature", Group { $0.chain.emptySlots = .init(requests: .missing, key: nil) }),
+        ("signer", "EOS7", Group { $0.chain.emptySlots = .init(requests: .unknownKey, key: "EOS7") }),
         ("nodeos_obeys", "hangs", Group { $0.chain.steady = false }),
         ("p2p_links", "no p2p link", Group { $0.chain.linkedNodes = [] }),
         ("p2p_links", "outside the group", Group { $0.chain.linkedNodes = ["node2", "node3"] }),

@@ -1,0 +1,27 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import API
+
+extension StatusDocument.EmptySlots {
+    var symptom: Symptom {
+        let key = key ?? "a key"
+        return switch requests {
+        case .missing:
+            Symptom(
+                .its, "nodeos asked for no signature in its slots",
+                remedy:
+                    "on {host}, check producer-name and signature-provider (key, address and secret) in nodeos's config.ini, "
+                    + "and restart nodeos; its log says why it does not produce")
+        case .unknownKey:
+            Symptom(
+                .its, "nodeos asked for a signature of \(key), which the signer lacks",
+                remedy: "on {host}, add that key to nodeos.signer.keys in {file}, then: systemctl reload {service}")
+        case .unused:
+            Symptom(
+                .its, "nodeos got signatures of \(key), and no block followed",
+                remedy:
+                    "on {host}, read nodeos's log, check keosd-provider-timeout in its config.ini, and restart nodeos")
+        default: Symptom(.its, "nodeos asked for signatures of \(key), and got none")
+        }
+    }
+}

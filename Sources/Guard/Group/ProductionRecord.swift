@@ -1,0 +1,150 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import Keys
+import Leadership
+import ProducerHA
+import Raft
+import Vocabulary
+
+/// The results of the local nodeos as the producer. Checks cannot see every cause of lost blocks, so results decide who
+/// leads: a peer that loses blocks hands over to one that is not known to lose as many.
+package struct ProductionRecord {
+    /// What the signature gate saw while slots stayed empty.
+    package enum EmptySlots: Hashable, Sendable {
+        case noRequest
+        case unknownKey(PublicKey)
+        case refused(PublicKey)
+        /// The gate signed, and no block followed.
+        case unused(PublicKey)
+
+        /// A nodeos that asks may only have to confirm its head, or to restore the queue's order.
+        fileprivate var toleratedSlots: Int { self == .noRequest ? 1 : 3 }
+    }
+
+    package enum Shortfall: Hashable, Sendable {
+        case emptySlots
+        /// The chain has dropped at least so many blocks of each of two turns.
+        case droppedBlocks(Int)
+        /// This machine's clock is so far from the other peers'.
+        case clock(Duration)
+
+        /// In blocks of a turn.
+        fileprivate var loss: Int {
+            let (turn, gain) = (Int(ProducerSchedule.turn), HandOverPolicy.worthwhileGain)
+            return switch self {
+            case .emptySlots: turn
+            case .droppedBlocks(let count): count
+            // Always worth a hand-over, and always better than no blocks.
+            case .clock(let offset):
+                min(max(Int(offset.inMilliseconds) / Int(BlockTimestamp.slotMilliseconds), gain), turn - gain)
+            }
+        }
+    }
+
+    private static let retryInterval = Duration.seconds(60)
+    /// One measurement can be wrong, and a clock may be stepped back at once.
+    private static let clockPatience = Duration.seconds(2)
+
+    /// Nil unless this peer leads, and the latest slots are empty.
+    package private(set) var emptySlots: EmptySlots?
+    /// Since nodeos was resumed, or since its last block.
+    fileprivate var lastRequest = EmptySlots.noRequest
+    /// Earlier slots may have belonged to another schedule, or were not nodeos's to fill.
+    fileprivate var owesSlotsAfter = BlockTimestamp(slot: 0)
+    /// `stillApplies`: neither nodeos nor the group's results have changed since, so another try would end alike.
+    private var failure: (shortfall: Shortfall, term: Term, stillApplies: Bool)?
+    private var restsSince: Instant?
+    private var droppedInLastTurn = 0
+    private var clockOffSince: Instant?
+    private var clockShortfall: Shortfall?
+
+    /// Why this peer would lose blocks now.
+    package var shortfall: Shortfall? {
+        guard let failure, failure.stillApplies else { return clockShortfall }
+        return failure.shortfall.loss > clockShortfall?.loss ?? 0 ? failure.shortfall : clockShortfall
+    }
+
+    var forOthers: LeadingRecord {
+        LeadingRecord(failedInTerm: failure?.term, expectedLoss: UInt8(clamping: shortfall?.loss ?? 0))
+    }
+
+    mutating func saw(_ request: SigningRequest, _ response: SigningResponse) {
+        switch response {
+        case .signed, .repeated: lastRequest = .unused(request.key)
+        case .wrongKey: lastRequest = .unknownKey(request.key)
+        case .refused, .signerFailed: lastRequest = .refused(request.key)
+        }
+    }
+
+    /// - Parameter isProved: false after a single late block. Only a second one shows that another try would fail, too.
+    mutating func madeNoBlock(in term: Term, isProved: Bool) {
+        if isProved { emptySlots = lastRequest }
+        failure = (.emptySlots, term, isProved || failure?.shortfall == .emptySlots)
+    }
+
+    /// nodeos is no longer told to produce.
+    mutating func stoppedProducing() { (emptySlots, lastRequest, droppedInLastTurn) = (nil, .noRequest, 0) }
+
+    /// It may come back with another configuration. It has to prove that, but is worth a try.
+    mutating func nodeosEnded() {
+        stoppedProducing()
+        failure?.stillApplies = false
+    }
+
+    mutating func blockWasCommitted(isOwn: Bool) {
+        (emptySlots, lastRequest) = (nil, .noRequest)
+        guard failure?.shortfall == .emptySlots else { return }
+        if isOwn { failure = nil } else { failure?.stillApplies = false }
+    }
+
+    /// - Parameter term: nil unless this peer has produced since before the turn.
+    mutating func turnWasSettled(dropped: Int, ledIn term: Term?) {
+        let repeated = min(dropped, droppedInLastTurn)
+        droppedInLastTurn = term == nil ? 0 : dropped
+        if let term, repeated >= HandOverPolicy.worthwhileGain { failure = (.droppedBlocks(repeated), term, true) }
+        guard dropped < HandOverPolicy.worthwhileGain, case .droppedBlocks = failure?.shortfall else { return }
+        if term != nil { failure = nil } else { failure?.stillApplies = false }
+    }
+
+    /// Call this once a second. A cause can end unseen, for example when a wallet is unlocked. So while no peer makes blocks,
+    /// a follower offers another try now and then: there is nothing to lose.
+    mutating func offerRetry(isLeader: Bool, at now: Instant) {
+        let rests = !isLeader && failure?.shortfall == .emptySlots && failure?.stillApplies == true
+        restsSince = rests ? restsSince ?? now : nil
+        if now - (restsSince ?? now) >= Self.retryInterval { failure?.stillApplies = false }
+    }
+
+    /// Call this once a second.
+    mutating func sawClock(lead: Duration?, at now: Instant) {
+        let offset = lead.map { max($0, .zero - $0) } ?? .zero
+        clockOffSince = offset > clockTolerance ? clockOffSince ?? now : nil
+        clockShortfall = now - (clockOffSince ?? now) >= Self.clockPatience ? .clock(offset) : nil
+    }
+}
+
+extension NodeosGuard {
+    /// Call this several times a second.
+    mutating func watchOwnSlots(_ facts: Facts) {
+        guard overdue.hasStarted, let last = facts.state.head?.block.slot else { return }
+        let isOwing = facts.groupObstacle == nil && status.isReadyToProduce && turns.active?.isAboutToChange != true
+        guard isOwing else { return forgiveEarlierSlots(facts) }
+        // A slow commit is no fault of nodeos.
+        guard !facts.isCommitting,
+            overdue.hasLeftEmpty(
+                slots: record.lastRequest.toleratedSlots + 1, after: max(last, record.owesSlotsAfter),
+                schedule: turns.schedule, at: facts.now, wallClock: facts.wallClock)
+        else { return }
+        record.madeNoBlock(in: facts.replica.raft.term, isProved: true)
+    }
+
+    mutating func forgiveEarlierSlots(_ facts: Facts) {
+        guard let present = BlockTimestamp(containingUnixMilliseconds: facts.wallClock) else { return }
+        record.owesSlotsAfter = BlockTimestamp(slot: present.slot &+ 1)
+    }
+
+    mutating func turnWasSettled(beginningAt start: Int64, dropped: Int, _ facts: Facts) {
+        let hasLed = overdue.readySince.map { facts.now - $0 > .milliseconds(facts.wallClock - start) } ?? false
+        record.turnWasSettled(dropped: dropped, ledIn: hasLed ? facts.replica.raft.term : nil)
+    }
+}

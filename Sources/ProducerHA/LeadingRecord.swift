@@ -1,0 +1,18 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Raft
+
+/// How a peer's nodeos has fared as the producer. Peers report it, and a successor is chosen by it.
+public struct LeadingRecord: Hashable, Sendable {
+    /// The last term in which it failed to make its blocks or to have them kept; nil once it has proved itself again.
+    public var failedInTerm: Term?
+    /// How many blocks of a turn it would lose now, as far as that is known.
+    public var expectedLoss: UInt8
+
+    public init(failedInTerm: Term? = nil, expectedLoss: UInt8 = 0) {
+        (self.failedInTerm, self.expectedLoss) = (failedInTerm, expectedLoss)
+    }
+
+    /// Higher is better. Of two that have failed alike, the earlier one comes first, so all peers get a try in turn.
+    var rank: (Int, Term) { (-Int(expectedLoss), .max - (failedInTerm ?? 0)) }
+}

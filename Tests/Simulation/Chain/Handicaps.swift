@@ -1,0 +1,81 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import Raft
+import Simulation
+
+/// A lasting cause of lost blocks on one machine, which leaves its nodeos healthy by all that the guard can ask it.
+enum Handicap: CaseIterable, Sendable {
+    /// It lacks `producer-name`, or its requests do not reach the gate.
+    case asksForNoSignature
+    /// Its `keosd-provider-timeout` is too short.
+    case ignoresSignatures
+    /// The last blocks of its turns are so large that they reach the next producer too late.
+    case endsTurnsLate
+    case slowClock
+}
+
+extension ChainPlan {
+    struct Handicaps: Sendable {
+        var kind: Handicap
+        var from: Time
+        /// No machine is spared, as if the fault were the chain's.
+        var hitsAll: Bool
+    }
+
+    /// There is no other fault, so that each change of leader is one for results.
+    mutating func giveHandicaps(_ kind: Handicap, from start: Time, hitsAll: Bool) {
+        (faults, badTimes, interlude, schedules) = ([], nil, nil, [schedules[0]])
+        (group.spares, group.settingsDiffer) = (0, false)
+        handicaps = Handicaps(kind: kind, from: start, hitsAll: hitsAll && kind != .slowClock)
+        duration = max(duration, handicapsAreOvercomeAt + 3 * round)
+    }
+
+    private var round: Time { Turn.length * Time(otherProducers.count + 1) }
+
+    /// When each handicapped peer has had its try.
+    var handicapsAreOvercomeAt: Time {
+        guard let handicaps else { return 0 }
+        let tries = Time(group.peers - group.witnesses - 1)
+        switch handicaps.kind {
+        case .slowClock: return handicaps.from + milliseconds(4500)
+        case .asksForNoSignature: return handicaps.from + round * (1 + (tries + 1) / 2)
+        case .ignoresSignatures: return handicaps.from + round * (1 + tries)
+        case .endsTurnsLate: return handicaps.from + round * (1 + 2 * tries)
+        }
+    }
+}
+
+extension GuardedRun {
+    func scheduleHandicaps() {
+        guard let handicaps = plan.handicaps else { return }
+        disturbed = handicaps.from..<(handicaps.hitsAll ? .max : plan.handicapsAreOvercomeAt)
+        timeline.after(handicaps.from) { [self] in
+            checkers.count("runs with handicaps")
+            guard let leader = group.leader else { return }
+            guard handicaps.kind != .slowClock else { return group.setClockError(milliseconds(-2000), of: leader) }
+            // The spared machine is the one that a leader would choose last.
+            let all = machines.compactMap(\.self)
+            let spared = handicaps.hitsAll ? nil : all.last { $0.host != leader }
+            for machine in all where machine !== spared { machine.nodeos.handicap = handicaps.kind }
+        }
+    }
+
+    /// Stands in for the daemon's ledger, which asks nodeos about a turn once other producers have built on it.
+    func settleTurns() {
+        for turn in plan.ownTurns where !plan.expectsAllBlocks {
+            timeline.after(turn.end + milliseconds(4000)) { [self] in
+                let made = chain.committedBlocks.filter { Turn(containing: $0.slot) == turn }
+                for case let machine? in machines {
+                    let head = machine.nodeos.head
+                    guard let last = made.last, head.number > last.number + 1 else { continue }
+                    let dropped = made.count { !head.descends(from: $0) }
+                    checkers.noteSettled(turn, dropped: dropped)
+                    machine.peer?.whenRunning {
+                        $0.handle(.group(.turnSettled(start: turn.start.unixMilliseconds + 500, dropped: dropped)))
+                    }
+                }
+            }
+        }
+    }
+}

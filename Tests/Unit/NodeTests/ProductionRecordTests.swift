@@ -1,0 +1,57 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import ProducerHA
+import Raft
+import Testing
+
+@testable import Guard
+@testable import Node
+
+@Suite struct ProductionRecordTests {
+    private func at(_ seconds: Int64) -> Instant { Instant(nanoseconds: seconds * 1_000_000_000) }
+
+    @Test func onlyAnOwnBlockClearsAFailure() {
+        var record = ProductionRecord()
+        record.madeNoBlock(in: 7, isProved: true)
+        record.stoppedProducing()
+        #expect(record.forOthers == LeadingRecord(failedInTerm: 7, expectedLoss: 12) && record.emptySlots == nil)
+        var (restarted, overtaken, rested) = (record, record, record)
+        restarted.nodeosEnded()
+        overtaken.blockWasCommitted(isOwn: false)
+        for second: Int64 in [0, 59] { rested.offerRetry(isLeader: false, at: at(second)) }
+        #expect(rested.forOthers == record.forOthers)
+        rested.offerRetry(isLeader: false, at: at(60))
+        #expect(Set([restarted, overtaken, rested].map(\.forOthers)) == [LeadingRecord(failedInTerm: 7)])
+        record.blockWasCommitted(isOwn: true)
+        #expect(record.forOthers == LeadingRecord())
+    }
+
+    @Test(arguments: [([9], 0), ([9, 0, 9], 0), ([1, 1, 1], 0), ([9, 4], 4), ([9, 4, 0], 0)] as [([Int], UInt8)])
+    func droppedBlocksCountWhenTheyRepeat(turns: [Int], loss: UInt8) {
+        var (leader, follower) = (ProductionRecord(), ProductionRecord())
+        for dropped in turns {
+            leader.turnWasSettled(dropped: dropped, ledIn: 3)
+            follower.turnWasSettled(dropped: dropped, ledIn: nil)
+            leader.blockWasCommitted(isOwn: true)
+        }
+        #expect(leader.forOthers.expectedLoss == loss && follower.forOthers == LeadingRecord())
+    }
+
+    @Test(arguments: [(250, 0), (-300, 2), (2000, 4), (-60_000, 10)] as [(Int, UInt8)])
+    func aClockCountsWhileItStaysOff(milliseconds: Int, loss: UInt8) {
+        var record = ProductionRecord()
+        let losses = [milliseconds, milliseconds, milliseconds, 0].enumerated().map { second, lead in
+            record.sawClock(lead: .milliseconds(lead), at: at(Int64(second)))
+            return record.forOthers.expectedLoss
+        }
+        #expect(losses == [0, 0, loss, 0])
+    }
+
+    @Test func theRecordFollowsAllThatReleasedVersionsRead() {
+        let clean = PeerReport(chain: .init(acceptsOtherProducers: true))
+        var failed = clean
+        failed.record = LeadingRecord(failedInTerm: 7, expectedLoss: 12)
+        #expect(failed.encoded().starts(with: clean.encoded() + [0]), "no departures")
+        #expect([clean, failed].map { PeerReport(encoded: $0.encoded())?.record } == [LeadingRecord(), failed.record])
+    }
+}
