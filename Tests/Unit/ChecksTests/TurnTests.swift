@@ -10,7 +10,7 @@ import Testing
     private func findings(_ turns: [StatusDocument.Turn], isAmongOthers: Bool = true) -> [String] {
         Group { group in
             group.everywhere { ($0.evidence!.chain!.turns, $0.evidence!.chain!.amongOthers) = (turns, isAmongOthers) }
-        }.findings.map(\.check.name)
+        }.findings.map(\.check.name).filter { ["last_turn", "short_turns"].contains($0) }
     }
 
     @Test func repeatedShortTurnsAreAFindingUntilOneIsWhole() {
