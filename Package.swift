@@ -152,7 +152,7 @@ let layers: [Target] = [
     .target(
         name: "Console",
         dependencies: [
-            "API", "CLineEditor", "Operations", "POSIX", "Vocabulary",
+            "API", "CLineEditor", "Checks", "Operations", "POSIX", "Vocabulary",
             product("ArgumentParser", "swift-argument-parser"),
             product("NIOConcurrencyHelpers", "swift-nio"),
             product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"),

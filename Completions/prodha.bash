@@ -188,7 +188,7 @@ _prodha_status() {
     repeating_flags=()
     non_repeating_flags=(--no-color --watch -w --version -h --help)
     repeating_options=()
-    non_repeating_options=(--config --peer --cacert --cert --key --timeout --output -o)
+    non_repeating_options=(--config --peer --cacert --cert --key --timeout --output -o --wait)
     __prodha_offer_flags_options 0
 
     # Offer option value completions
@@ -218,6 +218,9 @@ _prodha_status() {
         ;;
     '--output'|'-o')
         __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
+        return
+        ;;
+    '--wait')
         return
         ;;
     esac

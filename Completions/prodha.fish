@@ -23,7 +23,7 @@ function __prodha_parse_tokens -S
         __prodha_parse_subcommand 0 'version' 'h/help'
         switch $unparsed_tokens[1]
         case 'status'
-            __prodha_parse_subcommand 0 'config=' 'peer=' 'cacert=' 'cert=' 'key=' 'timeout=' 'o/output=' 'no-color' 'w/watch' 'version' 'h/help'
+            __prodha_parse_subcommand 0 'config=' 'peer=' 'cacert=' 'cert=' 'key=' 'timeout=' 'o/output=' 'no-color' 'w/watch' 'wait=' 'version' 'h/help'
         case 'doctor'
             __prodha_parse_subcommand 0 'config=' 'peer=' 'cacert=' 'cert=' 'key=' 'timeout=' 'o/output=' 'no-color' 'version' 'h/help'
         case 'history'
@@ -179,6 +179,7 @@ complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options 
 complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha status" o output' -l 'output' -s 'o' -d 'How to print the result; with json, errors are JSON too.' -rfka 'table json yaml tsv'
 complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha status" no-color' -l 'no-color' -d 'No colours. (environment: NO_COLOR)'
 complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha status" w watch' -l 'watch' -s 'w' -d 'Ask again every second, until ^C; the exit code is that of the last answers.'
+complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha status" wait' -l 'wait' -d 'Wait up to this long (90s, 5m) for exit code 0, then show the last answers once.' -rfka ''
 complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha status" version' -l 'version' -d 'Show the version.'
 complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha status" h help' -s 'h' -l 'help' -d 'Show help information.'
 complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha doctor" config' -l 'config' -d 'The configuration file that lists the peers. Default: /etc/prodha/group.yaml or group.json. (environment: PRODHA_CONFIG)' -rfa '(set -l exts \'json\' \'yaml\' \'yml\';for p in (string match -e -- \'*/\' (commandline -t);or printf \n)*.{$exts};printf %s\n $p;end;__fish_complete_directories (commandline -t) \'\')'

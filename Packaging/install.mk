@@ -16,6 +16,7 @@ LICENSEDIR ?= $(DOCDIR)
 PROGRAM ?= .build-static/prodha
 
 UNIT := prodha@.service
+WEBHOOK := Packaging/notify-webhook
 SYSTEM := Config/$(UNIT) Config/prodha.sysusers Config/prodha.tmpfiles
 
 PAGES := README.md $(wildcard Documentation/*.md)
@@ -24,7 +25,7 @@ RELINK := -e 's,\]\((Documentation/|\.\./(README\.md)),](\2,g' -e 's,\]\((\.\./)
     -e 's,\[([^]]*)\]\((\.\./[^)]*|LICENSE|examples/prodha[@.][^)]*)\),\1,g'
 
 # Pairs of a file and its place.
-INSTALLED = $(PROGRAM):$(PREFIX)/bin/prodha \
+INSTALLED = $(PROGRAM):$(PREFIX)/bin/prodha $(WEBHOOK):$(PREFIX)/share/prodha/$(notdir $(WEBHOOK)) \
     $(foreach page,$(wildcard Man/*.[1-9]),$(page):$(MANDIR)/man$(patsubst .%,%,$(suffix $(page)))/$(notdir $(page))) \
     $(foreach file,$(wildcard Completions/*.bash),$(file):$(BASHDIR)/$(basename $(notdir $(file)))) \
     $(foreach file,$(wildcard Completions/_*),$(file):$(ZSHDIR)/$(notdir $(file))) \
@@ -41,7 +42,7 @@ INSTALLED = $(PROGRAM):$(PREFIX)/bin/prodha \
 
 install: $(PROGRAM)
 	@set -e; for pair in $(INSTALLED); do \
-	    mode=644; [ "$${pair%%:*}" != "$(PROGRAM)" ] || mode=755; \
+	    case "$${pair%%:*}" in "$(PROGRAM)" | $(WEBHOOK)) mode=755 ;; *) mode=644 ;; esac; \
 	    echo "$(DESTDIR)$${pair##*:}"; \
 	    install -D -m $$mode "$${pair%%:*}" "$(DESTDIR)$${pair##*:}"; \
 	done
@@ -50,7 +51,7 @@ install: $(PROGRAM)
 
 uninstall:
 	rm -f $(foreach pair,$(INSTALLED),"$(DESTDIR)$(lastword $(subst :, ,$(pair)))")
-	@for directory in "$(DESTDIR)$(DOCDIR)/examples" "$(DESTDIR)$(DOCDIR)"; do \
+	@for directory in "$(DESTDIR)$(DOCDIR)/examples" "$(DESTDIR)$(DOCDIR)" "$(DESTDIR)$(PREFIX)/share/prodha"; do \
 	    [ ! -d "$$directory" ] || rmdir --ignore-fail-on-non-empty "$$directory"; \
 	done
 

@@ -67,10 +67,14 @@ public struct EventType: Word {
     public static let member: Self = "member"
     /// The local nodeos.
     public static let nodeos: Self = "nodeos"
+    /// A root cause has begun or ended. One peer sends it for the whole group.
+    public static let check: Self = "check"
+    /// One of the producer's turns is over. One peer sends it for the whole group.
+    public static let turn: Self = "turn"
     /// Events were dropped between the last one that the client received and the next.
     public static let missed: Self = "missed"
 
     public static let known: [Self] = [
-        .role, .lease, .commit, .region, .maintenance, .transfer, .peer, .member, .nodeos, .missed,
+        .role, .lease, .commit, .region, .maintenance, .transfer, .peer, .member, .nodeos, .check, .turn, .missed,
     ]
 }

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
+import Checks
 import Operations
 
 /// A change between two observations of the group and its regions.
@@ -8,6 +9,10 @@ struct ClusterEvent: Equatable, Sendable {
         case leader, lease, region, `switch`, alarm
         case peerDown = "peer_down"
         case peerUp = "peer_up"
+        case findingBegan = "finding_began"
+        case findingEnded = "finding_ended"
+        /// The session has moved to another peer.
+        case connected
     }
 
     var kind: Kind
@@ -15,6 +20,7 @@ struct ClusterEvent: Equatable, Sendable {
     var peer: Int?
     /// The description, without the region's name.
     var text: String
+    var finding: Finding?
 
     static func between(_ old: ClusterView, _ new: ClusterView) -> [ClusterEvent] {
         let alarms = new.alarms.filter { !old.alarms.contains($0) }
@@ -68,6 +74,14 @@ struct ClusterEvent: Equatable, Sendable {
         return events
     }
 
+    static func of(_ changes: FindingWatch.Changes, in region: String?) -> [ClusterEvent] {
+        func event(_ kind: Kind, _ finding: Finding, _ text: String) -> ClusterEvent {
+            ClusterEvent(kind: kind, region: region, peer: finding.peer, text: text, finding: finding)
+        }
+        return changes.ended.map { event(.findingEnded, $0, "resolved: \($0.sentence)") }
+            + changes.begun.map { event(.findingBegan, $0, "! \($0.sentence); remedy: \($0.remedy)") }
+    }
+
     /// A switch is in the logs of both regions, but makes only one event.
     private static func switches(_ old: ClusterView, _ new: ClusterView) -> [ClusterEvent] {
         let before = old.regions.compactMap(\.openSwitch)
@@ -94,7 +108,7 @@ struct ClusterEvent: Equatable, Sendable {
     func document(at time: UTCInstant) -> Tree {
         [
             "schema_version": 1, "at": time.description, "event": kind.rawValue, "region": region, "peer_id": peer,
-            "text": text,
+            "text": text, "check": finding?.check.name, "severity": finding?.impact.rawValue, "remedy": finding?.remedy,
         ]
     }
 }

@@ -318,7 +318,6 @@ public final class ConsoleLoop {
     private func handle(_ view: ClusterView, _ events: [ClusterEvent]) {
         if !hasObserved, view.verdict == .unreachable { announce("-- \(view.headline)") }
         hasObserved = true
-        guard !session.state.withLockedValue({ $0.isFollowing }) else { return }
         let time = UTCInstant.now
         for event in events { announce(session.line(for: event, at: time)) }
     }

@@ -23,6 +23,7 @@ final class Session: Sendable {
         var isTiming = false
         var enabled: (minutes: Int, until: ContinuousClock.Instant)?
         var view: ClusterView?
+        var watcher = Watcher()
         /// The last answers, by the peers' labels.
         var statuses: [String: LastStatus] = [:]
         /// The last known commit index of each region.
@@ -186,16 +187,14 @@ final class Session: Sendable {
         }
     }
 
-    /// Formats an event. If the connected peer went down, the line suggests other peers.
+    /// Formats an event. If the last peer of the session's region went down, the line suggests one of another region.
     func line(for event: ClusterEvent, at time: UTCInstant) -> String {
         let line = event.line(at: time)
         let (connected, view) = state.withLockedValue { ($0.connected, $0.view) }
         guard event.kind == .peerDown, event.peer == connected.id, event.region == connected.region else { return line }
-        let others = (view?.region(named: connected.region)?.peers ?? []).filter { $0.status != nil }.compactMap(\.id)
-        let offer =
-            others.first.map { "; others: \(others.map(String.init).joined(separator: ", ")): connect \($0)" }
-            ?? "; no other peer of \(connected.region ?? "its region") answers"
-        return line + offer + " (this session is connected to \(connected.label))"
+        let other = view?.regions.flatMap(\.peers).first { $0.status != nil }?.report.target
+        let offer = other.map { "; to change the region: connect \($0.label)" } ?? ""
+        return line + "; no other peer of \(connected.region ?? "its region") answers" + offer
     }
 
     // MARK: - Running a line

@@ -122,15 +122,13 @@ extension Session {
         let inspector = try inspector(timeout: Watcher.timeout)
         state.withLockedValue { $0.isFollowing = true }
         defer { state.withLockedValue { $0.isFollowing = false } }
-        // Begins with the last background poll, so that nothing is missed.
-        var watcher = Watcher(view: state.withLockedValue { $0.view })
         if isInteractive { Invocation.current.sink.show("-- following; ^C ends it\n") }
         while !isStopped {
             let next = ContinuousClock.now + Watcher.period
             let found = inspector.inspectAndWait()
             if isStopped { return }
             let time = UTCInstant.now
-            for event in watcher.events(after: found) {
+            for event in observe(found).events {
                 try print([isJSON ? event.document(at: time).json(.oneLine) : line(for: event, at: time)].printedLines)
             }
             Pause.until(next)

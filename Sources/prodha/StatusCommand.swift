@@ -15,6 +15,7 @@ struct StatusCommand: ClientCommand, SessionCommand {
             Examples:
               prodha status
               prodha status -o json | jq .verdict
+              prodha status --wait 5m
 
             Exit codes: 0 every peer is ready, and no check has a finding; 1 the result could not be written; 2 degraded; 64 usage; 69 no peer \
             gave a status; 77 the peers refuse the token; 78 the configuration file cannot be used.
@@ -25,15 +26,46 @@ struct StatusCommand: ClientCommand, SessionCommand {
     @Flag(name: .shortAndLong, help: "Ask again every second, until ^C; the exit code is that of the last answers.")
     var watch = false
 
+    @Option(
+        help: ArgumentHelp(
+            "Wait up to this long (90s, 5m) for exit code 0, then show the last answers once.", valueName: "time"),
+        transform: Self.waitingTime)
+    var wait: Duration?
+
+    /// A plain number means seconds, as for `--timeout`.
+    private static func waitingTime(_ text: String) throws -> Duration {
+        if let short = Timeout(argument: text) { return short.duration }
+        guard let seconds = UInt32(text).map(Int64.init) ?? PastTime.duration(text[...]) else {
+            throw ValidationError("give a time such as 90s, 5m or 1h")
+        }
+        return .seconds(seconds)
+    }
+
+    func validate() throws {
+        if watch, wait != nil { throw ValidationError("--wait ends by itself and --watch does not; give one of them") }
+    }
+
     func execute() throws {
         let inspector = try target.inspector()
         let report = target.report(of: ClusterView.self)
         guard watch else {
-            let view = inspector.survey()
+            let view = wait.map { survey(inspector, untilWellWithin: $0) } ?? inspector.survey()
             try target.print(report.text(view))
             throw ExitCode(view.exitCode)
         }
         try repeatedly(inspector)
+    }
+
+    /// Also waits while no peer answers, since the peers may be starting. Waiting does not help against a refused token.
+    private func survey(_ inspector: Inspector, untilWellWithin limit: Duration) -> ClusterView {
+        let deadline = ContinuousClock.now + limit
+        var view = inspector.survey()
+        while view.verdict != .well, !view.isDenied, .now < deadline {
+            Pause.until(min(.now + .seconds(1), deadline))
+            if Invocation.current.isStopped { break }
+            view = inspector.survey()
+        }
+        return view
     }
 
     private func repeatedly(_ inspector: Inspector) throws {

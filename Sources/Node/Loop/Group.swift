@@ -2,6 +2,7 @@
 
 import API
 import Antelope
+import Guard
 import Logging
 import NIOCore
 import ProducerHA
@@ -18,6 +19,7 @@ protocol Group: AnyObject {
     var settings: NodeSettings { get }
     var logger: Logger { get }
     var events: EventStreams { get }
+    var problems: ProblemLog { get }
     /// Read it through `replica`.
     var replicaBox: ReplicaBox { get }
     /// nil until the peer starts.

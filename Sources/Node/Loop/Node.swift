@@ -42,6 +42,7 @@ final class Node: Group {
     let settings: NodeSettings
     let logger: Logger
     let events: EventStreams
+    let problems: ProblemLog
     let replicaBox: ReplicaBox
     private(set) var links: PeerLinks?
     private(set) var counters = Counters()
@@ -69,6 +70,7 @@ final class Node: Group {
         events = EventStreams(
             eventLoop: eventLoop, region: settings.region, peer: settings.raft.id, session: settings.session,
             hook: onChange.isEmpty ? nil : ChangeHook(onChange, logger: logger))
+        problems = ProblemLog(logger)
         self.logger = logger
     }
 

@@ -11,8 +11,6 @@ import Vocabulary
 
 /// Looks after the members of a running group: gives newcomers their vote, and lets the p2p gate follow them.
 final class Membership {
-    private static let joiningPatience = Duration.seconds(10)
-
     private let group: any Group
     private let live: LiveSettings
     private let attachment: NodeosAttachment?
@@ -25,7 +23,6 @@ final class Membership {
     private var renewal = TermRenewal()
     /// The last term that a standby leader ended for a member's vote.
     private var endedTerm: Term?
-    private var joinWarnings = OnceAMinute()
 
     init(
         _ group: any Group, live: LiveSettings, attachment: NodeosAttachment?, transfers: Transfers,
@@ -81,16 +78,13 @@ final class Membership {
         holdBackLearners()
         renewTermIfAwaited(now)
         followWithGate()
-        if group.settings.raft.joins, group.replica.raft.hasEmptyDisk,
-            now - group.settings.startedAt >= Self.joiningPatience,
-            group.replica.raft.leader == nil, joinWarnings.isDue(now)
-        {
-            group.logger.warning(
-                """
-                this peer has no data and waits for a running group, as joins: true or prodha rejoin demands. If no peer has \
-                the group's data any more, take joins out of the files, empty the data directories, and restart the peers
-                """)
-        }
+        let isWaiting = group.settings.raft.joins && group.replica.raft.hasEmptyDisk && group.replica.raft.leader == nil
+        group.problems.log(
+            .waitsForGroup, if: isWaiting, at: now,
+            """
+            this peer has no data and waits for a running group, as joins: true or prodha rejoin demands. If no peer has \
+            the group's data any more, take joins out of the files, empty the data directories, and restart the peers
+            """)
     }
 
     func heard(_ new: MemberNews, from peer: PeerID) {

@@ -7,7 +7,7 @@ import Gate
 
 extension NodeosStatus.Condition {
     /// The name in the status document.
-    fileprivate var name: NodeosCondition {
+    var name: NodeosCondition {
         switch self {
         case .unreachable: .unreachable
         case .wrongChain: .wrongChain

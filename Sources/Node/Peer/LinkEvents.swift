@@ -46,6 +46,7 @@ extension RunningPeer: PeerLinksOwner {
 
     func received(report: [UInt8], from peer: PeerID) {
         if let news = MemberNews(encoded: report) { return membership.heard(news, from: peer) }
+        if let report = MessageReport(encoded: report) { return messages.hear(report, from: peer) }
         guard let report = PeerReport(encoded: report) else { return }
         keep(GuardReport(nodeos: report.nodeos, chain: report.chain, record: report.record), of: peer)
         for departure in report.departures { leaders.add(departure) }

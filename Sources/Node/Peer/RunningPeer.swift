@@ -29,8 +29,9 @@ final class RunningPeer {
     let membership: Membership
     let transactions: TransactionService
     let slots: SlotCounter
-    let problems: ProblemLog
+    let problems: ProblemWatch
     let readiness: Readiness
+    let messages: MessageService
     let apiTraffic = APITraffic()
     private(set) lazy var api = makeAPI()
 
@@ -63,10 +64,14 @@ final class RunningPeer {
         membership = Membership(node, live: live, attachment: attachment, transfers: transfers, bootstrap: bootstrap)
         transactions = TransactionService(node, attachment: attachment, queue: configuration.amqp)
         slots = SlotCounter(node, attachment: attachment, leaders: leaders)
-        problems = ProblemLog(node, attachment: attachment)
+        problems = ProblemWatch(node, attachment: attachment)
         readiness = Readiness(node, live: live, attachment: attachment, reports: reports, head: head, origin: origin)
+        messages = MessageService(node)
         attachment?.observer = self
-        readiness.currentFacts = { [weak self] in self?.snapshot().facts }
+        slots.onTurn = { [messages] in messages.settled($0, isSoleProducer: attachment?.isAmongOthers != true) }
+        readiness.onRound = { [weak self] in
+            if let self { messages.judge(snapshot().facts, at: Clock.now()) }
+        }
     }
 
     func start(links: PeerLinks) {
@@ -113,10 +118,8 @@ final class RunningPeer {
         flags.readFlag()
         flags.followEditedFlags()
         regions.announceConflict()
-        for warning in live.certificates.warnings(atUnixSeconds: Clock.unixMilliseconds() / 1000) {
-            node.logger.warning("\(warning)")
-        }
         let now = Clock.now()
+        problems.logExpiry(of: live.certificates, at: now)
         problems.warnOfDistantPeers(at: now)
         problems.logStandstill(at: now)
         membership.runPeriodicTasks(now)
@@ -124,6 +127,7 @@ final class RunningPeer {
         problems.logLastingProblems(at: now)
         slots.runPeriodicTasks(now, lastContact: reports.lastContact)
         readiness.runPeriodicTasks(now)
+        messages.runPeriodicTasks(now)
         handOvers.watchPreferredSite(among: membership.peers, at: now)
         problems.logHindrancesOfGuard(at: now)
         problems.logUnhealthyNodeos()

@@ -27,7 +27,7 @@ enum Clock {
     static func wallOffset() -> Int64 { unixMilliseconds() - now().nanoseconds / 1_000_000 }
 }
 
-/// Limits a repeated warning to one a minute.
+/// Limits the warnings about something that happens again and again to one a minute. A state belongs in `ProblemLog`.
 struct OnceAMinute {
     private var last: Instant?
 

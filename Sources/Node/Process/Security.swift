@@ -78,8 +78,6 @@ struct OwnCertificates {
     static let warningTime = Duration.seconds(14 * 86400)
 
     var byUse: [(use: Use, certificate: OwnCertificate)] = []
-    /// In days since 1970.
-    private var lastWarning: Int64 = 0
 
     init(_ certificates: [(Use, OwnCertificate?)] = []) {
         byUse = certificates.compactMap { use, certificate in certificate.map { (use, $0) } }
@@ -89,17 +87,16 @@ struct OwnCertificates {
         self.init([(.peers, security.links?.certificate), (.api, security.api?.certificate)])
     }
 
-    /// Warnings for the log, once a day.
-    mutating func warnings(atUnixSeconds now: Int64) -> [String] {
-        guard now / 86400 > lastWarning else { return [] }
-        lastWarning = now / 86400
-        return byUse.compactMap { use, certificate in
+    func warnings(atUnixSeconds now: Int64) -> [(use: Use, text: String)] {
+        byUse.compactMap { use, certificate in
             let left = certificate.expiresAt - now
             guard left < Self.warningTime.components.seconds else { return nil }
             let name = "the certificate for \(use.audience), \(certificate.subject),"
-            return left > 0
+            let text =
+                left > 0
                 ? "\(name) expires in \(left / 86400) days and \(left % 86400 / 3600) hours; put a new one in its place and send SIGHUP"
                 : "\(name) has expired: new connections fail; put a new one in its place and send SIGHUP"
+            return (use, text)
         }
     }
 

@@ -68,6 +68,7 @@ final class Services {
         peer.regions.beacon?.renew(new.regions)
         live.certificates = OwnCertificates(security)
         for (use, certificate) in live.certificates.byUse {
+            node.problems.update(.certificate(use), holds: false, at: Clock.now())
             node.logger.notice("the certificate for \(use.audience) is \(certificate.subject)")
         }
         // The keys are in force only once their files have been read.

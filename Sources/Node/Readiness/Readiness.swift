@@ -23,8 +23,8 @@ final class Readiness {
         var others: [StatusDocument] = []
     }
 
-    /// The peer's state with the results of the last round, for the findings in the log.
-    var currentFacts: () -> Facts? = { nil }
+    /// Called when a round has brought new results.
+    var onRound: () -> Void = {}
 
     private let group: any Group
     private let live: LiveSettings
@@ -38,7 +38,6 @@ final class Readiness {
     private var probedAt: Instant?
     private var reloads = 0
     private var keys: [SigningKey]
-    private var log = FindingLog()
     private var inquiries = 0
 
     init(
@@ -120,38 +119,7 @@ final class Readiness {
         }.assumeIsolated().whenSuccess { [self] results in
             (probes, isProbing) = (results, false)
             // A reload during the round has made its result old.
-            if fileInput != files { probe(Clock.now()) } else { logFindings() }
+            if fileInput != files { probe(Clock.now()) } else { onRound() }
         }
-    }
-
-    private func logFindings() {
-        guard !group.replica.isShuttingDown, let facts = currentFacts() else { return }
-        let findings = (facts.peerResults + (group.isLeader ? facts.groupResults : [])).findings
-        let changes = log.changes(findings.filter { $0.check.severity >= .warning }, at: Clock.now())
-        for finding in changes.begun {
-            group.logger.notice("check \(finding.check.name) fails: \(finding.text); \(finding.remedy)")
-        }
-        for name in changes.ended { group.logger.notice("check \(name) no longer fails") }
-    }
-}
-
-/// Says which findings to log: each once, when it has lasted for longer than a restart or an election.
-struct FindingLog {
-    static let patience = Duration.seconds(10)
-
-    private var open: [String: (since: Instant, isLogged: Bool)] = [:]
-
-    mutating func changes(_ findings: [Finding], at now: Instant) -> (begun: [Finding], ended: [String]) {
-        let names = Set(findings.map(\.check.name))
-        let ended = open.filter { $0.value.isLogged && !names.contains($0.key) }.keys.sorted()
-        open = open.filter { names.contains($0.key) }
-        var begun: [Finding] = []
-        for finding in findings {
-            let (since, wasLogged) = open[finding.check.name] ?? (now, false)
-            let isDue = now - since >= Self.patience
-            if isDue, !wasLogged { begun.append(finding) }
-            open[finding.check.name] = (since, isDue)
-        }
-        return (begun, ended)
     }
 }

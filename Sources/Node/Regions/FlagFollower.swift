@@ -12,7 +12,6 @@ final class FlagFollower {
     private let handOvers: HandOvers
     /// Why the last edit of `is_active_raft_cluster` was refused.
     private var flagObjection: ErrorKind?
-    private var wasForbiddenByFile = false
 
     init(_ group: any Group, regions: RegionService, bootstrap: GroupBootstrap?, handOvers: HandOvers) {
         self.group = group
@@ -32,14 +31,12 @@ final class FlagFollower {
                 "is_active_raft_cluster was edited to \(isActive); it takes effect when \(group.quorum) peers have the same edit"
             )
         }
-        if group.replica.isForbidden(), !wasForbiddenByFile {
-            group.logger.warning(
-                """
-                this peer does not produce, since its file says false; if the region is to stay active, set \
-                is_active_raft_cluster to true and reload
-                """)
-        }
-        wasForbiddenByFile = group.replica.isForbidden()
+        group.problems.log(
+            .forbiddenByFile, if: group.replica.isForbidden(), at: Clock.now(),
+            """
+            this peer does not produce, since its file says false; if the region is to stay active, set \
+            is_active_raft_cluster to true and reload
+            """)
     }
 
     func followEditedFlags() {

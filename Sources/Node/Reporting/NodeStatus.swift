@@ -39,7 +39,7 @@ extension PeerSnapshot {
                 appliedIndex: replica.state.index, lastIndex: raft.lastIndex, snapshotIndex: replica.snapshotIndex,
                 quorumSize: raft.members.quorum, lease: lease, preferredSite: configuration.preferredSite,
                 membersIndex: replica.state.membersAt,
-                outdatedFile: lastingProblems.outdatedFile(beside: replica.state.members)),
+                outdatedFile: membersInFile.outdatedFile(beside: replica.state.members)),
             peers: peers.filter { $0.id != id.value }.map { other($0) },
             production: .init(
                 regionActive: region.activity == .active, state: region.activity,

@@ -53,7 +53,7 @@ struct PeerSnapshot {
     /// In milliseconds since 1970.
     let headAppliedAt: Int64?
     let missedSlots: SlotLedger
-    let lastingProblems: LastingProblems
+    let membersInFile: GroupMembers
     let otherRegions: [StatusDocument.OtherRegion]
     let nodeos: Nodeos?
     let transactions: Transactions
@@ -77,7 +77,7 @@ extension RunningPeer {
             now: now, time: UTCInstant(unixMilliseconds: Clock.unixMilliseconds()), settings: node.settings,
             configuration: live.configuration, certificates: live.certificates, replica: node.replica,
             links: node.links?.links ?? [:], lastContact: reports.lastContact, obstacle: visibleObstacle(at: now),
-            headAppliedAt: head.appliedAt, missedSlots: slots.ledger, lastingProblems: problems.lastingProblems,
+            headAppliedAt: head.appliedAt, missedSlots: slots.ledger, membersInFile: problems.membersInFile,
             otherRegions: regions.documents(at: now), nodeos: attachment.map(snapshot(of:)),
             transactions: .init(
                 document: transactions.document, known: transactions.tracker.index.count,

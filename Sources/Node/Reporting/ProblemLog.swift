@@ -1,111 +1,56 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import API
-import Gate
-import ProducerHA
+import Checks
+import Logging
 import Raft
-import Vocabulary
 
-/// Logs the states that no event announces, each when it begins or once a minute while it lasts.
+/// Logs the problems that last. Each part of a peer says regularly whether its problem holds, and keeps no timer for that.
 final class ProblemLog {
-    private let group: any Group
-    private let attachment: NodeosAttachment?
-    private var (producerErrors, startWarnings) = (OnceAMinute(), OnceAMinute())
-    private(set) var lastingProblems: LastingProblems
-    private var standstill = StandstillWatch()
-    private var distanceWarnings = OnceAMinute()
-    private var lastNodeosText = ""
+    enum Problem: Hashable {
+        case standstill, distantPeers, outdatedFile, diskBacklog, forbiddenByFile, waitsForGroup, superseded
+        case startHindered, unexpectedProducers
+        case certificate(OwnCertificates.Use)
 
-    init(_ group: any Group, attachment: NodeosAttachment?) {
-        self.group = group
-        self.attachment = attachment
-        lastingProblems = LastingProblems(membersInFile: group.replica.options.members)
-    }
+        /// How long it must have lasted before its first line.
+        fileprivate var patience: Duration {
+            switch self {
+            case .standstill, .waitsForGroup: FindingWatch.patience
+            default: .zero
+            }
+        }
 
-    // MARK: - nodeos
-
-    func nodeosChanged(to status: NodeosStatus) {
-        // After each block, nodeos is behind for some milliseconds.
-        switch status.condition {
-        case .behind, .diverged: break
-        case .well where status.distance != 0 && group.replica.options.producers == .sole: break
-        case .well, .unreachable, .wrongChain, .unsupported: announceNodeos(status)
+        /// How often the line is repeated; nil for never.
+        fileprivate var interval: Duration? {
+            switch self {
+            case .forbiddenByFile: nil
+            case .certificate: .seconds(86_400)
+            default: .seconds(60)
+            }
         }
     }
 
-    private func announceNodeos(_ status: NodeosStatus) {
-        guard status.logText != lastNodeosText else { return }
-        lastNodeosText = status.logText
-        group.announce(.nodeos, "nodeos \(lastNodeosText)")
+    private let logger: Logger
+    private var states = LastingStates<Problem>()
+
+    init(_ logger: Logger) { self.logger = logger }
+
+    /// A problem that has ended is logged at once when it returns. For one that may come and go every few seconds, call
+    /// this only while it holds, so that it keeps its interval.
+    func log(
+        _ problem: Problem, if holds: Bool = true, at now: Instant, level: Logger.Level = .warning,
+        _ text: @autoclosure () -> String
+    ) {
+        if case .holds = update(problem, holds: holds, at: now) { logger.log(level: level, "\(text())") }
     }
 
-    func logHindrancesOfGuard(at now: Instant) {
-        guard let attachment else { return }
-        if let text = attachment.nodeosGuard.unexpectedProducersText(attachment.facts), producerErrors.isDue(now) {
-            group.announce(.nodeos, text, level: .error)
-        }
-        if let hindrance = attachment.nodeosGuard.baseSearch.hindrance, startWarnings.isDue(now) {
-            group.logger.warning("\(hindrance.text)")
-        }
+    /// For a problem that needs more than a fixed line.
+    @discardableResult
+    func update(_ problem: Problem, holds: Bool, at now: Instant) -> LastingStates<Problem>.Report? {
+        states.update(
+            problem, holds: holds, patience: problem.patience, interval: problem.interval, at: now.sinceOrigin)
     }
+}
 
-    func logUnhealthyNodeos() {
-        if let attachment, !attachment.isHealthy { announceNodeos(attachment.status) }
-    }
-
-    // MARK: - The file and the disk
-
-    func fileWasRead(members: GroupMembers) { lastingProblems.membersInFile = members }
-
-    func logLastingProblems(at now: Instant) {
-        let due = lastingProblems.warnings(
-            members: group.replica.state.members, isBacklogged: group.replica.raft.isBacklogged, at: now)
-        for warning in due { group.logger.warning("\(warning)") }
-    }
-
-    // MARK: - The group
-
-    /// The leader logs a standstill. Without a leader, every peer does.
-    func logStandstill(at now: Instant) {
-        let reason = group.visibleObstacle(with: attachment, at: now)
-        switch standstill.update(isStill: reason.map { $0.outlook != .intended } ?? false, at: now) {
-        case .continues(let length):
-            guard let reason else { break }
-            if group.replica.raft.leader == nil, group.replica.state.groupID != nil { group.links?.askWhetherRemoved() }
-            let links = group.replica.raft.leader == nil || reason == .noQuorum ? linkProblems : []
-            group.logger.warning(
-                "nobody has been able to produce for \(length.components.seconds) s: \(([reason.message] + links).joined(separator: " "))",
-                metadata: ["reason": "\(reason.rawValue)"])
-        case .ended(let length):
-            group.logger.notice("the standstill is over", metadata: ["seconds": "\(length.components.seconds)"])
-        case nil: break
-        }
-    }
-
-    /// A sentence for each peer without a link.
-    private var linkProblems: [String] {
-        group.others.sorted().filter { !group.isLinked(to: $0) }.map { peer in
-            let link = group.links?.links[peer]
-            return "Peer \(peer) is not linked: \(link?.lastRefusal ?? link?.lastFailure ?? "it has not called yet")."
-        }
-    }
-
-    /// If the round trip to a quorum exceeds the shortest election timeout, candidates restart before their votes
-    /// arrive, and no leader lasts. Only longer timeouts help, so the warning suggests values.
-    func warnOfDistantPeers(at now: Instant) {
-        let shortest = group.settings.raft.electionTimeout.lowerBound
-        guard group.replica.raft.leader == nil,
-            let roundTrip = group.others.compactMap({ group.links?.links[$0]?.roundTrip }).reachingQuorum(
-                of: group.quorum),
-            roundTrip >= shortest, distanceWarnings.isDue(now)
-        else { return }
-        let time = roundTrip.inMilliseconds
-        let advice = advisedTimings(roundTrip: time)
-        group.logger.warning(
-            """
-            no peer leads, and a round trip to a quorum takes \(Int(time)) ms, longer than the shortest election timer of \
-            \(Int(shortest.inMilliseconds)) ms: write "election_timeout_lower_bound_ms": \(advice.election) and \
-            "leadership_expiry_ms": \(advice.lease), or more, into the file of every peer
-            """)
-    }
+extension Instant {
+    var sinceOrigin: Duration { .nanoseconds(nanoseconds) }
 }

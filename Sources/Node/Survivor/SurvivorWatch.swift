@@ -15,7 +15,6 @@ final class SurvivorWatch {
     private let attachment: NodeosAttachment?
     private var absent = AbsentMembers()
     private var takenAlong: Set<PeerID> = []
-    private var warnings = OnceAMinute()
     /// The process ends in order to start again without its data.
     private(set) var isRejoining = false
 
@@ -32,9 +31,9 @@ final class SurvivorWatch {
     func runPeriodicTasks(_ now: Instant) {
         let unlinked = group.others.filter { !group.isLinked(to: $0) }
         for peer in absent.toAsk(among: unlinked, by: group.id, at: now) { group.links?.ask(peer) }
-        if group.replica.supersededBy != nil, warnings.isDue(now) {
-            group.logger.error("\(CanProduceReason.groupSuperseded.message)")
-        }
+        group.problems.log(
+            .superseded, if: group.replica.supersededBy != nil, at: now, level: .error,
+            CanProduceReason.groupSuperseded.message)
     }
 
     // MARK: - Word from members

@@ -14,7 +14,9 @@ public enum PastTime {
 
     /// Returns the seconds before the Unix time `now`, or nil if the text is malformed or in the future.
     public static func seconds(_ text: String, now: Int64) -> Int64? {
-        if let length = duration(text) { return length > 0 ? length : nil }
+        if let length = duration(text.hasSuffix(" ago") ? text.dropLast(4) : text[...]) {
+            return length > 0 ? length : nil
+        }
         if text.hasPrefix("@") {
             return Int64(text.dropFirst()).flatMap { (0...now).contains($0) ? max(1, now - $0) : nil }
         }
@@ -22,9 +24,9 @@ public enum PastTime {
         return max(1, now - time)
     }
 
-    /// `1h30m`, `1.5h`, `90 min ago`.
-    private static func duration(_ text: String) -> Int64? {
-        var rest = text.hasSuffix(" ago") ? text.dropLast(4) : text[...]
+    /// The seconds of `1h30m`, `1.5h` or `90 min`.
+    public static func duration(_ text: Substring) -> Int64? {
+        var rest = text
         var total = 0.0
         repeat {
             guard let part = rest.prefixMatch(of: /([0-9]+(?:\.[0-9]+)?) ?([a-z]+) ?/), let number = Double(part.1),

@@ -66,7 +66,7 @@ extension Acceptance {
             }
         }
 
-        @Test func theDeathOfTheConnectedPeerIsShownAndOtherPeersAreOffered() async throws {
+        @Test func theSessionLeavesADeadPeerAndAnnouncesTheFinding() async throws {
             try await withEast { cluster, leader, chain in
                 let session = try await ConsoleSession.start(cluster, "\(leader.id)")
                 try await session.prompt { $0.role == "LEADER" }
@@ -75,12 +75,11 @@ extension Acceptance {
                 try await leader.kill()
                 let others = cluster.others(than: leader).map(\.id).sorted()
                 let first = try #require(others.first)
-                let offers = others.map { "\($0)" }.joined(separator: ", ")
-                try await event(
-                    session,
-                    #"does not answer \([^)]+\); others: \#(offers): connect \#(first)\b"#)
-                try await event(session, "east/\(leader.id)\\b.*connected|connected.*east/\(leader.id)\\b")
-                try await session.edits("peer", at: 4, "the prompt says so") { $0.age != nil }
+                try await event(session, #"connected to east/\d now, because east/\#(leader.id) does not answer"#)
+                try await session.edits("peer", at: 4, "the prompt shows a living peer") {
+                    $0.peer != "east/\(leader.id)" && $0.age == nil
+                }
+                try await event(session, "! peer \(leader.id).*; remedy: .*prodha@\(leader.id)")
                 // The session continues, and commands that query all peers still work.
                 try await session.terminal.press(.interrupt)
                 let status = try await session.run("status")
@@ -94,6 +93,8 @@ extension Acceptance {
                     }
                     #expect(isListed, "\(peer.id): \(peers)")
                 }
+                try await leader.startAndServe()
+                try await event(session, "resolved: peer \(leader.id)")
             }
         }
 

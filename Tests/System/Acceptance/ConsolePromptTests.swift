@@ -99,9 +99,9 @@ extension Acceptance {
                 try await terminal.type(long)
                 try await terminal.press(.left, .left)
                 try await session.edits(long, at: long.count - 2)
-                leader.send(SIGSTOP)
+                for peer in cluster.peers { peer.send(SIGSTOP) }
                 try await session.edits(long, at: long.count - 2, "it is old") { $0.age != nil }
-                leader.send(SIGCONT)
+                for peer in cluster.peers { peer.send(SIGCONT) }
                 try await session.edits(long, at: long.count - 2, "it is fresh again") { $0.age == nil }
                 #expect(terminal.screen.unknown.isEmpty, "\(terminal)")
             }
@@ -112,7 +112,7 @@ extension Acceptance {
                 let follower = try #require(cluster.others(than: leader).first)
                 let session = try await ConsoleSession.start(cluster, "\(follower.id)")
                 try await session.prompt { $0.role == "follower" && $0.age == nil }
-                follower.send(SIGSTOP)
+                for peer in cluster.peers { peer.send(SIGSTOP) }
                 var ages: [Int] = []
                 for _ in 0..<2 {
                     let older = try await session.prompt("it grows older than \(ages)") { prompt in
@@ -122,8 +122,8 @@ extension Acceptance {
                     #expect(older.age?.hasSuffix("s") == true && older.head == 1002 && older.role == "follower")
                     ages.append(Int(older.age?.dropFirst().dropLast() ?? "") ?? -1)
                 }
-                follower.send(SIGCONT)
-                try await session.prompt("it is fresh") { $0.age == nil && $0.role == "follower" }
+                for peer in cluster.peers { peer.send(SIGCONT) }
+                try await session.prompt("the prompt is current again") { $0.age == nil && $0.role != nil }
             }
         }
 
@@ -135,7 +135,7 @@ extension Acceptance {
                 try await change(leader, "pause")
                 try await session.prompt("the region is paused") { $0.state == "paused" }
                 try await change(leader, "resume")
-                try await session.prompt("it is not") { $0.state == "ok" }
+                try await session.prompt("the region produces again") { $0.state == "ok" }
                 for peer in cluster.others(than: leader) { try await peer.kill() }
                 let alone = try await session.prompt("it cannot produce") { $0.state != "ok" && $0.state != nil }
                 let reasons = ["no_quorum", "no_leader", "lease_expired", "not_leader", "lease_wait"]

@@ -48,6 +48,24 @@ extension Acceptance {
             }
         }
 
+        @Test func statusWaitsForAHealthyGroupAndPrintsOneResult() async throws {
+            try await withCluster(.calm) { cluster in
+                for wrong in [["--wait", "soon"], ["--wait", "5m ago"], ["--wait=-1"], ["--wait", "1", "--watch"]] {
+                    #expect(try await status(cluster, wrong).ending == .exit(64), "\(wrong)")
+                }
+                async let waiting = status(cluster, ["--wait", "5m", "-o", "json"])
+                let began = ContinuousClock.now
+                #expect(try await status(cluster, ["--wait", "2s"]).ending == .exit(69))
+                #expect(.now - began >= .seconds(2))
+                try await cluster.start()
+                let healthy = try await waiting
+                try #require(healthy.ending == .exit(0), "\(healthy)")
+                #expect(try JSON(parsing: Array(healthy.output.utf8))["verdict"]?.string == "well")
+                try await cluster.peers[1].kill()
+                #expect(try await status(cluster, ["--wait", "1"]).ending == .exit(2))
+            }
+        }
+
         @Test func statusListsEveryPeerAndItsExitCodeReflectsTheirHealth() async throws {
             try await withCluster { cluster in
                 try await cluster.start()

@@ -49,7 +49,8 @@ struct InstallTests {
     @Test func everyFileIsInstalledWhereItBelongsAndTakenAwayAgain() async throws {
         try await TemporaryDirectory.with { directory in
             try await make("install", "DESTDIR=\(directory.path)", "PREFIX=/usr", "PROGRAM=/bin/true")
-            var wanted: Set = ["usr/bin/prodha"]
+            let programs: Set = ["usr/bin/prodha", "usr/share/prodha/notify-webhook"]
+            var wanted = programs
             var sources = ["LICENSE", "README.md"]
             for folder in ["Man", "Completions", "Config", "Documentation"] {
                 let names = try files(under: project.appending(path: folder))
@@ -72,7 +73,7 @@ struct InstallTests {
             for file in wanted {
                 let attributes = try FileManager.default.attributesOfItem(
                     atPath: directory.appending(path: file).path)
-                #expect(attributes[.posixPermissions] as? Int == (file == "usr/bin/prodha" ? 0o755 : 0o644), "\(file)")
+                #expect(attributes[.posixPermissions] as? Int == (programs.contains(file) ? 0o755 : 0o644), "\(file)")
             }
 
             try await make("uninstall", "DESTDIR=\(directory.path)", "PREFIX=/usr", "PROGRAM=/bin/true")

@@ -107,6 +107,29 @@ import Testing
         #expect(events(active, stopped) == ["east: is standby now (was active), epoch 4"])
     }
 
+    @Test func aDeadPeerIsReplacedByTheLeaderAndASlowOneIsKept() {
+        var watcher = Watcher()
+        let slow = [missing(3, .noAnswer(withinMS: 1000))] + well.dropLast()
+        let replacements = [well, slow, slow, [missing(1), missing(2), missing(3)]].map { reports in
+            _ = watcher.events(after: Inspection(reports: reports))
+            return watcher.replacement(for: well[2].target)?.id
+        }
+        #expect(replacements == [nil, nil, 2, nil])
+    }
+
+    @Test func aLastingFindingIsAnnouncedWhenItBeginsAndWhenItEnds() {
+        var watcher = Watcher()
+        let start = ContinuousClock.now
+        let lines = (0..<30).flatMap { second in
+            let isDown = second == 2 || (10..<20).contains(second)
+            let round = Inspection(reports: isDown ? [missing(1)] + well.dropFirst() : well)
+            return watcher.events(after: round, at: start + .seconds(second)).compactMap { event in
+                event.finding.map { "\(second) \(event.kind.rawValue) \($0.check.name)" }
+            }
+        }
+        #expect(lines == ["13 finding_began peers_answer", "23 finding_ended peers_answer"])
+    }
+
     @Test func aPeerThatIsSlowOnceHasNotGone() {
         let first = Inspection(reports: well)
         let slow = Inspection(reports: [missing(1, .noAnswer(withinMS: 1000))] + well.dropFirst())

@@ -1,7 +1,8 @@
-// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
 import Foundation
 import HTTP
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+import Logging
 import NIOCore
 import Pacing
 import Raft
@@ -183,20 +184,23 @@ import Testing
         let again = wrong.begin()
         #expect(again)
         let start = ContinuousClock.now
-        let told = [0, 1, 59, 60, 61, 120].map { wrong.countToReport(at: start + .seconds($0)) }
-        #expect(told == [1, nil, nil, 3, nil, 2])
+        let logged = [0, 1, 59, 60, 61, 120].map { wrong.countToReport(at: start + .seconds($0)) }
+        #expect(logged == [1, nil, nil, 3, nil, 2])
     }
 
     @Test func expiringCertificatesAreReportedOnceADay() {
         let day: Int64 = 86400
         var certificates = OwnCertificates()
         certificates.byUse = [(.api, OwnCertificate(subject: "/CN=a", expiresAt: 30 * day))]
-        func told(_ at: Int64) -> [String] { certificates.warnings(atUnixSeconds: at) }
-        #expect(told(10 * day).isEmpty && told(16 * day).isEmpty)
-        let first = told(16 * day + 3 * 3600)
-        #expect(first.isEmpty, "the day's look was taken already")
-        #expect(told(17 * day).first?.contains("the API, /CN=a, expires in 13 days and 0 hours") == true)
-        #expect(told(17 * day + 80_000).isEmpty)
-        #expect(told(30 * day).first?.contains("has expired") == true)
+        let problems = ProblemLog(Logger(label: "test"))
+        func logged(_ seconds: Int64) -> [String] {
+            let now = Instant(nanoseconds: 0) + .seconds(seconds)
+            let warnings = certificates.warnings(atUnixSeconds: seconds)
+            return warnings.filter { problems.update(.certificate($0.use), holds: true, at: now) != nil }.map(\.text)
+        }
+        #expect(logged(10 * day).isEmpty && logged(16 * day).isEmpty)
+        #expect(logged(17 * day).first?.contains("the API, /CN=a, expires in 13 days and 0 hours") == true)
+        #expect(logged(17 * day + 80_000).isEmpty)
+        #expect(logged(30 * day).first?.contains("has expired") == true)
     }
 }

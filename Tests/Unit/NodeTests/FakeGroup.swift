@@ -22,6 +22,7 @@ final class FakeGroup: Group {
     let settings: NodeSettings
     let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     let events: EventStreams
+    private(set) lazy var problems = ProblemLog(logger)
     private(set) var replicaBox: ReplicaBox
     let links: PeerLinks? = nil
     private let log: [Entry]

@@ -1,0 +1,63 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+/// Turns successive assessments of a region into the beginnings and ends of its root causes.
+public struct FindingWatch: Sendable {
+    /// Longer than a restart or an election.
+    public static let patience = Duration.seconds(10)
+
+    public struct Changes: Sendable {
+        public var begun: [Finding] = []
+        /// As they were when they began.
+        public var ended: [Finding] = []
+        /// The root causes that have lasted with their present impact. So a consequence that appears a moment after its
+        /// cause makes no second message, and the short stop after a leader's death makes nothing critical.
+        public var lasting: [Finding] = []
+    }
+
+    private enum State: Hashable {
+        case holds(Finding.ID, atLeast: Check.Severity)
+        case isOver(Finding.ID)
+    }
+
+    private let patience: Duration
+    private var states = LastingStates<State>()
+    private var open: [Finding] = []
+
+    /// - Parameter patience: how long a beginning or an end must last.
+    public init(patience: Duration = Self.patience) { self.patience = patience }
+
+    /// - Parameter now: the time since any fixed moment.
+    public mutating func update(_ assessment: Assessment, at now: Duration) -> Changes {
+        let (complaints, severities) = (assessment.findings.complaints, Check.Severity.allCases)
+        let present = complaints.flatMap { finding in
+            severities.filter { $0 <= finding.impact }.map { State.holds(finding.id, atLeast: $0) }
+        }
+        let gone = open.map(\.id).filter(assessment.showsEnd).map(State.isOver)
+        let lasting = states.lasting(among: Set(present + gone), patience: patience, at: now)
+
+        var changes = Changes()
+        changes.ended = open.filter { lasting.contains(.isOver($0.id)) }
+        open.removeAll { lasting.contains(.isOver($0.id)) }
+        changes.lasting = complaints.filter { lasting.contains(.holds($0.id, atLeast: $0.impact)) }
+        for finding in changes.lasting where !open.contains(where: { $0.id == finding.id }) {
+            open.append(finding)
+            changes.begun.append(finding)
+        }
+        return changes
+    }
+}
+
+extension Assessment {
+    /// Whether that finding no longer holds. It has not ended if it has only become the consequence of another, or if a
+    /// fault, such as the death of its peer, may be the reason why its check cannot be made.
+    public func showsEnd(of id: Finding.ID) -> Bool {
+        let findings = results.flatMap(\.findings)
+        guard !findings.contains(where: { $0.id == id && $0.severity >= .warning }) else { return false }
+        switch results.first(where: { $0.check.name == id.check && ($0.peer == nil || $0.peer == id.peer) })?.outcome {
+        case .passed, .found: return true
+        case .skipped, nil:
+            let isHidden = findings.contains { $0.severity >= .fault && (id.peer == nil || $0.peer == id.peer) }
+            return !isHidden
+        }
+    }
+}

@@ -1,0 +1,147 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Checks
+import DequeModule
+import Raft
+
+/// Decides which peer sends the events `check` and `turn`, so that each is sent once for the group.
+///
+/// The messages matter most when there is no leader and no quorum, so Raft cannot decide this. Instead, the peers exchange
+/// a `MessageReport` once a second. The best candidate sends, and the others copy what it has sent. A peer begins to send
+/// only when it has been the best for `settlingTime`. By then the former sender has stopped, and its last report is known.
+///
+/// In doubt, a message is repeated rather than lost: each side of a split group has a sender, and a sender may die before
+/// its report leaves.
+struct GroupMessages {
+    /// Longer than a report takes over two links, and than a restarted peer needs to make its links.
+    static let settlingTime = Duration.seconds(5)
+    /// A peer that has not reported for so long is no candidate, even if its link is still up.
+    static let longestSilence = Duration.seconds(4)
+    /// A younger process or link does not count. Otherwise a peer that keeps crashing would let no sender settle.
+    private static let steadyTime = Duration.seconds(20)
+    /// Further findings wait until one ends. The last places are for critical ones.
+    static let (mostOpen, reservedForCritical) = (32, 8)
+    static let mostTurns = 16
+    /// How many finished ids are kept, and how many of the latest are in every report.
+    private static let (mostDone, reportedDone) = (1024, 8)
+
+    private let id: PeerID
+    private let hasHook: Bool
+    private var visiblePeers = LastingStates<PeerID>()
+    private var random: SplitMix64
+    private var heard: [PeerID: (report: MessageReport, at: Instant)] = [:]
+    private var chosenSince: Instant?
+    private var lastStep: Instant?
+
+    private var open: [MessageReport.Episode] = []
+    private var turns: [TurnMessage] = []
+    private var done = Deque<Int64>()
+
+    /// This peer's latest judgement. The next step uses it up, so that nothing is sent on old facts.
+    private var judgement: (causes: [CheckMessage], over: Set<Int64>)?
+    private var endings = LastingStates<Int64>()
+    private var lastCauseOfLoss: String?
+
+    init(id: PeerID, hasHook: Bool, seed: UInt64) {
+        (self.id, self.hasHook) = (id, hasHook)
+        random = SplitMix64(seed: seed)
+    }
+
+    // MARK: - Facts
+
+    /// - Parameters:
+    ///   - causes: the root causes that have lasted.
+    ///   - isOver: whether this peer can see that a finding no longer holds.
+    mutating func judge(causes: [CheckMessage], isOver: (Finding.ID) -> Bool, at now: Instant) {
+        let gone = Set(open.filter { isOver($0.check.subject) }.map(\.id))
+        judgement = (causes, endings.lasting(among: gone, patience: FindingWatch.patience, at: now.sinceOrigin))
+    }
+
+    /// A sole producer has a turn every 6 s, so only a turn whose outcome differs from the last one's is sent.
+    mutating func settled(_ turn: TurnMessage, isSoleProducer: Bool) {
+        defer { lastCauseOfLoss = turn.cause }
+        if !isSoleProducer || turn.cause != lastCauseOfLoss { add(turn) }
+    }
+
+    mutating func hear(_ report: MessageReport, from peer: PeerID, at now: Instant) {
+        heard[peer] = (report, now)
+        for id in report.done { finish(id) }
+        for episode in report.open where isNew(episode.id) { open.append(episode) }
+        open = Array(open.prefix(Self.mostOpen))
+        for turn in report.turns { add(turn) }
+    }
+
+    private func isNew(_ id: Int64) -> Bool {
+        !open.contains { $0.id == id } && !turns.contains { $0.id == id } && !done.contains(id)
+    }
+
+    private mutating func add(_ turn: TurnMessage) {
+        if isNew(turn.id) { turns = (turns + [turn]).sorted { $0.id < $1.id }.suffix(Self.mostTurns) }
+    }
+
+    private mutating func finish(_ id: Int64) {
+        open.removeAll { $0.id == id }
+        turns.removeAll { $0.id == id }
+        if done.lastIndex(of: id) == nil { done.append(id) }
+        if done.count > Self.mostDone { done.removeFirst() }
+    }
+
+    // MARK: - Decisions
+
+    /// Call this once a second.
+    /// - Returns: the events that this peer sends now, and its report for all linked peers.
+    mutating func step(linked: [PeerID], at now: Instant) -> (send: [GroupMessage], report: MessageReport) {
+        heard = heard.filter { now - $0.value.at <= Self.longestSilence }
+        // While this process stood still, another peer may have taken its place.
+        if let lastStep, now - lastStep > Self.longestSilence { chosenSince = nil }
+        lastStep = now
+        let steady = visiblePeers.lasting(among: Set(linked + [id]), patience: Self.steadyTime, at: now.sinceOrigin)
+        let own = MessageReport.Candidate(id: id.value, hasHook: hasHook, reach: steady.count)
+        let isChosen = own.outranks(heard.values.map(\.report.best))
+        chosenSince = isChosen ? chosenSince ?? now : nil
+        let isSender = chosenSince.map { now - $0 >= Self.settlingTime } ?? false
+        let messages = isSender ? takeEndings() + takeBeginnings() + takeTurns() : []
+        judgement = nil
+        return (messages, report(as: own))
+    }
+
+    /// After a split, or after it has become critical, a finding has several episodes. They end with one message.
+    private mutating func takeEndings() -> [GroupMessage] {
+        var messages: [GroupMessage] = []
+        while let over = open.last(where: { judgement?.over.contains($0.id) == true }) {
+            for episode in open where episode.check.subject == over.check.subject { finish(episode.id) }
+            messages.append(.ended(over.check))
+        }
+        return messages
+    }
+
+    /// A finding begins a second time only if it has become critical, because its consequences get no messages.
+    private mutating func takeBeginnings() -> [GroupMessage] {
+        var messages: [GroupMessage] = []
+        for cause in judgement?.causes ?? [] {
+            let wasSent = open.contains {
+                $0.check.subject == cause.subject && ($0.check.isCritical || !cause.isCritical)
+            }
+            let hasRoom = open.count < Self.mostOpen - (cause.isCritical ? 0 : Self.reservedForCritical)
+            guard !wasSent, hasRoom else { continue }
+            open.append(.init(id: .random(in: .min..<0, using: &random), check: cause.abridged))
+            messages.append(.began(cause))
+        }
+        return messages
+    }
+
+    private mutating func takeTurns() -> [GroupMessage] {
+        let waiting = turns
+        for turn in waiting { finish(turn.id) }
+        return waiting.map(GroupMessage.turn)
+    }
+
+    private func report(as own: MessageReport.Candidate) -> MessageReport {
+        let reports = heard.values.map(\.report)
+        let listed = Set(reports.flatMap { $0.open.map(\.id) + $0.turns.map(\.id) })
+        let overlooked = listed.isEmpty ? [] : Array(done.dropLast(Self.reportedDone)).filter(listed.contains)
+        return MessageReport(
+            own: own, best: reports.map(\.own).reduce(own, max), open: open, turns: turns,
+            done: overlooked + done.suffix(Self.reportedDone))
+    }
+}
