@@ -127,7 +127,7 @@ groups:
         annotations:
           summary: "region {{ $labels.region }}: runs twice"
           description: "prodha doctor has the finding. Expected: no copy of a peer runs beside it."
-          action: "on the copy, and not on its machine: systemctl disable --now prodha@{{ $labels.peer }}; stop the copy's nodeos, too"
+          action: "on the copy: systemctl disable --now prodha@{{ $labels.peer }}; stop the copy's nodeos, too"
       - alert: ProdhaNothingProduces
         expr: max by (region) (prodha_check_failed{check="region_active"} and on (region, peer) prodha_is_leader == 1) == 1
         for: 1m

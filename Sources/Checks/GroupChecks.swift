@@ -31,14 +31,20 @@ extension Check {
 
     private static let oneProcess = Check(
         "one_process", .critical, label: "runs twice", promise: "no copy of a peer runs beside it",
-        remedy: "on the copy, and not on {host}: systemctl disable --now {service}; stop the copy's nodeos, too",
+        remedy: "on the copy: systemctl disable --now {service}; stop the copy's nodeos, too",
         alert: Alert("ProdhaPeerRunsTwice", "critical", after: "0s")
     ) { facts in
         Outcome(
             facts.members.compactMap { peer in
                 facts.links(to: peer).first { !$0.copies.isEmpty }.map { link in
-                    Symptom(.it, "runs twice, at \(enumeration(link.copies.map(host))): one is a copy of the other")
-                        .about(peer)
+                    let hosts = link.copies.map(host)
+                    let unlisted = hosts.filter { $0 != facts.address(of: peer).map(host) }
+                    let remedy =
+                        unlisted.count == 1
+                        ? "on the copy, \(unlisted[0]): systemctl disable --now {service}; stop its nodeos, too" : nil
+                    return Symptom(
+                        .it, "runs twice, at \(enumeration(hosts)): one is a copy of the other", remedy: remedy
+                    ).about(peer)
                 }
             })
     }

@@ -30,7 +30,7 @@ extension Check {
             "vote", .fault, label: "no vote", promise: "the peer's vote counts",
             remedy:
                 "wait: it gets its vote a few seconds after it has caught up. Under a leader of version 0.1.0: prodha transfer",
-            alert: Alert("ProdhaNoVote", after: "10m"), explainedBy: [.own("in_quorum", "disk_writes")]
+            alert: Alert("ProdhaNoVote", after: "10m"), explainedBy: [.own("one_process", "in_quorum", "disk_writes")]
         ) { facts in
             facts.withEvidence {
                 $0.voter
@@ -87,7 +87,10 @@ extension Check {
         }
         guard !missing.isEmpty else { return .passed }
         let ids = missing.map(\.id)
-        let problem = facts.status.evidence?.links?.first { ids.contains($0.peer) }?.problem.map { " (\($0))" } ?? ""
+        // The peer with the higher id dials, so it has seen the error.
+        let (dialled, dialler) = (min(ids[0], facts.status.peer.id), max(ids[0], facts.status.peer.id))
+        let link = facts.status(of: dialler)?.evidence?.links?.first { $0.peer == dialled }
+        let problem = link?.problem.map { " (from peer \(dialler): \($0))" } ?? ""
         return .failed(
             Symptom(
                 .it, "has no link to \(peerNames(ids))\(problem)",

@@ -54,7 +54,9 @@ extension Facts {
         case .unasked(let remedy): return Symptom(.it, "gives no status here (\(peer.seen))", remedy: remedy)
         // A peer that returns to a survivor has no link until it rejoins.
         case .unlinked where !isJoining:
-            let problem = links(to: peer.id).compactMap(\.problem).first.map { " (\($0))" } ?? ""
+            // Only the peers with a higher id dial it.
+            let dialled = all.filter { $0.peer.id > peer.id }.flatMap { $0.evidence?.links ?? [] }
+            let problem = dialled.first { $0.peer == peer.id }?.problem.map { " (\($0))" } ?? ""
             return Symptom(
                 .it, "listens on its peer port, but has no link to the peers that answer\(problem)",
                 remedy: linkRemedy(to: [status.peer.id, peer.id]))

@@ -25,15 +25,12 @@ public struct ClusterView: Hashable, Sendable {
     public var regions: [RegionView]
 
     public init(_ inspection: Inspection) {
-        regions = inspection.reports.map(\.target.region).uniqued().map { name in
+        let names = inspection.reports.map(\.target.region).uniqued()
+        regions = names.map { name in
             RegionView(
                 name: name, reports: inspection.reports.filter { $0.target.region == name },
-                quorumInFile: name.flatMap { inspection.quorumInFile[$0] })
-        }
-        for index in regions.indices where regions.count > 1 || inspection.localPeer != nil {
-            if regions[index].name == inspection.localPeer?.region { regions[index].localPeer = inspection.localPeer }
-            regions[index].hasOtherRegions = regions.count > 1
-            regions[index].assess()
+                quorumInFile: name.flatMap { inspection.quorumInFile[$0] }, hasOtherRegions: names.count > 1,
+                localPeer: name == inspection.localPeer?.region ? inspection.localPeer : nil)
         }
         // Whether a region is ready follows from its findings, and is one of them.
         for index in regions.indices where regions.count > 1 {

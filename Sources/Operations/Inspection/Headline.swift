@@ -77,10 +77,13 @@ extension RegionView {
 
     private func causes(_ detail: Detail) -> [String] {
         let roots = findings.rootCauses.filter { $0.severity >= .warning && !isInClause($0) }
+        let silent = peers.filter { peer in
+            roots.contains { $0.check == .peersAnswer && !$0.isExpected && $0.peer == peer.id }
+        }
         var causes = roots.merged.flatMap { shared -> [String] in
             switch shared.first.check {
             case .peersAnswer where !shared.first.isExpected:
-                missing(peers.filter { shared.peers.contains($0.id ?? -1) }, detail)
+                missing(silent, detail)
             case .localPeer: ["this machine's \(peerNames(shared.peers)) does not run"]
             case .maintenance: ["\(peerNames(shared.peers)) in maintenance"]
             case .peersAgree where strays.isEmpty:

@@ -76,18 +76,36 @@ struct PeerPorts: Hashable, Sendable {
     }
 
     /// Replaces the refusals of such APIs by what the peers' ports show. A status from there is not used: its peer has no
-    /// link to those that answered, and may belong to another group by now.
+    /// link to those that answered, and may belong to another group by now. The exception is a peer that has seen a copy,
+    /// because this machine may be that copy, and has no other way to find out.
     func examineRefusals(_ reports: [StatusReply], local: LocalPeer?, timeoutMS: Int64, on eventLoop: any EventLoop)
         -> EventLoopFuture<[StatusReply]>
     {
         let identity = configuration.tls.flatMap { try? TLSIdentity($0) }
         let answers: [EventLoopFuture<StatusReply>] = reports.map { report in
             guard let peer = hiddenPeer(of: report, local: local) else { return eventLoop.makeSucceededFuture(report) }
-            return StatusInquiry.ask(peer.address, as: identity, timeout: .milliseconds(timeoutMS), on: eventLoop)
-                .map { _ in PeerFailure.unlinked }.recover { Self.failure($0, timeoutMS: timeoutMS) }
-                .map { StatusReply(target: report.target, outcome: .failure($0)) }
+            return status(of: peer, as: identity, timeoutMS: timeoutMS, on: eventLoop).map { answer in
+                guard let answer, answer.status.evidence?.links?.contains(where: { !$0.copies.isEmpty }) == true else {
+                    return StatusReply(target: report.target, outcome: .failure(.unlinked))
+                }
+                return StatusReply(target: report.target, outcome: .success(answer))
+            }.recover { StatusReply(target: report.target, outcome: .failure(Self.failure($0, timeoutMS: timeoutMS))) }
         }
         return EventLoopFuture.whenAllSucceed(answers, on: eventLoop)
+    }
+
+    /// Nil if something else than this peer answers.
+    private func status(of peer: Peer, as identity: TLSIdentity?, timeoutMS: Int64, on eventLoop: any EventLoop)
+        -> EventLoopFuture<PeerAnswer?>
+    {
+        let start = NIODeadline.now()
+        return StatusInquiry.ask(peer.address, as: identity, timeout: .milliseconds(timeoutMS), on: eventLoop).map {
+            json in
+            guard let status = try? StatusDocument(json: json), status.peer.id == peer.id, status.peer.region == region
+            else { return nil }
+            return PeerAnswer(
+                status: status, at: .now, roundTrip: Milliseconds(nanoseconds: (NIODeadline.now() - start).nanoseconds))
+        }
     }
 
     private static func failure(_ error: any Error, timeoutMS: Int64) -> PeerFailure {
@@ -118,23 +136,16 @@ struct PeerPorts: Hashable, Sendable {
             guard case .success(let identity) = identity else {
                 return eventLoop.makeSucceededFuture(unasked("this user cannot read the peers' certificate"))
             }
-            let start = NIODeadline.now()
-            return StatusInquiry.ask(peer.address, as: identity, timeout: .milliseconds(timeoutMS), on: eventLoop)
-                .flatMapThrowing { json in
-                    let status = try StatusDocument(json: json)
-                    guard status.peer.id == peer.id, status.peer.region == region else { return report }
-                    let roundTrip = Milliseconds(nanoseconds: (NIODeadline.now() - start).nanoseconds)
+            return status(of: peer, as: identity, timeoutMS: timeoutMS, on: eventLoop).map { answer in
+                answer.map { StatusReply(target: report.target, outcome: .success($0)) } ?? report
+            }.recover { error in
+                guard case StatusInquiry.Failure.declined(let why) = error else {
+                    guard hiddenPeer(of: report, local: local) != nil else { return report }
                     return StatusReply(
-                        target: report.target,
-                        outcome: .success(PeerAnswer(status: status, at: .now, roundTrip: roundTrip)))
-                }.recover { error in
-                    guard case StatusInquiry.Failure.declined(let why) = error else {
-                        guard hiddenPeer(of: report, local: local) != nil else { return report }
-                        return StatusReply(
-                            target: report.target, outcome: .failure(Self.failure(error, timeoutMS: timeoutMS)))
-                    }
-                    return unasked("its peer port gives no status (\(why))")
+                        target: report.target, outcome: .failure(Self.failure(error, timeoutMS: timeoutMS)))
                 }
+                return unasked("its peer port gives no status (\(why))")
+            }
         }
         return EventLoopFuture.whenAllSucceed(answers, on: eventLoop)
     }

@@ -55,8 +55,8 @@ public struct RegionView: Hashable, Sendable {
     public let leader: Leader?
     /// Whether the region could take over now. Nil unless it is standby, answers, and other regions were asked too.
     public var readiness: SwitchReadiness?
-    var hasOtherRegions = false
-    var localPeer: PeerPorts.LocalPeer?
+    let hasOtherRegions: Bool
+    let localPeer: PeerPorts.LocalPeer?
     /// The results of all checks; nil if no peer answered. `assess` sets it and `findings`.
     public internal(set) var assessment: Assessment?
     /// Everything that `prodha doctor` finds, notes too: the root causes, then their consequences.
@@ -66,7 +66,12 @@ public struct RegionView: Hashable, Sendable {
     /// Nil while the members are those of the configuration files.
     let changedMembers: MembersDocument?
 
-    init(name: String?, reports: [StatusReply], quorumInFile: Int?) {
+    init(
+        name: String?, reports: [StatusReply], quorumInFile: Int?, hasOtherRegions: Bool = false,
+        localPeer: PeerPorts.LocalPeer? = nil
+    ) {
+        self.hasOtherRegions = hasOtherRegions
+        self.localPeer = localPeer
         self.name = name
         self.quorumInFile = quorumInFile
         answers = reports.compactMap(\.answer)

@@ -92,15 +92,19 @@ extension Acceptance {
             }
         }
 
-        /// The switch succeeds with one peer down in each region. With one more down, it is refused.
+        /// With one peer down in each region, the switch succeeds if the operator accepts that. With one more down, it is refused.
         @Test func aSwitchNeedsOnlyAQuorumInEachRegion() async throws {
             try await withRegions { regions in
                 try await regions.start()
                 try await regions.underLoad { load in
                     try await load.advances(by: 2)
                     for cluster in regions.clusters { try await cluster.followers()[0].kill() }
+                    try await eventually("the switch is refused for the missing peer") {
+                        let dry = try await failover(regions, to: "west", "--dry-run")
+                        return dry.ending == .exit(3) && dry.everything.contains("--accept-faults")
+                    }
                     for region in ["west", "east"] {
-                        let done = try await failover(regions, to: region, "--confirm", region)
+                        let done = try await failover(regions, to: region, "--confirm", region, "--accept-faults")
                         try #require(done.ending == .exit(0), "\(done)")
                         try await load.advances(by: 2)
                     }

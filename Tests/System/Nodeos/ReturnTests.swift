@@ -101,9 +101,11 @@ extension Guarded {
                 try #require(status["problem"]?.string?.contains("west went on without") == true, "\(status)")
             }
             let status = try await chain.prodha(["status"], at: "east")
-            try #require(status.output.contains("not ready: 0 nodeos of east stand ready"), "\(status)")
+            try #require(
+                status.output.contains(/! .*nodeos is on another branch\n  effects: .*not ready for a switch/),
+                "\(status)")
             let back = try await chain.failover(to: "east", "--dry-run")
-            try #require(back.ending == .exit(3), "\(back)")
+            try #require(back.ending == .exit(3) && back.output.contains("0 nodeos of east stand ready"), "\(back)")
         }
 
         @Test func nodeosWithLostBlocksIsBroughtBack() async throws {

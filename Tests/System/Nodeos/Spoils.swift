@@ -221,7 +221,7 @@ struct Spoil: Sendable {
         Spoil("a new certificate is not loaded", ["files"], remedy: [.reload]) { scene, machine in
             try await scene.renewCertificate(machine, days: 500)
         },
-        Spoil("the file is edited and not reloaded", ["files"], remedy: [.restart]) { _, machine in
+        Spoil("the file is edited and not reloaded", ["files"], remedy: [.reload]) { _, machine in
             try machine.peer.edit { $0["external_producer_control"] = .bool(true) }
         },
         Spoil("a timing is reloaded, which needs a restart", ["files"], remedy: [.restart]) { scene, machine in

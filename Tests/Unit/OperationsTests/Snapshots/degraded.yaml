@@ -421,7 +421,7 @@ regions:
         severity: fault
         peer: 5
         text: "it gives no status here (API: HTTP 503 too_many_connections)"
-        remedy: "correct its api address, 10.0.0.5:9988, in this machine's file, or use a prodha of its version"
+        remedy: "on 10.0.0.5: prodha status; if it gives none there either: systemctl restart prodha@5"
         cause: null
         expected: false
       - check: log
