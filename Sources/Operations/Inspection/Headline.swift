@@ -5,6 +5,8 @@ import Checks
 /// The sentence above the status table: the state, and the root causes. It says as much as fits two lines of 80 columns.
 private enum Detail: CaseIterable, Comparable {
     case sentences
+    /// Without what is only a notice.
+    case causes
     /// Each cause in two or three words.
     case labels
     /// The first cause alone, without the leader and the number of peers.
@@ -88,11 +90,13 @@ extension RegionView {
             case .maintenance: ["\(peerNames(shared.peers)) in maintenance"]
             case .peersAgree where strays.isEmpty:
                 ["they disagree about \(enumeration(disagreements.map(\.subject.text)))"]
-            default: [detail == .sentences ? shared.sentence : shared.label]
+            default: [detail <= .causes ? shared.sentence : shared.label]
             }
         }
         if up == 0 { causes += missing(peers.filter { stoppedLocalPeer == nil || $0.id != localPeer?.id }, detail) }
-        if !uncontrolled.isEmpty { causes.append("no nodeos is attached to \(peerNames(uncontrolled))") }
+        if !uncontrolled.isEmpty, detail == .sentences {
+            causes.append("no nodeos is attached to \(peerNames(uncontrolled))")
+        }
         return causes.uniqued()
     }
 
@@ -158,7 +162,7 @@ extension RegionView {
     /// The peers that returned no status, grouped by reason.
     private func missing(_ peers: [PeerView], _ detail: Detail) -> [String] {
         func reason(_ peer: PeerView) -> String? {
-            guard detail == .sentences else { return peer.report.failure?.adjective }
+            guard detail <= .causes else { return peer.report.failure?.adjective }
             let heard = peer.heardBy.isEmpty ? "" : ", though other peers hear it"
             // This text is the program's own, and says what to do.
             let limit = if case .cannotBeCalled = peer.report.failure { 200 } else { 80 }

@@ -315,12 +315,15 @@ extension Acceptance {
                 var runner = CommandRunner(cluster)
                 runner.drifts = true
                 try await look(runner, .exit(2), "producing", "peer \(new.id) leads")
-                let table = try await runner.run(["status"])
-                try #require(
-                    table.output.contains("they disagree about the leader")
-                        && table.output.replacing(/\s+/, with: " ").contains("peer \(old.id) says that nobody leads"),
-                    "\(table)")
-                try #require(table.output.contains("a minority"), "\(table)")
+                try await eventually("status names the cause, and the disagreement as its effect") {
+                    let table = try await runner.run(["status"]).output
+                    return table.contains("! peer \(old.id) has no link to")
+                        && table.contains(/effects: .*disagreement/)
+                }
+                let doctor = try await runner.run(["doctor"]).output.replacing(/\s+/, with: " ")
+                for words in ["they disagree about the leader", "peer \(old.id) says that nobody leads", "a minority"] {
+                    try #require(doctor.contains(words), "\(doctor)")
+                }
                 try await act(runner, ["transfer", "--to", "\(old.id)"], [3], says: "peer \(old.id)")
                 try await act(runner, ["pause"], [0])
                 try await look(runner, .exit(2), "paused", "paused")

@@ -1,12 +1,12 @@
 schema_version: 1
 verdict: degraded
-headline: "east is producing, peer 3 leads, 2 of 5 up, peer 1 unreachable, peer 2 unreachable, peer 5 unreadable, log behind (peer 4)"
+headline: "east is producing, peer 3 leads, 2 of 5 up, peers 1 and 2 unreachable, peer 5 unreadable, log behind (peer 4)"
 alarms: []
 concerns: []
 regions:
   - name: east
     verdict: degraded
-    headline: "east is producing, peer 3 leads, 2 of 5 up, peer 1 unreachable, peer 2 unreachable, peer 5 unreadable, log behind (peer 4)"
+    headline: "east is producing, peer 3 leads, 2 of 5 up, peers 1 and 2 unreachable, peer 5 unreadable, log behind (peer 4)"
     state: producing
     reason: null
     certain: true
