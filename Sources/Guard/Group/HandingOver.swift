@@ -34,6 +34,8 @@ extension NodeosGuard {
         result.onlyLacksBlocks = onlyLacksBlocks(fault)
         result.expectedLoss = record.forOthers.expectedLoss
         result.isInTurn = turnEndsIn(facts) ?? .zero != .zero
+        // Only the end of a turn shows whether blocks are still dropped, and a hand-over within it can cost more.
+        if case .droppedBlocks = record.shortfall, result.isInTurn { result.expectedLoss = 0 }
         return result
     }
 
