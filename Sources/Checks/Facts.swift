@@ -1,7 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import API
-import Vocabulary
 
 /// Everything that a check may look at.
 public struct Facts: Sendable {

@@ -2,7 +2,7 @@
 
 import API
 import Antelope
-import Guard
+import Gate
 import Logging
 import NIOCore
 import ProducerHA
