@@ -84,6 +84,8 @@ extension Acceptance {
             try await withEast { cluster, leader, chain in
                 let session = try await ConsoleSession.start(cluster, rows: 10)
                 try await session.prompt { $0.state == "ok" }
+                // Loading the options takes 2 MB, once, and in a debug build longer than the first commands do.
+                try await session.knowsOptions()
                 func give(_ number: Int) async throws {
                     for _ in 0..<number { try await session.run("timing off") }
                 }
