@@ -13,7 +13,7 @@ DOCUMENTATION = Path(__file__).resolve().parents[3] / 'Documentation'
 MARK = '<!-- runbook output -->\n'
 # What differs from run to run. How many peers are up does not.
 MASKS = [
-    (r'PUB_BLS_[\w-]+', 'KEY'), (r'\bv\d+\.\d+\.\d+\S*', 'VERSION'), (r'\b\d+(\.\d+)? (ms|s|min)\b', 'TIME'),
+    (r'PUB_BLS_[\w-]*', 'KEY'), (r'\bv\d+\.\d+\.\d+\S*', 'VERSION'), (r'\b\d+(\.\d+)? (ms|s|min)\b', 'TIME'),
     (r'\b(leader|follower)\b(?= +\d)', 'ROLE'), (r'(?m)^\* ', ''), (r'(?<!\d)(?<!\d of )\d+(?!\d| of \d+ up)', '#'),
     (r'\s+', ' ')]
 

@@ -37,21 +37,84 @@ def make_nodeos_package(folder):
     return folder / 'next.deb'
 
 
-class Reader:
+class PageReader:
+    """Types the commands of pages, and compares the outputs. A subclass has the `machines`."""
+
+    def __init__(self, workspace, *names):
+        self.blocks, self.looks = pages.read(*names)
+        self.unused = {('commands', heading, index) for heading, found in self.blocks.items() for index in range(len(found))}
+        self.unused |= {('output', heading, index) for heading, found in self.looks.items() for index in range(len(found))}
+        self.commands, self.waiting, self.outdated = 0, None, []
+        self.transcript = workspace.enter_context(open(workspace.folder / 'transcript.txt', 'w', buffering=1))
+
+    def places(self, machine):
+        """The machines that each comment of the pages stands for."""
+        raise NotImplementedError
+
+    def enter(self, host, command, variables):
+        return host.shell(command, N=str(host.identity), **variables)
+
+    def has_finished(self, place, commands):
+        """Called before the commands go on to the next machine."""
+
+    def follow(self, heading, index=0, machine=None, **variables):
+        """Runs a block of commands, and returns their outputs. `machine` is the one that the runbook is about."""
+        self.unused.discard(('commands', heading, index))
+        block, outputs = self.blocks[heading][index], []
+        for place, commands in block.parts:
+            for host in self.places(machine)[place]:
+                for command in commands:
+                    self.commands += 1 + command.count('&& \\\n')
+                    process = self.enter(host, command, variables)
+                    if place.endswith('left running'):
+                        self.waiting = host, process
+                        return []
+                    outputs.append(self.note(host, command, host.finish(process)))
+                self.has_finished(place, commands)
+        self.compare(heading, index, outputs)
+        return outputs
+
+    def compare(self, heading, index, outputs):
+        for page in self.blocks[heading][index].outputs:
+            if not any(pages.shows(page, output) for output in outputs):
+                self.mismatch(heading, page, ''.join(outputs))
+
+    def see(self, heading, index=0, machine=None):
+        """Repeats a command that only looks until it shows what the page has."""
+        self.unused.discard(('output', heading, index))
+        look, machine = self.looks[heading][index], machine or self.machines[0]
+        end = time.monotonic() + OUTPUT_PATIENCE
+        while True:
+            real = machine.screen('bash', '-euc', look.command, TERM='dumb')
+            if (is_shown := pages.shows(look.output, real)) or time.monotonic() > end:
+                break
+            time.sleep(0.5)
+        self.note(machine, look.command, real)
+        if not is_shown:
+            self.mismatch(heading, look.output, real)
+
+    def mismatch(self, heading, page, real):
+        """The run goes on, so that it finds all outdated outputs."""
+        self.outdated.append(heading)
+        print(f'FAIL under "{heading}" the page has\n{page}but the output is\n{real}', flush=True)
+
+    def note(self, machine, command, output):
+        self.transcript.write(f'[{time.strftime("%X")} machine {machine.number}]$ {command}\n{output}')
+        return output
+
+
+class Reader(PageReader):
     """Machine 9 is a node of the chain, and has the folder of `prodha setup`. `machines` are the living ones of the east."""
 
     def __init__(self, workspace, is_sole):
         find_nspawn()
+        super().__init__(workspace, *PAGES)
         self.workspace, self.network, self.is_sole = workspace, Switch(workspace), is_sole
         nodeos = workspace.nodeos.resolve()
         self.package, self.shared = make_package(workspace)
         self.upgrade = make_nodeos_package(self.package.parent)
         self.shared += [nodeos.parent, *library_folders(nodeos)]
-        self.blocks, self.looks = pages.read(*PAGES)
-        self.unused = {('commands', heading, index) for heading, found in self.blocks.items() for index in range(len(found))}
-        self.unused |= {('output', heading, index) for heading, found in self.looks.items() for index in range(len(found))}
-        self.results, self.commands, self.waiting, self.outdated = [], 0, None, []
-        self.transcript = workspace.enter_context(open(workspace.folder / 'transcript.txt', 'w', buffering=1))
+        self.results = []
         self.genesis = GENESIS.read_text()
         self.outside = self.machine(9, OUTSIDE)
         self.machines = [self.machine(1, PRODUCER), self.machine(2), self.machine(3)]
@@ -153,10 +216,9 @@ class Reader:
 
     # MARK: The pages
 
-    def follow(self, heading, index=0, machine=None, **variables):
-        """Runs a block of commands, and returns their outputs. `machine` is the one that the runbook is about."""
+    def places(self, machine):
         first, others = self.machines[:1], self.machines[1:]
-        places = {
+        return {
             'In the folder above prodha-setup': [self.outside], 'On all machines of the new region': self.west,
             **dict.fromkeys(['On each machine', 'On each machine of the old region', 'On all machines'], self.machines),
             **dict.fromkeys(['On the new machine', 'On the old machine', 'On that machine'], (machine,)),
@@ -166,50 +228,11 @@ class Reader:
                 ['On each other machine', 'On each machine that returns', 'On each machine that lost its data',
                  'On all machines of the other group'], others),
             'On one other machine, left running': others[:1]}
-        self.unused.discard(('commands', heading, index))
-        block, outputs = self.blocks[heading][index], []
-        for place, commands in block.parts:
-            for host in places[place]:
-                for command in commands:
-                    self.commands += len(command.splitlines())
-                    process = host.shell(command, N=str(host.identity), **variables)
-                    if place.endswith('left running'):
-                        self.waiting = host, process
-                        return []
-                    outputs.append(self.note(host, command, host.finish(process)))
-                is_rolling = place in ('On each machine', 'On each machine of the old region')
-                if is_rolling and any(re.search('restart|start nodeos', line) for line in commands):
-                    self.peers_are_well()
-        self.compare(heading, index, outputs)
-        return outputs
 
-    def compare(self, heading, index, outputs):
-        for page in self.blocks[heading][index].outputs:
-            if not any(pages.shows(page, output) for output in outputs):
-                self.mismatch(heading, page, ''.join(outputs))
-
-    def see(self, heading, index=0, machine=None):
-        """Repeats a command that only looks until it shows what the page has."""
-        self.unused.discard(('output', heading, index))
-        look, machine = self.looks[heading][index], machine or self.machines[0]
-        end = time.monotonic() + OUTPUT_PATIENCE
-        while True:
-            real = machine.screen('bash', '-euc', look.command, TERM='dumb')
-            if (is_shown := pages.shows(look.output, real)) or time.monotonic() > end:
-                break
-            time.sleep(0.5)
-        self.note(machine, look.command, real)
-        if not is_shown:
-            self.mismatch(heading, look.output, real)
-
-    def mismatch(self, heading, page, real):
-        """The run goes on, so that it finds all outdated outputs."""
-        self.outdated.append(heading)
-        print(f'FAIL under "{heading}" the page has\n{page}but the output is\n{real}', flush=True)
-
-    def note(self, machine, command, output):
-        self.transcript.write(f'[{time.strftime("%X")} machine {machine.number}]$ {command}\n{output}')
-        return output
+    def has_finished(self, place, commands):
+        is_rolling = place in ('On each machine', 'On each machine of the old region')
+        if is_rolling and any(re.search('restart|start nodeos', line) for line in commands):
+            self.peers_are_well()
 
     @contextlib.contextmanager
     def runbook(self, name, may_sign_twice=False):

@@ -26,6 +26,11 @@ EnvironmentFile=-/etc/nodeos/replay
 [Install]
 WantedBy=multi-user.target
 '''
+NODEOS_SCRIPT = '''#!/bin/bash
+DIR=/opt/mainnet
+[ -d $DIR/data/blocks ] || FIRST="--genesis-json $DIR/genesis.json"
+{nodeos} --data-dir $DIR/data --config-dir $DIR $FIRST "$@" >> $DIR/log 2>&1 &
+'''
 
 
 def find_nspawn() -> str:
@@ -154,3 +159,10 @@ class Container(Machine):
         self.write('/etc/nodeos/config.ini', self.nodeos.config)
         self.write('/etc/systemd/system/nodeos.service', NODEOS_UNIT.format(nodeos=self.workspace.nodeos.resolve()))
         self.run('systemctl daemon-reload; systemctl enable --now nodeos')
+
+    def install_nodeos_script(self, genesis: str) -> None:
+        """The same without a unit: the user `eos` runs /opt/mainnet/start.sh."""
+        self.write('/opt/mainnet/genesis.json', genesis)
+        self.write('/opt/mainnet/config.ini', self.nodeos.config)
+        self.write('/opt/mainnet/start.sh', NODEOS_SCRIPT.format(nodeos=self.workspace.nodeos.resolve()))
+        self.run('useradd -m eos; chown -R eos /opt/mainnet; chmod +x /opt/mainnet/start.sh; su - eos -c /opt/mainnet/start.sh')
