@@ -13,7 +13,6 @@ Exit codes: 0 every row holds: the group has no fewer blocks than the plain prod
 that its row names; 1 a row does not hold; 2 usage.
 """
 import argparse
-import os
 import sys
 from pathlib import Path
 
@@ -48,10 +47,7 @@ def main() -> int:
     known = scenarios(options.rounds, options.minutes)
     if unknown := set(options.names) - {name for s in known for name in (s.name, s.family)}:
         parser.error(f'there is no scenario {", ".join(sorted(unknown))}; --help lists them')
-    contracts = Path(os.environ.get('PRODHA_CONTRACTS', '')).absolute()
-    for contract in (genesis.SYSTEM, genesis.TOKEN):
-        if not (file := genesis.contract_file(contracts, contract)).is_file():
-            parser.error(f"{file} is missing; set PRODHA_CONTRACTS to unittests/contracts of Spring's sources")
+    contracts = genesis.contracts_folder(parser)
     has_savanna = is_spring(options.nodeos)
     chosen = [s for s in known if not options.names or {s.name, s.family} & set(options.names)]
     for scenario in [s for s in chosen if s.needs_spring and not has_savanna]:

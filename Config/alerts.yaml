@@ -408,6 +408,14 @@ groups:
           summary: "peer {{ $labels.region }}/{{ $labels.peer }}: nodeos stuck"
           description: "prodha doctor has the finding. Expected: nodeos pauses and produces on request."
           action: "on its machine, read nodeos's log, and restart it if it hangs"
+      - alert: ProdhaProductionTestFailed
+        expr: prodha_check_failed{check="production_test"} == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "peer {{ $labels.region }}/{{ $labels.peer }}: test failed"
+          description: "prodha doctor has the finding. Expected: nodeos asks for the right signature in a slot of the producer."
+          action: "on its machine, check producer-name and signature-provider in nodeos's config.ini, and restart nodeos"
       - alert: ProdhaDiskNearlyFull
         expr: prodha_check_failed{check="disk_space"} == 1
         for: 1m

@@ -38,6 +38,14 @@ class Layout:
     relays_local_links: bool = False
 
 
+def elect(node: Nodeos, producers: list[str]) -> None:
+    def is_elected() -> bool:
+        active = node.call('chain/get_producer_schedule')['active']['producers']
+        return [producer['producer_name'] for producer in active] == producers
+    node.push('the vote is cast', [genesis.vote(producers)])
+    until('the elected producers are in the schedule', is_elected, ELECTION_SECONDS)
+
+
 class Chain:
     def __init__(self, workspace: Workspace, contracts: Path, layout: Layout) -> None:
         self.layout = layout
@@ -68,7 +76,7 @@ class Chain:
         if layout.peer_round_trip:
             guarded.move_apart(self.group, self.relays, layout.peer_round_trip)
         guarded.begin(self.group, self.first_snapshot, self.outside)
-        self.elect()
+        elect(self.outside, self.schedule.producers)
         say(f'the group is one of {layout.producers} elected producers')
 
     def links(self, sender: str, *nodes: Nodeos) -> list[Address]:
@@ -90,13 +98,6 @@ class Chain:
         self.plain.dial(*self.links(PLAIN, self.outside, self.after, self.before))
         for node in (self.outside, self.after, self.before, self.plain):
             node.start('--snapshot', self.first_snapshot)
-
-    def elect(self) -> None:
-        def is_elected() -> bool:
-            active = self.outside.call('chain/get_producer_schedule')['active']['producers']
-            return [producer['producer_name'] for producer in active] == self.schedule.producers
-        self.outside.push('the vote is cast', [genesis.vote(self.schedule.producers)])
-        until('the elected producers are in the schedule', is_elected, ELECTION_SECONDS)
 
     def next_turns(self, rounds: int) -> list[int]:
         """The guarded producer's coming turns."""

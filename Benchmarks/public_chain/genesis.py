@@ -1,5 +1,7 @@
 # Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 """A new chain with the token and system contracts, registered producers, and Savanna where nodeos has it."""
+import argparse
+import os
 import struct
 from pathlib import Path
 
@@ -25,6 +27,14 @@ SYMBOL = b'\4SYS\0\0\0\0'
 
 def contract_file(folder: Path, contract: str) -> Path:
     return folder / contract / f'{contract}.wasm'
+
+
+def contracts_folder(parser: argparse.ArgumentParser) -> Path:
+    contracts = Path(os.environ.get('PRODHA_CONTRACTS', '')).absolute()
+    for contract in (SYSTEM, TOKEN):
+        if not (file := contract_file(contracts, contract)).is_file():
+            parser.error(f"{file} is missing; set PRODHA_CONTRACTS to unittests/contracts of Spring's sources")
+    return contracts
 
 
 def tokens(count: int) -> bytes:

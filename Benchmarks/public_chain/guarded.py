@@ -55,11 +55,15 @@ def move_apart(group: Group, relays: Relays, round_trip: float) -> None:
             peer.edit(written(target), written(relays.route(f'peer {peer.id}', target, round_trip / 2)))
 
 
-def begin(group: Group, snapshot: Path, reference: Nodeos) -> None:
-    """The steps that `prodha setup` prints: start as a standby, and activate when every nodeos follows `reference`."""
+def start_as_standby(group: Group, snapshot: Path, reference: Nodeos) -> None:
     for peer in group.peers:
         peer.nodeos.start('--snapshot', snapshot)
     group.start()
     until('every nodeos of the group follows the chain', lambda: all(follows(peer, reference) for peer in group.peers))
+
+
+def begin(group: Group, snapshot: Path, reference: Nodeos) -> None:
+    """The steps that `prodha setup` prints: start as a standby, and activate when every nodeos follows `reference`."""
+    start_as_standby(group, snapshot, reference)
     group.activate_by_files()
     group.wait_until_well(reference)

@@ -171,6 +171,7 @@ extension StatusDocument {
         @Nullable public var signerTest: SignerTest?
         /// Null unless this peer leads, and its nodeos has left the latest slots empty.
         @Nullable public var emptySlots: EmptySlots?
+        @Nullable public var productionTest: ProductionTest?
         @Nullable public var authorities: [Authority]?
         /// Those of `nodeos.producers` that the system contract does not list as active.
         @Nullable public var unregistered: [String]?
@@ -214,6 +215,8 @@ extension StatusDocument {
             public static let missing: Self = "missing"
             public static let unknownKey: Self = "unknown_key"
             public static let refused: Self = "refused"
+            /// nodeos did not wait for the response.
+            public static let abandoned: Self = "abandoned"
             /// The gate signed, and no block followed.
             public static let unused: Self = "unused"
         }

@@ -32,7 +32,7 @@ struct Cause: Sendable {
     static let obstacles = [
         "running", "disk_writes", "file_allows", "nodeos_answers", "nodeos_fits", "clock", "signer", "producer_key",
         "p2p_node",
-        "p2p_links", "nodeos_branch", "nodeos_head", "finalizer_votes", "nodeos_obeys",
+        "p2p_links", "nodeos_branch", "nodeos_head", "finalizer_votes", "nodeos_obeys", "production_test",
     ]
 
     /// The peers are no longer one group with one process each.

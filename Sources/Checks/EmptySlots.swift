@@ -3,19 +3,26 @@
 import API
 
 extension StatusDocument.EmptySlots {
-    var symptom: Symptom {
+    var symptom: Symptom { symptom(in: "its slots") }
+
+    func symptom(in occasion: String) -> Symptom {
         let key = key ?? "a key"
         return switch requests {
         case .missing:
             Symptom(
-                .its, "nodeos asked for no signature in its slots",
+                .its, "nodeos asked for no signature in \(occasion)",
                 remedy:
-                    "on {host}, check producer-name and signature-provider (key, address and secret) in nodeos's config.ini, "
-                    + "and restart nodeos; its log says why it does not produce")
+                    "on {host}, check producer-name, signature-provider (key, address and secret), keosd-provider-timeout and "
+                    + "max-irreversible-block-age in nodeos's config.ini, and restart nodeos; its log says why it does not produce"
+            )
         case .unknownKey:
             Symptom(
                 .its, "nodeos asked for a signature of \(key), which the signer lacks",
                 remedy: "on {host}, add that key to nodeos.signer.keys in {file}, then: systemctl reload {service}")
+        case .abandoned:
+            Symptom(
+                .its, "nodeos did not wait for the signature in \(occasion)",
+                remedy: "on {host}, set keosd-provider-timeout = 1000 in nodeos's config.ini, and restart nodeos")
         case .unused:
             Symptom(
                 .its, "nodeos got signatures of \(key), and no block followed",

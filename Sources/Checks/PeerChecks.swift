@@ -310,7 +310,9 @@ extension Check {
             "nodeos_obeys", .fault, label: "nodeos stuck", promise: "nodeos pauses and produces on request",
             remedy: "on {host}, read nodeos's log, and restart it if it hangs", alert: Alert("ProdhaNodeosUnwell"),
             explainedBy: [
-                .own("nodeos_fits", "clock", "signer", "producer_key", "disk_writes", "p2p_node", "finalizer_votes")
+                .own(
+                    "nodeos_fits", "clock", "signer", "producer_key", "disk_writes", "p2p_node", "finalizer_votes",
+                    "production_test")
             ]
         ) { facts in
             facts.withChain { nodeos, chain in
@@ -318,7 +320,7 @@ extension Check {
                 return nodeos.condition == .well && !chain.steady ? .its("nodeos hangs or makes no block") : .passed
             }
         },
-        diskSpace, stateSpace,
+        productionTest, spareTested, diskSpace, stateSpace,
         Check(
             "certificates", .warning, label: "certificate",
             promise: "the certificates and their authorities are valid for 14 more days",

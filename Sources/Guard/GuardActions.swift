@@ -57,7 +57,7 @@ extension NodeosGuard {
         case notice(Notice)
     }
 
-    /// What the log and the other parts of the peer may want to know. No decision of the guard depends on it.
+    /// What the log and the other parts of the peer may want to know. The guard waits for no reaction.
     package enum Notice {
         case statusChanged(NodeosStatus)
         /// The producer has entered or left the schedule.
@@ -65,6 +65,7 @@ extension NodeosGuard {
         /// `SignatureGate.Event.signed` had the first signature of a block, so its `keepsQueueOrder` has counted.
         case queueOrderWasJudged
         case ownBlockCommitted
+        case productionTested(ProductionTest.Result)
         case unusedSignature(Checksum256)
         case unreadableBlock(height: UInt32)
         case stampedAhead(height: UInt32, seconds: Int64)

@@ -72,6 +72,8 @@ extension NodeosGuard {
         case activate(Activation)
         /// The configuration files no longer ask for the activation, or must not be followed now.
         case withdrawActivationByFiles
+        /// What the settings and nodeos's links say against production tests; nil if nothing.
+        case hinderTests(ProductionTest.Hindrance?)
     }
 
     // MARK: - Who hears what
@@ -111,6 +113,8 @@ extension NodeosGuard {
         case .schedule(let schedule):
             guard scheduleWasRead(schedule, at: facts.now) else { break }
             forgiveEarlierSlots(facts)
+            let own = schedule.producers.filter { $0.stage == .active && producers.contains($0.name) }
+            productionTest.sawAuthorities(own, at: facts.now)
             followGroup(facts)
         case .activeFinalizerKey(let key, let term): finalizerTableWasRead(key, in: term, facts)
         case .finalizerActionEnded(let outcome, let term): finalizerActionEnded(outcome, in: term, facts)
@@ -136,6 +140,7 @@ extension NodeosGuard {
         case .endDrain: endDrain(facts)
         case .handOver(let successor, let reason): handOver(to: successor, reason, facts)
         case .activate(let activation): begin(activation, facts)
+        case .hinderTests(let hindrance): hinderTests(hindrance)
         case .withdrawActivationByFiles: if baseSearch.activation?.isByFiles == true { endActivation(.refused(.busy)) }
         }
     }

@@ -78,10 +78,13 @@ package struct NodeosGuard {
     package internal(set) var turns = OwnTurns()
     package internal(set) var finalizer: FinalizerActivation?
 
+    // Results.
+    package internal(set) var record = ProductionRecord()
+    package internal(set) var productionTest = ProductionTest()
+
     // The group.
     /// What the linked peers reported last.
     package internal(set) var peers: [PeerID: GuardReport] = [:]
-    package internal(set) var record = ProductionRecord()
     var reported = ReportedState()
     package internal(set) var baseSearch = BaseSearch()
     var survivorSearch = SurvivorSearch()
@@ -170,8 +173,8 @@ package struct NodeosGuard {
         routineDue = facts.now + Self.routineInterval
         searchForSurvivor(facts)
         agreedClock.update(wall: facts.wallClock, isOff: facts.isClockOff, at: facts.now)
-        record.offerRetry(isLeader: facts.isLeader, at: facts.now)
-        record.sawClock(lead: facts.clockLead, at: facts.now)
+        reviewRecord(facts)
+        watchCalm(facts)
         searchForBase(facts)
         readSchedule(at: facts.now)
         widenLogIfAllAgree(facts)

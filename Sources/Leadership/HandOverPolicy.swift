@@ -59,8 +59,6 @@ public struct HandOverPolicy: Sendable {
     }
 
     private struct Attempt {
-        /// Nil: `stayInMaintenance`.
-        var reason: Reason?
         var at: Instant
         var pause: Duration
     }
@@ -73,7 +71,8 @@ public struct HandOverPolicy: Sendable {
     /// Nil if no site is preferred, or if this peer is in that site.
     public private(set) var preferredSite: PreferredSite?
     private var settledInPreferredSite: Set<PeerID> = []
-    private var lastAttempt: Attempt?
+    /// The key nil stands for `stayInMaintenance`.
+    private var lastAttempts: [Reason?: Attempt] = [:]
     private var lastBlock: LogIndex?
 
     public init(preferredSite: PreferredSite? = nil) { self.preferredSite = preferredSite }
@@ -125,7 +124,9 @@ public struct HandOverPolicy: Sendable {
     mutating func choose(among options: [Option], at now: Instant) -> Decision? {
         for option in options {
             guard let successor = option.successor else { continue }
-            return attempt(option.reason, at: now) ? .handOver(to: successor, option.reason) : nil
+            if attempt(option.reason, at: now) { return .handOver(to: successor, option.reason) }
+            // Bad results can last for long, and nodeos may die meanwhile.
+            guard option.reason == .results else { return nil }
         }
         guard options.contains(where: { $0.reason == .maintenance }) else { return nil }
         return attempt(nil, at: now) ? .stayInMaintenance : nil
@@ -135,23 +136,24 @@ public struct HandOverPolicy: Sendable {
     private mutating func attempt(_ reason: Reason?, at now: Instant) -> Bool {
         // A successor's nodeos needs some slots to show that it works.
         var pause: Duration = reason == .nodeos ? .seconds(3) : .seconds(1)
-        if let last = lastAttempt, last.reason == reason {
+        if let last = lastAttempts[reason] {
             guard now - last.at >= last.pause else { return false }
             // Outside the schedule, no block shows that an earlier fault is over.
             let isSameIncident = now - last.at < Self.longestPause * 2
             if isSameIncident { pause = min(last.pause * 2, Self.longestPause) }
         }
-        lastAttempt = Attempt(reason: reason, at: now, pause: pause)
+        lastAttempts = lastAttempts.filter { $0.key == .results || reason == .results }
+        lastAttempts[reason] = Attempt(at: now, pause: pause)
         return true
     }
 
     /// The group has committed a block, so some nodeos works.
     mutating func sawBlock() {
-        if lastAttempt?.reason == .nodeos { lastAttempt = nil }
+        lastAttempts[.nodeos] = nil
     }
 
     /// An operator has changed this peer's file or maintenance, and expects an effect at once.
-    public mutating func sawOperatorChange() { lastAttempt = nil }
+    public mutating func sawOperatorChange() { lastAttempts = [:] }
 
     /// Call this once a second. A look after every event would take each short delay of a peer for an outage.
     /// - Parameter peers: the members in the preferred site.
@@ -159,7 +161,7 @@ public struct HandOverPolicy: Sendable {
         // Only a leader knows the state of the other peers, so the delay restarts with each leadership.
         let leads = replica.raft.role == .leader && replica.state.region.activity == .active
         let able = peers.filter {
-            leads && replica.expectedLoss(of: $0) == 0 && replica.obstacleToLeading($0, hasNodeos: hasNodeos) == nil
+            leads && replica.hasCleanRecord($0) && replica.obstacleToLeading($0, hasNodeos: hasNodeos) == nil
         }
         settledInPreferredSite = preferredSite?.settled(among: able, at: now) ?? []
     }

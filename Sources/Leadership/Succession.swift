@@ -50,6 +50,8 @@ extension Replica {
 
     func expectedLoss(of peer: PeerID) -> Int { Int(leadingRecords[peer]?.expectedLoss ?? 0) }
 
+    func hasCleanRecord(_ peer: PeerID) -> Bool { leadingRecords[peer, default: LeadingRecord()] == LeadingRecord() }
+
     /// The best of these peers that could take over at once.
     public func readySuccessor(among peers: some Sequence<PeerID>, hasNodeos: Bool, at now: Instant) -> PeerID? {
         let able = peers.filter { $0 != raft.id && obstacleToLeading($0, hasNodeos: hasNodeos) == nil }

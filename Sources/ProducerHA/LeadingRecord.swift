@@ -4,7 +4,7 @@ import Raft
 
 /// How a peer's nodeos has fared as the producer. Peers report it, and a successor is chosen by it.
 public struct LeadingRecord: Hashable, Sendable {
-    /// The last term in which it failed to make its blocks or to have them kept; nil once it has proved itself again.
+    /// The last term in which it lost blocks or failed its production test; nil once it has proved itself again.
     public var failedInTerm: Term?
     /// How many blocks of a turn it would lose now, as far as that is known.
     public var expectedLoss: UInt8

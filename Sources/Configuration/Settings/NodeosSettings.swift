@@ -88,6 +88,7 @@ public struct NodeosSettings: FileObject, Hashable, Sendable {
     public var dataDirectories: [String] = []
     /// In percent.
     public var diskThreshold: Int?
+    public var testsProduction = true
     public var p2p: P2P?
     public var signer: Signer?
     public var finalizer: Finalizer?
@@ -107,6 +108,9 @@ public struct NodeosSettings: FileObject, Hashable, Sendable {
         FileKey(
             "disk_threshold", \.diskThreshold, .integer(6...99, unit: "percent"), is: .reloaded, defaultText: "90",
             "How full a disk is when nodeos stops itself: its `resource-monitor-space-threshold`."),
+        FileKey(
+            "production_test", \.testsProduction, .flag, is: .reloaded,
+            "Whether a spare nodeos has to show, once a day and after each start, that it would produce."),
         FileKey("p2p", \.p2p, .object, "The p2p gate."),
         FileKey("signer", \.signer, .object, "The signature gate."),
         FileKey(

@@ -33,6 +33,7 @@ public struct NodeosControl: Sendable {
         /// Read nodeos's head after this moment and report it with this number. If two questions wait, only the later
         /// one counts.
         case confirm(UInt64)
+        case beginTrial(ProductionTrial)
         /// nodeos has closed its p2p links: it may have ended.
         case linksLost
         /// nodeos's own block arrived over p2p and was proposed.
@@ -56,6 +57,10 @@ public struct NodeosControl: Sendable {
         /// Propose nodeos's own block, which follows the group's head.
         case propose(FeedBlock)
         case statusChanged(NodeosStatus)
+        /// nodeos has confirmed the trial's `resume`.
+        case trialResumed
+        /// - isComplete: nodeos has answered every call, and is paused again.
+        case trialEnded(isComplete: Bool)
     }
 
     enum Production: Hashable {
@@ -82,6 +87,7 @@ public struct NodeosControl: Sendable {
 
     var orders = NodeosOrders()
     var production = Production.unknown
+    var trial: ProductionTrial?
     var feed: Feed?
     /// The block that was read from the log last.
     var loaded: FeedBlock?
@@ -188,6 +194,7 @@ public struct NodeosControl: Sendable {
         case .orders(let new): ordersChanged(new, now)
         case .signing(let signing): sawSigning(signing, now)
         case .confirm(let question): confirmWaiting = question
+        case .beginTrial(let new): trial = new
         case .linksLost:
             linksLostAt = now
             infoDue = now
@@ -210,6 +217,7 @@ public struct NodeosControl: Sendable {
             loadEnded(height, block, now)
         }
         nextWake = now + NodeosTiming.maxBackoff
+        endTrialIfOver(now)
         // A `resume` ends the pause. The signature gate has to learn before that where the paused nodeos stood.
         if orders.mayProduce, production == .paused { updateStatus(now) }
         sendInfoCalls(now)
@@ -249,6 +257,8 @@ public struct NodeosControl: Sendable {
         case .paused: new.production = .paused
         case .resumed: new.production = .resumed
         }
+        // A trial is no news for the operator, and no reason to pass this peer over as a successor.
+        if trial != nil { new.production = .paused }
         new.head = head
         new.reportedHead = info?.head
         new.headTime = info?.headTime

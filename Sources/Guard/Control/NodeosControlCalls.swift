@@ -43,6 +43,7 @@ extension NodeosControl {
         guard pendingCall == nil, isDue(nextCallDue, now), let next = nextPendingCall(now) else { return }
         switch next {
         case .call(let request):
+            if request == .resume, orders.mayProduce { endTrial(isComplete: false) }
             // From now on nodeos may produce.
             if request == .resume, production != .resumed { production = .unknown }
             pendingCall = (call(request), next, now)
@@ -58,6 +59,7 @@ extension NodeosControl {
     private mutating func nextPendingCall(_ now: Instant) -> PendingCall? {
         if let info, isWrongChain(info) || info.unsupported != nil { return nil }
         if info == nil, unreachable == nil { return nil }
+        if let resume = nextTrialCall() { return resume }
         if production == .resumed {
             guard orders.mayProduce else { return .call(.pause) }
             if let own = fetchOwnBlock(now) { return own }
@@ -77,7 +79,9 @@ extension NodeosControl {
         }
         switch production {
         case .unknown, .resumed: return .call(.pause)
-        case .settling(let until, _, _): return isDue(until, now) ? .call(.isPaused) : nil
+        case .settling(let until, _, _):
+            if isDue(until, now) { return .call(.isPaused) }
+            return trial?.takesBlocks == true ? nextFeedCall(now) : nil
         case .unchecked: return .call(.isPaused)
         case .paused:
             guard unreachable == nil else { return nil }

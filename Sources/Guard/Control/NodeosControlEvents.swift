@@ -61,7 +61,10 @@ extension NodeosControl {
                 now - pendingCall.since > NodeosTiming.slowPause || now - lastFailure <= NodeosTiming.settleTime
                 || hasUnansweredPause
             hasUnansweredPause = false
-            production = .settling(until: now + NodeosTiming.settleTime, requests: 0, isSlow: isSlow)
+            let until = max(now + NodeosTiming.settleTime, trial?.requestDue ?? now)
+            production = .settling(until: until, requests: 0, isSlow: isSlow)
+        // Its production stays unknown, so a pause follows.
+        case (.resume, .done) where trial != nil: actions.append(.trialResumed)
         case (.resume, .done):
             if production != .resumed { (progressAt, stuckSince) = (now, nil) }
             production = .resumed
@@ -92,6 +95,8 @@ extension NodeosControl {
 
     mutating func failed(_ id: CallID, _ failure: NodeosFailure, _ now: Instant) {
         lastFailure = now
+        // The answer to the trial's `resume` must not be taken for that to a real one.
+        if pendingCall?.what != .call(.resume) || pendingCall?.id == id { endTrial(isComplete: false) }
         if let sentAt = endInfoCall(id, nil, now) {
             infoFailures += 1
             let isDead = if case .unreachable = failure { true } else { false }

@@ -66,6 +66,8 @@ extension NodeosGuard {
         case .confirmed(let question, let head):
             signer?.answered(question, head: head, committed: facts.state.head?.block.id, at: facts.now)
         case .propose(let block): proposeFetched(block, facts)
+        case .trialResumed: productionTest.nodeosWasResumed(at: facts.now)
+        case .trialEnded(let isComplete): productionTestEnded(isComplete: isComplete, facts)
         case .statusChanged(let status):
             noteStatus(status, facts)
             followWithPermit(status, facts)
@@ -75,6 +77,7 @@ extension NodeosGuard {
             reportWhatCannotWait(facts)
             searchForBase(facts)
             reviewLeadership(facts)
+            testProductionIfDue(facts)
         }
     }
 
@@ -88,7 +91,10 @@ extension NodeosGuard {
             recentBlocks.insert(irreversible)
             votes.sawIrreversible(irreversible.blockNumber, now: facts.now)
         }
-        if status.isPortClosed { record.nodeosEnded() }
+        if status.isPortClosed {
+            record.nodeosEnded()
+            productionTest.forgetResults()
+        }
         publicBlocks.nodeosChanged()
         proofs.nodeosChanged()
         followPublicBlocks(facts)

@@ -86,7 +86,10 @@ extension NodeosGuard {
         votes.sawBlock(votes: facts.latestVotes, now: facts.now)
         actions.append(.release(block, bytes, isFirstSender: facts.isLeader))
         if hasSignatureGate, let signature = (try? FeedBlock(bytes))?.signature {
-            if isOutstanding(signature) { tell(.ownBlockCommitted) }
+            if isOutstanding(signature) {
+                productionTest.madeBlock(of: block.producer, at: facts.now, wallClock: facts.wallClock)
+                tell(.ownBlockCommitted)
+            }
             signer?.committed(signature, at: facts.now)
         }
         // The votes that waited for the block follow it.

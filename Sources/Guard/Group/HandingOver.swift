@@ -49,11 +49,13 @@ extension NodeosGuard {
 
     mutating func handOver(to successor: PeerID, _ reason: HandOverPolicy.Reason, _ facts: Facts) {
         let fault = fault(facts)
-        let isUrgent = reason == .nodeos || record.shortfall == .emptySlots || fault != nil
-        guard isUrgent else { return beginDrain(for: .transfer(to: successor), facts) }
+        let isUrgent = reason == .nodeos || [.emptySlots, .failedTest].contains(record.shortfall) || fault != nil
+        guard isUrgent, [.results, .nodeos].contains(reason) else {
+            return beginDrain(for: .transfer(to: successor), facts)
+        }
         let isOverdue = isBlockOverdue(facts)
         if isOverdue || onlyLacksBlocks(fault) {
-            record.madeNoBlock(in: facts.replica.raft.term, isProved: false)
+            noteMissingBlocks(isProved: false, facts)
         }
         drain.begin(for: .transfer(to: successor), expectsBlock: false, at: facts.now)
         advanceDrain(facts, nodeosHangs: isOverdue)

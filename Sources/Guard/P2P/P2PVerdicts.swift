@@ -110,7 +110,7 @@ extension NodeosGuard {
     }
 
     private var production: P2PProduction {
-        if isKnownPaused { return .paused }
+        if isKnownPaused || control.trial?.takesBlocks == true { return .paused }
         if status.head == nil { return .unknown }
         return status.isReadyToProduce ? .leading : .possible
     }

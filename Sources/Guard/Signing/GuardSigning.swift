@@ -22,19 +22,23 @@ extension NodeosGuard {
     static func spellings(of keys: [PublicKey]) -> Set<String> { Set(keys.flatMap { [$0.text, "\($0)"] }) }
 
     mutating func handle(_ event: SignatureGate.Event, _ facts: Facts) {
-        if case .keysChanged(let keys) = event { soleCheck.ownKeys = Self.spellings(of: keys) }
+        if case .keysChanged(let keys) = event, keys != signer?.keys {
+            soleCheck.ownKeys = Self.spellings(of: keys)
+            productionTest.doubt(at: facts.now)
+        }
         driveSigner(event, facts)
     }
 
     mutating func driveSigner(_ event: SignatureGate.Event, _ facts: Facts) {
-        let obstacle = obstacleToProducing(facts).map(SigningObstacle.init)
+        // A peer that is elected during its test signs only once its nodeos has the group's head, which ends the test.
+        let obstacle = isTestingProduction ? .productionTest : obstacleToProducing(facts).map(SigningObstacle.init)
         let moment = SignatureGate.Facts(obstacle: obstacle, isCommitting: facts.isCommitting, now: facts.now)
         for action in signer?.step(event, moment) ?? [] {
             switch action {
             case .sign(let request): actions.append(.sign(request))
             case .respond(let request, let response):
                 actions.append(.respond(to: request, response))
-                record.saw(request, response)
+                if isTestingProduction { productionTest.saw(request, response) } else { record.saw(request, response) }
                 sawRequest(wasSigned: response.signature != nil, facts)
             case .askForHead(let question): driveControl(.confirm(question), facts)
             case .newConnection: driveControl(.signing(.newConnection), facts)
@@ -54,7 +58,8 @@ extension NodeosGuard {
     mutating func followWithPermit(_ status: NodeosStatus, _ facts: Facts) {
         if status.isPortClosed { signer?.nodeosMayHaveRestarted() }
         if let pausedAt = status.pausedAt, pausedAt == facts.state.head?.block.id { signer?.confirmedPaused() }
-        let waitsForItsTurn = status.isReadyToProduce && status.hasHead(ofOtherThan: producers)
-        if waitsForItsTurn, let question = signer?.confirmWhileIdle() { driveControl(.confirm(question), facts) }
+        if status.isReadyToProduce, let question = signer?.confirmWhileIdle() {
+            driveControl(.confirm(question), facts)
+        }
     }
 }

@@ -179,10 +179,11 @@ package struct SignatureGate {
     }
 
     private mutating func end(_ pending: Pending, _ response: SigningResponse, at now: Instant) {
-        if response.signature != nil {
-            permit.closedConnection()
-        } else if pending.nextCheck != nil {
-            waits.refusedAfterWaiting(pending.wait)
+        if response.closesConnection { permit.closedConnection() }
+        if response.signature == nil, response != .refused(.mayNotProduce(.productionTest)) {
+            // Known now, and not only from the next request, so that the head is confirmed before that request needs it.
+            if response.closesConnection { permit.mayHaveRestarted() }
+            if pending.nextCheck != nil { waits.refusedAfterWaiting(pending.wait) }
         }
         permit.ended(pending.call)
         respond(to: pending.request, response, at: now)

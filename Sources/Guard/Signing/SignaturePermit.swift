@@ -209,7 +209,7 @@ public struct SignaturePermit: Sendable {
         if call.number == latest { isOpen = false }
     }
 
-    /// The gate has closed the connection after a signature, so a new one is no sign of a restart; `mayHaveRestarted`
+    /// The gate has closed the connection, so a new one is no sign of a restart; `mayHaveRestarted`
     /// is. A restart that nobody notices has the same limited effect as in `confirmedPaused`.
     package mutating func closedConnection() { connection = nil }
 
@@ -277,6 +277,8 @@ public struct SigningObstacle: Hashable, Sendable {
     /// The name of the reason in `can_produce`.
     public var name: String
     public var outlook: Outlook
+
+    package static let productionTest = SigningObstacle("production_test", .standingBy)
 
     public init(_ name: String, _ outlook: Outlook) {
         self.name = name

@@ -16,6 +16,8 @@ struct SigningWait: Sendable {
     /// How often a waiting request is checked again, apart from known changes. No event reports that a lease is valid
     /// again.
     static let recheckInterval = Duration.milliseconds(10)
+    /// A production test holds its refusal back so long, to see that nodeos waits. By default it gives up after 5 ms.
+    static let testDelay = Duration.milliseconds(20)
 
     struct Request: Sendable {
         let startedAt: Instant
@@ -42,6 +44,9 @@ struct SigningWait: Sendable {
     func nextCheck(
         of request: Request, after refusal: SignaturePermit.Refusal, isCommitting: Bool, at now: Instant
     ) -> Instant? {
+        guard refusal != .mayNotProduce(.productionTest) else {
+            return now < request.startedAt + Self.testDelay ? request.startedAt + Self.testDelay : nil
+        }
         let until = end(of: request, after: refusal, isCommitting: isCommitting)
         return refusal.isTransient && now < until ? min(now + Self.recheckInterval, until) : nil
     }

@@ -86,6 +86,7 @@ extension ProductionRecord.Shortfall {
     fileprivate var text: String {
         switch self {
         case .emptySlots: NodeosFault.overdueBlock.text
+        case .failedTest: "the local nodeos has failed its production test"
         case .droppedBlocks(let count): "the chain has dropped \(count) or more blocks of each of its last two turns"
         case .clock(let offset): "its clock differs from the other peers' by \(Int(offset.inMilliseconds)) ms"
         }

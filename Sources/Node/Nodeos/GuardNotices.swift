@@ -16,6 +16,9 @@ extension NodeosAttachment {
             group.announce(.nodeos, "the producer is \(isScheduled ? "in" : "not in") the chain's schedule")
         case .queueOrderWasJudged: _ = observer?.queue?.overtaking.maySign()
         case .ownBlockCommitted: observer?.queue?.overtaking.ownBlockCommitted()
+        case .productionTested(.passed): logger.info("nodeos has passed its production test")
+        // The check `production_test` reports it.
+        case .productionTested(.failed): break
         case .unusedSignature(let digest):
             signing?.port.countUnusedSignature()
             logger.warning(

@@ -146,7 +146,8 @@ final class NodeosAttachment {
         case .load(let height): load(height)
         case .perform(let work):
             group.perform(work.apply)
-            handle(.group(.performed(work)))
+            // Within a step of the replica, the work is only queued.
+            group.eventLoop.assumeIsolated().execute { [weak self] in self?.handle(.group(.performed(work))) }
         case .standBy(let change): observer?.standBy(change)
         case .sendReport(let peer): observer?.sendReport(to: peer)
         case .reviewLeadership: observer?.reviewLeadership()

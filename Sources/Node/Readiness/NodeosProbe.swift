@@ -53,6 +53,9 @@ struct NodeosProbe: Sendable {
         self.client = client
     }
 
+    /// Even one that was seen only once. Nil until the running nodeos has been asked.
+    var hasLinksPastGate: Bool? { round == 0 ? nil : !suspectedLinks.isEmpty }
+
     mutating func run(_ input: Input) {
         testSigner(input.keys, isSigning: input.isSigning)
         // A nodeos that has restarted may be another version, with other plugins.

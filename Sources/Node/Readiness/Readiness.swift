@@ -69,6 +69,8 @@ final class Readiness {
                 head: status.isReachable ? status.head?.blockNumber : nil,
                 irreversible: status.irreversible?.blockNumber,
                 vote: attachment.latestVotes.ofOthers.map { UInt64(clamping: $0.nanoseconds) }, at: now)
+            attachment.reviewProductionTests(
+                areOn: live.configuration.nodeos.testsProduction, hasLinksPastGate: probes.nodeos?.hasLinksPastGate)
         }
         guard probedAt.map({ now - $0 > Self.interval - .milliseconds(500) }) ?? true else { return }
         probe(now)

@@ -80,6 +80,7 @@ extension NodeosAttachment {
         chain.steady = nodeosGuard.isSteady(at: now) && !isOrphaned
         chain.obstacle = nodeosGuard.obstacle(facts) ?? (nodeosGuard.lacksVotes(facts) ? .nodeosWithoutVotes : nil)
         chain.emptySlots = nodeosGuard.record.emptySlots.map { .init($0) }
+        chain.productionTest = productionTestStatus
         chain.headAgeMS = status.headTime.map { Milliseconds(Double(max(0, wall - $0.unixMilliseconds))) }
         chain.irreversibleAgeMS = readiness.progress.irreversibleAge(at: now).map { Milliseconds($0) }
         chain.amongOthers = isAmongOthers

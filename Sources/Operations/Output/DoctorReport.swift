@@ -18,6 +18,8 @@ public struct Diagnosis: TreeValue, Sendable {
                 [
                     "id": peer.id, "answered": peer.status != nil, "ready": region.isReady(peer),
                     "error": peer.report.failure, "checks": region.results(of: peer),
+                    "last_test_passed_at": peer.productionTest?.lastPassAt,
+                    "last_block_at": peer.productionTest?.lastBlockAt,
                 ]
             }
             return [
@@ -46,6 +48,7 @@ extension Report<Diagnosis> {
                 let state = peer.status == nil ? peer.failureText : region.readinessText(of: peer)
                 lines += wrapped("\(printable(region.label)), \(peer.name): \(state)", width: width, indent: 2).map(
                     style.bold)
+                lines += peer.lastProofs.flatMap { wrapped($0, width: width - 2) }.map { spaces(2) + $0 }
                 lines += region.results(of: peer).flatMap(rows) + [""]
             }
         }
@@ -98,6 +101,17 @@ extension Report<Diagnosis> {
         }
         return tsvTable(
             ["region", "peer", "check", "severity", "state", "text", "remedy", "cause", "cause_peer"], rows)
+    }
+}
+
+extension PeerView {
+    fileprivate var productionTest: StatusDocument.ProductionTest? { status?.evidence?.chain?.productionTest }
+
+    fileprivate var lastProofs: [String] {
+        guard let test = productionTest else { return [] }
+        return [("last passed test", test.lastPassAt), ("last real block", test.lastBlockAt)].map { what, time in
+            "\(what): \(time.map { "\($0)" } ?? "none since the peer started")"
+        }
     }
 }
 

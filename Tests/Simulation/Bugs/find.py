@@ -172,11 +172,12 @@ def hunt(soak, bug, seeds):
     for file in [] if kind else sorted(glob.glob(os.path.join(ROOT, "Tests/Simulation/Scenarios/*.txt"))):
         if run(soak, bug.number, ["play", file])[0] != 0:
             scenarios.append(os.path.basename(file)[:-4])
-    if kind == ["--chain"]:
+    # All moments take as long as 70 seeds, and most bugs show in the first few.
+    if kind == ["--chain"] and run(soak, bug.number, ["run", "--seeds", "20", "--threads", "1", "--quiet", "--chain"])[0] == 0:
         scenarios = re.findall(r"^moment ([\w-]+):", run(soak, bug.number, ["moments"])[1], re.M)
     seed, broken = None, ""
     # What a scenario finds need not be found by chance, too.
-    seeds = min(seeds, 50) if scenarios else seeds
+    seeds = min(seeds, 1 if kind else 50) if scenarios else seeds
     code, output = run(soak, bug.number, ["run", "--seeds", str(seeds), "--threads", "1", "--quiet"] + kind)
     if code != 0:
         found = re.search(r"^seed (\d+): ([^:]*)", output, re.M)

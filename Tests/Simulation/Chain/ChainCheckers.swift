@@ -31,7 +31,7 @@ final class ChainCheckers {
         self.timeline = timeline
     }
 
-    private func check(_ holds: Bool, _ checker: String, _ facts: @autoclosure () -> String) {
+    func check(_ holds: Bool, _ checker: String, _ facts: @autoclosure () -> String) {
         if !holds, broken == nil { broken = (checker, facts()) }
     }
 

@@ -65,7 +65,10 @@ public struct ChainPlan: Sendable {
     var finalizerDelay: Time?
     var interlude: Interlude?
     var handicaps: Handicaps?
+    var hasSilentSpare = false
     var faults: [PlannedFault] = []
+    /// Its time counts from the beginning of the first production test.
+    var faultInTest: PlannedFault?
     /// All faults of a `World` hit the group during this time.
     var badTimes: Range<Time>?
 

@@ -25,7 +25,7 @@ public struct ChainReport: Sendable {
     /// The minimum average counts per run, without which the runs prove nothing. They are well below the usual counts.
     private static let minima: [(names: [String], perRun: Double)] = [
         (["blocks of the group", "blocks of the plain producer"], 20),
-        (["turns compared", "transactions committed", "transactions refused"], 1.5),
+        (["turns compared", "transactions committed", "transactions refused", "production tests passed"], 1.5),
         (
             [
                 "transactions that had to be in a block", "transactions that had to be confirmed",
@@ -90,6 +90,7 @@ extension ChainPlan {
                 run.chain, plain: runPlainProducer(isPrinted: isPrinted),
                 disturbed: run.disturbed, faults: run.injected)
             run.checkers.checkTries()
+            run.checkProductionTestResults()
             run.checkers.checkElections(disturbed: run.disturbed, faults: run.injected)
         }
         var violation = run.broken.map { Violation(seed: seed, checker: $0.checker, facts: "\($0.facts) (\(self))") }

@@ -22,7 +22,7 @@ extension GuardedRun {
         }
     }
 
-    private func inject(_ planned: PlannedFault) {
+    func inject(_ planned: PlannedFault) {
         // Outside bad times, a fault must leave a quorum and a healthy nodeos.
         let isWeakened = disturbed?.contains(timeline.time) == true || machines.contains(where: needsSnapshot)
         let peers = isWeakened ? [] : group.interchangeablePeers

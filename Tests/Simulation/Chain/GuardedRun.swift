@@ -27,6 +27,7 @@ final class GuardedRun: PeerProgram {
     var injected: [PlannedFault] = []
     /// When a machine, a link or the chain was last seen out of order.
     var lastTrouble: Time = 0
+    var lastProductionTest: Time?
     /// The region has given way to a survivor, and stays standby until the operator has stopped that.
     var keepsRegionStandby = false
 
@@ -63,6 +64,7 @@ final class GuardedRun: PeerProgram {
         chain.repeatedly(every: milliseconds(250)) { [unowned self] in noteTrouble() }
         scheduleFaults()
         scheduleHandicaps()
+        scheduleSilentSpare()
         settleTurns()
         for case let machine? in machines { watch(machine) }
         // The group must stop when nodeos announces the other producers, or has their blocks.

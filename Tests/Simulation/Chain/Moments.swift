@@ -37,17 +37,28 @@ public struct Moment: Sendable, CustomStringConvertible {
         }
     }
 
+    /// - Parameter isSample: of very many plans, only every seventh runs, which still meets each kind of chain.
     /// - Returns: the first broken promise.
-    public func run(isPrinted: Bool = false) -> String? {
-        for plan in plans {
+    public func run(isSample: Bool = false, isPrinted: Bool = false) -> String? {
+        for (index, plan) in plans.enumerated() where !isSample || plans.count < 50 || index.isMultiple(of: 7) {
             let (report, violation) = plan.run(isPrinted: isPrinted)
             if let violation { return "\(violation.checker): \(violation.facts)" }
             let changes = report.counts["elections", default: 1] - 1
             if changes > mostChanges { return "\(changes) changes of leader after \(plan.faults) (\(plan))" }
-            let missing = (plan.faults.map(\.name) + ["turns compared"]).filter { report.counts[$0] == nil }
+            let faults = plan.faults + [plan.faultInTest].compactMap(\.self)
+            let missing = (faults.map(\.name) + ["turns compared"]).filter { report.counts[$0] == nil }
             if !missing.isEmpty { return "too little happened: no \(missing.joined(separator: ", "))" }
         }
         return nil
+    }
+
+    /// The fault hits the leader at every moment of a follower's production test. A witness is the third peer, so that the
+    /// tested one has to take over.
+    private static func duringTest(_ name: String, _ fault: MachineFault) -> Moment {
+        Moment(name, at: stride(from: 0, through: 600, by: 25).map(milliseconds)) { plan, offset in
+            plan.group.witnesses = 1
+            plan.faultInTest = PlannedFault(at: offset, kind: .machine(fault, hitsLeader: true))
+        }
     }
 
     public static let all = [
@@ -97,6 +108,12 @@ public struct Moment: Sendable, CustomStringConvertible {
         },
         Moment("clock-is-slow", on: [.savanna], at: [milliseconds(-5000)]) { plan, offset in
             plan.giveHandicaps(.slowClock, from: turn.start + offset, hitsAll: false)
+        },
+        duringTest("leader-dies-in-test", .peerKilled(length: Turn.length)),
+        duringTest("nodeos-dies-in-test", .nodeosRestarts(.afterKill, after: Turn.length)),
+        Moment("failed-spare-is-passed-over", at: [milliseconds(2000)]) { plan, offset in
+            (plan.hasSilentSpare, plan.duration) = (true, (turn + 8).end)
+            plan.hitLeader(.nodeosRestarts(.clean, after: Turn.length), at: (turn + 6).start + offset)
         },
         // Later in the slot, this can cost a third block. Documentation/other-producers.md states this.
         Moment("two-nodeos-hang", on: [.leap], at: (0...8).map { milliseconds(25 * $0) }, mostChanges: 2) {

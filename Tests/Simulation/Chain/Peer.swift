@@ -45,6 +45,7 @@ final class Peer {
             finalizer: run.finalizerSettings(of: machine))
         nodeosGuard = NodeosGuard(settings, machine.guardFacts(latestVotes: LatestVotes()))
         handle(.group(.logScanned(log)))
+        handle(.request(.hinderTests(nil)))
         after(milliseconds(200)) { $0.runPeriodicTasks() }
     }
 
@@ -160,7 +161,9 @@ final class Peer {
 
     private func carryOut(_ action: NodeosGuard.Action) {
         switch action {
-        case .call(let caller, let request): machine.call(request) { $0.handle(.nodeos(.answered(caller, $1))) }
+        case .call(let caller, let request):
+            if case .resume = request, nodeosGuard.isTestingProduction { run.productionTestBegan(on: machine) }
+            machine.call(request) { $0.handle(.nodeos(.answered(caller, $1))) }
         case .readSchedule:
             machine.read(\.schedule) { if let schedule = $1 { $0.handle(.nodeos(.schedule(schedule))) } }
         case .readActiveFinalizerKey(let term):
@@ -205,6 +208,7 @@ final class Peer {
             if let head = status.head { links.votes.nodeosReported(head: head.blockNumber, at: now) }
             followChainWithTransactions()
         case .notice(.signedElsewhere(let id)): run.checkers.alarm(of: host, about: id, in: run.chain)
+        case .notice(.productionTested(let result)): run.productionTestEnded(result, on: machine)
         case .notice(.queueOrderWasJudged), .notice(.ownBlockCommitted): break
         case .notice(let notice): note { "\(notice)" }
         }

@@ -7,7 +7,7 @@ import Testing
 /// Whole peers on a chain; how many seeds, and which, as for `RandomRuns`.
 @Suite(.serialized) struct ChainRuns {
     @Test(arguments: Moment.all) func aRareMomentCostsNoMoreThanAnyOther(_ moment: Moment) {
-        #expect(moment.run() == nil)
+        #expect(moment.run(isSample: true) == nil)
     }
 
     @Test func allPromisesHoldOnAChain() {

@@ -11,6 +11,12 @@ import Testing
 @Suite struct CheckTests {
     private static let act = OperatorAct(operation: "x", who: "alice", from: "", reason: "", at: 0)
 
+    private static func tested(_ change: (inout StatusDocument.ProductionTest) -> Void) -> Group {
+        var test = StatusDocument.ProductionTest()
+        change(&test)
+        return Group { [test] in $0.chain.productionTest = test }
+    }
+
     /// For each check, groups in which it must fail, and a part of the finding.
     static let spoiled: [(check: String, text: String, group: Group)] = ofPeers + ofNodeos + ofGroups
 
@@ -70,6 +76,13 @@ import Testing
         ),
         ("nodeos_obeys", "asked for no signature", Group { $0.chain.emptySlots = .init(requests: .missing, key: nil) }),
         ("signer", "EOS7", Group { $0.chain.emptySlots = .init(requests: .unknownKey, key: "EOS7") }),
+        (
+            "production_test", "no signature in its production test",
+            tested { $0.failure = .init(requests: .missing, key: nil) }
+        ),
+        ("production_test", "did not wait", tested { $0.failure = .init(requests: .abandoned, key: "EOS7") }),
+        ("spare_tested", "no production test yet", tested { _ in }),
+        ("spare_tested", "not in the schedule", tested { $0.hindrance = .notScheduled }),
         ("nodeos_obeys", "hangs", Group { $0.chain.steady = false }),
         ("p2p_links", "no p2p link", Group { $0.chain.linkedNodes = [] }),
         ("p2p_links", "outside the group", Group { $0.chain.linkedNodes = ["node2", "node3"] }),

@@ -45,6 +45,8 @@ struct Group: Sendable {
         chain.turns = turns(kept: 12, 11)
         chain.roundMS = 126_000
         chain.signerTest = .init(problem: nil)
+        chain.productionTest = .init()
+        chain.productionTest?.proved = true
         chain.authorities = [.init(producer: "bp", stage: "active", threshold: 1, weight: 1, missingKeys: [])]
         chain.activeFinalizers = [.init(producer: "bp", publicKey: finalizerKey, blocksSinceVote: nil)]
         var evidence = StatusDocument.Evidence(service: "prodha@\(fixture.id)")

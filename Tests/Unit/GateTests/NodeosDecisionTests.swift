@@ -39,6 +39,7 @@ private struct ManualDriver {
             case .propose(let block): proposed.append(block)
             case .statusChanged(let status): statuses.append(status)
             case .load, .confirmed: break
+            case .trialResumed, .trialEnded: break
             }
         }
     }

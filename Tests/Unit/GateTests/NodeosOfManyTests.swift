@@ -93,6 +93,7 @@ private struct NodeosOfMany {
                 due.append((now + .milliseconds(1), .answered(id, answer(request), wallClock: time.unixMilliseconds)))
             case .load(let height): due.append((now + .milliseconds(1), .loaded(height, log[height])))
             case .confirmed, .propose, .statusChanged: break
+            case .trialResumed, .trialEnded: break
             }
         }
     }

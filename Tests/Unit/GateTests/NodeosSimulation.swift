@@ -202,6 +202,7 @@ extension NodeosSimulation {
                 at(wait(1, 30), .commitsOwn(Block(id: block.id, previous: block.previous)))
             }
         case .statusChanged: break
+        case .trialResumed, .trialEnded: break
         }
     }
 

@@ -318,6 +318,20 @@ private struct Stage {
         }
     }
 
+    /// Leap cannot report its head while it waits for a signature.
+    @Test(arguments: [false, true]) func aRefusedNodeosConfirmsItsHeadBeforeItAsksAgain(answers: Bool) async throws {
+        try await Stage().turn { bench in
+            bench.gate.confirmedPaused()
+            bench.owner.obstacle = .init("not_leader", .standingBy)
+            bench.ask("a")
+            bench.owner.obstacle = nil
+            bench.confirmWhileIdle()
+            let question = try #require(bench.owner.questions.last)
+            if answers { bench.gate.answered(question, head: Bench.head, committed: Bench.head, at: bench.now) }
+            #expect(bench.ask("b", on: 2).isSigned == answers)
+        }
+    }
+
     @Test func aFailingKeyIsReportedUntilItSignsAgain() async throws {
         try await Stage(isSlow: true).turn { bench in
             bench.gate.confirmedPaused()
@@ -332,6 +346,7 @@ private struct Stage {
             _ = bench.ask("b")
             #expect(bench.gate.trouble != nil)
             bench.owner.obstacle = nil
+            bench.gate.confirmedPaused()
             _ = bench.ask("c")
             try bench.slow.finish()
             #expect(bench.gate.trouble == nil && bench.port.counters.signed == 1)

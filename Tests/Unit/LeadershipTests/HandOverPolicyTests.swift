@@ -45,6 +45,13 @@ private func at(_ seconds: Double) -> Instant { Instant(nanoseconds: Int64(secon
         #expect(attempts(&policy, [Option(.nodeos, successor: two)], during: 20..<24) == [20, 23])
     }
 
+    @Test func aDeadNodeosDoesNotWaitForThePauseAfterBadResults() {
+        var policy = HandOverPolicy()
+        let results = Option(.results, successor: two)
+        #expect(attempts(&policy, [results], during: 0..<40) == [0, 1, 3, 7, 15, 31])
+        #expect(attempts(&policy, [results, Option(.nodeos, successor: two)], during: 40..<60) == [40, 43, 49])
+    }
+
     @Test func aLeaderInMaintenanceHandsOverAsSoonAsAPeerCanTakeOver() {
         var policy = HandOverPolicy()
         let alone = [Option(.maintenance, successor: nil)]

@@ -10,7 +10,7 @@ import Testing
 @Suite struct ProductionRecordTests {
     private func at(_ seconds: Int64) -> Instant { Instant(nanoseconds: seconds * 1_000_000_000) }
 
-    @Test func onlyAnOwnBlockClearsAFailure() {
+    @Test func aFailureOutlastsRestartsAndOtherLeaders() {
         var record = ProductionRecord()
         record.madeNoBlock(in: 7, isProved: true)
         record.stoppedProducing()
@@ -45,6 +45,37 @@ import Testing
             return record.forOthers.expectedLoss
         }
         #expect(losses == [0, 0, loss, 0])
+    }
+
+    @Test func aClockAtTheLimitStaysOff() {
+        var record = ProductionRecord()
+        let losses = [260, 260, 260, 240, 190].enumerated().map { second, lead in
+            record.sawClock(lead: .milliseconds(lead), at: at(Int64(second)))
+            return record.forOthers.expectedLoss
+        }
+        #expect(losses == [0, 0, 2, 2, 0])
+    }
+
+    @Test func aPassedTestClearsOnlyWhatItCanShow() {
+        var (silent, dropping) = (ProductionRecord(), ProductionRecord())
+        silent.madeNoBlock(in: 7, isProved: true)
+        silent.passedTest()
+        for _ in 1...2 { dropping.turnWasSettled(dropped: 5, ledIn: 7) }
+        dropping.passedTest()
+        #expect(silent.forOthers == LeadingRecord() && dropping.forOthers.failedInTerm == 7)
+        dropping.nodeosEnded()
+        dropping.passedTest()
+        #expect(dropping.forOthers == LeadingRecord())
+    }
+
+    @Test(arguments: [false, true]) func aFailedSpareIsTriedOnlyIfTheLeaderFailsToo(isLeaderFailing: Bool) {
+        var record = ProductionRecord()
+        record.failedTest(in: 4)
+        record.blockWasCommitted(isOwn: false)
+        for second: Int64 in [0, 60] {
+            record.offerRetry(isLeader: false, isLeaderFailing: isLeaderFailing, at: at(second))
+        }
+        #expect(record.forOthers == LeadingRecord(failedInTerm: 4, expectedLoss: isLeaderFailing ? 0 : 12))
     }
 
     @Test func theRecordFollowsAllThatReleasedVersionsRead() {

@@ -25,7 +25,7 @@ def frame(kind: int, message: bytes) -> bytes:
     return struct.pack('<IB', len(message) + 1, kind) + message
 
 
-def handshake(info: Any, address: str, key: SigningKey | None = None, has_blocks: bool = True) -> bytes:
+def handshake(info: Any, address: str, key: SigningKey | None = None, has_blocks: bool = True, version: int = NETWORK_VERSION) -> bytes:
     """`info` is an answer of get_info. With `has_blocks` it claims those blocks, so that nobody has to catch up."""
     node_id, now = os.urandom(32), struct.pack('<q', time.time_ns())
     identity, proof = EMPTY_KEY, EMPTY_TOKEN + EMPTY_SIGNATURE
@@ -36,19 +36,20 @@ def handshake(info: Any, address: str, key: SigningKey | None = None, has_blocks
         struct.pack('<I', info[f'{block}_block_num']) + bytes.fromhex(info[f'{block}_block_id']) if has_blocks else bytes(36)
         for block in ('last_irreversible', 'head'))
     return frame(HANDSHAKE, b''.join([
-        struct.pack('<H', NETWORK_VERSION), bytes.fromhex(info['chain_id']), node_id, identity, now, proof,
+        struct.pack('<H', version), bytes.fromhex(info['chain_id']), node_id, identity, now, proof,
         sized(f'{address} - {node_id.hex()[:7]}'.encode()), blocks, sized(b'linux'), sized(b'test'), struct.pack('<h', 1)]))
 
 
 class Stranger:
-    def __init__(self, target: Address, info: Any, number: int = 0, only_transactions: bool = False) -> None:
+    def __init__(self, target: Address, info: Any, number: int = 0, only_transactions: bool = False,
+                 version: int = NETWORK_VERSION) -> None:
         # Each has an address of its own, because nodeos and the gate limit the links from one address.
         host = f'127.0.{1 + number // 250}.{1 + number % 250}'
         self.link = socket.create_connection(target, timeout=30, source_address=(host, 0))
         self.sending = threading.Lock()
         self.last_heard = 0.0
         self.is_open = True
-        self.send(handshake(info, f'{host}:9876' + (':trx' if only_transactions else '')))
+        self.send(handshake(info, f'{host}:9876' + (':trx' if only_transactions else ''), version=version))
 
     def send(self, data: bytes) -> None:
         with self.sending:
@@ -56,10 +57,14 @@ class Stranger:
 
     def read(self) -> None:
         try:
-            self.is_open = bool(self.link.recv(1 << 18))
+            data = self.link.recv(1 << 18)
         except OSError:
-            self.is_open = False
-        self.last_heard = time.time()
+            data = b''
+        self.is_open, self.last_heard = bool(data), time.time()
+        self.received(data)
+
+    def received(self, data: bytes) -> None:
+        """For a subclass that wants what arrives."""
 
     def is_linked(self) -> bool:
         return self.is_open and time.time() - self.last_heard < 2 * HEARTBEAT_SECONDS

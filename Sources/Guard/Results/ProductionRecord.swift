@@ -24,6 +24,7 @@ package struct ProductionRecord {
 
     package enum Shortfall: Hashable, Sendable {
         case emptySlots
+        case failedTest
         /// The chain has dropped at least so many blocks of each of two turns.
         case droppedBlocks(Int)
         /// This machine's clock is so far from the other peers'.
@@ -33,7 +34,7 @@ package struct ProductionRecord {
         fileprivate var loss: Int {
             let (turn, gain) = (Int(ProducerSchedule.turn), HandOverPolicy.worthwhileGain)
             return switch self {
-            case .emptySlots: turn
+            case .emptySlots, .failedTest: turn
             case .droppedBlocks(let count): count
             // Always worth a hand-over, and always better than no blocks.
             case .clock(let offset):
@@ -54,6 +55,8 @@ package struct ProductionRecord {
     fileprivate var owesSlotsAfter = BlockTimestamp(slot: 0)
     /// `stillApplies`: neither nodeos nor the group's results have changed since, so another try would end alike.
     private var failure: (shortfall: Shortfall, term: Term, stillApplies: Bool)?
+    /// A production test would show the cause of `failure`, or nodeos has restarted since.
+    private var isFailureTestable = false
     private var restsSince: Instant?
     private var droppedInLastTurn = 0
     private var clockOffSince: Instant?
@@ -64,6 +67,8 @@ package struct ProductionRecord {
         guard let failure, failure.stillApplies else { return clockShortfall }
         return failure.shortfall.loss > clockShortfall?.loss ?? 0 ? failure.shortfall : clockShortfall
     }
+
+    var isClockOff: Bool { clockOffSince != nil }
 
     var forOthers: LeadingRecord {
         LeadingRecord(failedInTerm: failure?.term, expectedLoss: UInt8(clamping: shortfall?.loss ?? 0))
@@ -81,7 +86,16 @@ package struct ProductionRecord {
     mutating func madeNoBlock(in term: Term, isProved: Bool) {
         if isProved { emptySlots = lastRequest }
         failure = (.emptySlots, term, isProved || failure?.shortfall == .emptySlots)
+        switch lastRequest {
+        case .noRequest, .unknownKey: isFailureTestable = true
+        // A test ends before the signature.
+        case .refused, .unused: isFailureTestable = failure?.stillApplies == false
+        }
     }
+
+    mutating func failedTest(in term: Term) { (failure, isFailureTestable) = ((.failedTest, term, true), true) }
+
+    mutating func passedTest() { if isFailureTestable { failure = nil } }
 
     /// nodeos is no longer told to produce.
     mutating func stoppedProducing() { (emptySlots, lastRequest, droppedInLastTurn) = (nil, .noRequest, 0) }
@@ -90,10 +104,12 @@ package struct ProductionRecord {
     mutating func nodeosEnded() {
         stoppedProducing()
         failure?.stillApplies = false
+        isFailureTestable = true
     }
 
     mutating func blockWasCommitted(isOwn: Bool) {
         (emptySlots, lastRequest) = (nil, .noRequest)
+        if isOwn, failure?.shortfall == .failedTest { failure = nil }
         guard failure?.shortfall == .emptySlots else { return }
         if isOwn { failure = nil } else { failure?.stillApplies = false }
     }
@@ -102,15 +118,18 @@ package struct ProductionRecord {
     mutating func turnWasSettled(dropped: Int, ledIn term: Term?) {
         let repeated = min(dropped, droppedInLastTurn)
         droppedInLastTurn = term == nil ? 0 : dropped
-        if let term, repeated >= HandOverPolicy.worthwhileGain { failure = (.droppedBlocks(repeated), term, true) }
+        if let term, repeated >= HandOverPolicy.worthwhileGain {
+            (failure, isFailureTestable) = ((.droppedBlocks(repeated), term, true), false)
+        }
         guard dropped < HandOverPolicy.worthwhileGain, case .droppedBlocks = failure?.shortfall else { return }
         if term != nil { failure = nil } else { failure?.stillApplies = false }
     }
 
     /// Call this once a second. A cause can end unseen, for example when a wallet is unlocked. So while no peer makes blocks,
     /// a follower offers another try now and then: there is nothing to lose.
-    mutating func offerRetry(isLeader: Bool, at now: Instant) {
-        let rests = !isLeader && failure?.shortfall == .emptySlots && failure?.stillApplies == true
+    mutating func offerRetry(isLeader: Bool, isLeaderFailing: Bool = false, at now: Instant) {
+        let makesNone = failure?.shortfall == .emptySlots || failure?.shortfall == .failedTest && isLeaderFailing
+        let rests = !isLeader && makesNone && failure?.stillApplies == true
         restsSince = rests ? restsSince ?? now : nil
         if now - (restsSince ?? now) >= Self.retryInterval { failure?.stillApplies = false }
     }
@@ -118,7 +137,9 @@ package struct ProductionRecord {
     /// Call this once a second.
     mutating func sawClock(lead: Duration?, at now: Instant) {
         let offset = lead.map { max($0, .zero - $0) } ?? .zero
-        clockOffSince = offset > clockTolerance ? clockOffSince ?? now : nil
+        // A clock at the limit must not move leadership to and fro.
+        let tolerance = clockShortfall == nil ? clockTolerance : clockTolerance * 0.8
+        clockOffSince = offset > tolerance ? clockOffSince ?? now : nil
         clockShortfall = now - (clockOffSince ?? now) >= Self.clockPatience ? .clock(offset) : nil
     }
 }
@@ -127,15 +148,30 @@ extension NodeosGuard {
     /// Call this several times a second.
     mutating func watchOwnSlots(_ facts: Facts) {
         guard overdue.hasStarted, let last = facts.state.head?.block.slot else { return }
-        let isOwing = facts.groupObstacle == nil && status.isReadyToProduce && turns.active?.isAboutToChange != true
+        let isOwing = facts.groupObstacle == nil && status.isReadyToProduce
         guard isOwing else { return forgiveEarlierSlots(facts) }
         // A slow commit is no fault of nodeos.
-        guard !facts.isCommitting,
+        guard !facts.isCommitting else { return }
+        // An announced schedule may have begun.
+        let hasLeftEmpty = ([turns.schedule] + (turns.active?.upcoming ?? [])).allSatisfy {
             overdue.hasLeftEmpty(
-                slots: record.lastRequest.toleratedSlots + 1, after: max(last, record.owesSlotsAfter),
-                schedule: turns.schedule, at: facts.now, wallClock: facts.wallClock)
-        else { return }
-        record.madeNoBlock(in: facts.replica.raft.term, isProved: true)
+                slots: record.lastRequest.toleratedSlots + 1, after: max(last, record.owesSlotsAfter), schedule: $0,
+                at: facts.now, wallClock: facts.wallClock)
+        }
+        if hasLeftEmpty { noteMissingBlocks(isProved: true, facts) }
+    }
+
+    mutating func noteMissingBlocks(isProved: Bool, _ facts: Facts) {
+        record.madeNoBlock(in: facts.replica.raft.term, isProved: isProved)
+        productionTest.doubt(at: facts.now)
+    }
+
+    /// Call this once a second.
+    mutating func reviewRecord(_ facts: Facts) {
+        let leadersLoss = facts.replica.raft.leader.flatMap { peers[$0]?.record.expectedLoss } ?? 0
+        record.offerRetry(
+            isLeader: facts.isLeader, isLeaderFailing: leadersLoss >= ProducerSchedule.turn, at: facts.now)
+        record.sawClock(lead: facts.clockLead, at: facts.now)
     }
 
     mutating func forgiveEarlierSlots(_ facts: Facts) {

@@ -1,0 +1,132 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import Keys
+import Raft
+
+/// What is proved about the local nodeos's ability to produce. In a test, nodeos tries to make a block, and the signature
+/// gate refuses. Its request alone shows that `producer-name`, `signature-provider` and the secret are right, and that
+/// none of nodeos's own limits stops it. A real block proves the same.
+package struct ProductionTest {
+    package enum Failure: Hashable, Sendable {
+        case noRequest
+        case unknownKey(PublicKey)
+        /// nodeos did not wait even `SigningWait.testDelay` for the response.
+        case abandoned(PublicKey)
+    }
+
+    package enum Result: Hashable, Sendable {
+        case passed
+        case failed(Failure)
+    }
+
+    /// Why no test can be made.
+    package enum Hindrance: Hashable, Sendable {
+        case turnedOff
+        case noGates
+        /// If nodeos had the private key itself, such a link would publish a second block for the slot.
+        case linksPastGate
+        case notScheduled
+        /// The group is degraded or changing.
+        case groupUnsettled
+    }
+
+    private struct Attempt {
+        let producer: Name
+        /// A later `resume` may have come after the producer's turn, or in a stall.
+        let resumeDue: Instant
+        var wasResumedInTime = false
+        var result: Result?
+    }
+
+    static let validity = Duration.seconds(24 * 3600)
+    /// A cause can end without a restart, like an irreversible block that was too old.
+    static let retryInterval = Duration.seconds(60)
+    /// A timer of nodeos can end the block between the two calls, so one miss proves nothing.
+    private static let missesForFailure = 2
+
+    /// What only the daemon knows. Nothing is tested before it has looked at nodeos's links.
+    var outerHindrance: Hindrance? = .groupUnsettled
+    /// Since when nothing has hindered a test, under one leader and in one state of the region.
+    var calm: (since: Instant, term: Term, epoch: UInt64)?
+    /// In milliseconds since 1970. They outlast a restart of nodeos, but not one of this process.
+    package private(set) var lastPass: Int64?
+    package private(set) var lastBlock: Int64?
+
+    /// By producer, since nodeos started and the keys last changed.
+    private var results: [Name: (result: Result, due: Instant)] = [:]
+    private var misses: [Name: Int] = [:]
+    private var authorities: [ScheduledProducer] = []
+    private var attempt: Attempt?
+
+    /// Nil while one of these producers is untested, and none has failed.
+    func result(for producers: [Name]) -> Result? {
+        let known = producers.compactMap { results[$0]?.result }
+        return known.first { $0 != .passed } ?? (known.count == producers.count ? known.first : nil)
+    }
+
+    func isDue(for producer: Name, at now: Instant) -> Bool {
+        attempt == nil && results[producer].map { $0.due <= now } ?? true
+    }
+
+    // MARK: - One attempt
+
+    mutating func begin(for producer: Name, resumeDue: Instant) {
+        attempt = Attempt(producer: producer, resumeDue: resumeDue)
+    }
+
+    mutating func nodeosWasResumed(at now: Instant) {
+        if let due = attempt?.resumeDue, now <= due { attempt?.wasResumedInTime = true }
+    }
+
+    mutating func saw(_ request: SigningRequest, _ response: SigningResponse) {
+        guard attempt?.result != .passed else { return }
+        switch response {
+        case .refused(.mayNotProduce(.productionTest)): attempt?.result = .passed
+        case .refused(.abandoned): attempt?.result = .failed(.abandoned(request.key))
+        case .wrongKey: attempt?.result = .failed(.unknownKey(request.key))
+        case .signed, .repeated, .refused, .signerFailed: break
+        }
+    }
+
+    /// - Returns: nil if the attempt has decided nothing.
+    mutating func end(isComplete: Bool, at now: Instant, wallClock: Int64) -> Result? {
+        guard let attempt = attempt.take() else { return nil }
+        let result = attempt.result ?? .failed(.noRequest)
+        guard result != .passed else {
+            lastPass = wallClock
+            prove(attempt.producer, at: now)
+            return .passed
+        }
+        guard isComplete, attempt.wasResumedInTime else { return nil }
+        let count = min(misses[attempt.producer, default: 0] + 1, Self.missesForFailure)
+        misses[attempt.producer] = count
+        guard count == Self.missesForFailure else { return nil }
+        results[attempt.producer] = (result, now + Self.retryInterval)
+        return result
+    }
+
+    // MARK: - Other evidence
+
+    mutating func madeBlock(of producer: Name, at now: Instant, wallClock: Int64) {
+        lastBlock = wallClock
+        prove(producer, at: now)
+    }
+
+    private mutating func prove(_ producer: Name, at now: Instant) {
+        (results[producer], misses[producer]) = ((.passed, now + Self.validity), nil)
+    }
+
+    /// A pass no longer counts. A failure stands until the next test, which is due at once.
+    mutating func doubt(at now: Instant) {
+        results = results.filter { $0.value.result != .passed }.mapValues { ($0.result, now) }
+    }
+
+    /// - Parameter new: the guarded producers' entries of the active schedule.
+    mutating func sawAuthorities(_ new: [ScheduledProducer], at now: Instant) {
+        if !Set(authorities).isSubset(of: new) { doubt(at: now) }
+        authorities = new
+    }
+
+    mutating func forgetResults() { (results, misses, attempt, calm) = ([:], [:], nil, nil) }
+}

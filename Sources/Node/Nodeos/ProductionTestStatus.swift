@@ -1,0 +1,42 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import API
+import Gate
+
+// What the production test needs from the daemon, and what the status shows of it.
+
+extension NodeosAttachment {
+    /// - Parameter hasLinksPastGate: nil until the running nodeos has been asked for its links.
+    func reviewProductionTests(areOn: Bool, hasLinksPastGate: Bool?) {
+        var hindrance: ProductionTest.Hindrance? {
+            guard areOn else { return .turnedOff }
+            guard let p2p else { return .noGates }
+            guard p2p.linkEvidence.reachesNodeos, let hasLinksPastGate else { return .groupUnsettled }
+            return hasLinksPastGate ? .linksPastGate : nil
+        }
+        handle(.request(.hinderTests(hindrance)))
+    }
+
+    var productionTestStatus: StatusDocument.ProductionTest {
+        var document = StatusDocument.ProductionTest()
+        switch nodeosGuard.productionTestResult {
+        case .passed: document.proved = true
+        case .failed(.noRequest): document.failure = .init(requests: .missing, key: nil)
+        case .failed(.unknownKey(let key)): document.failure = .init(requests: .unknownKey, key: "\(key)")
+        case .failed(.abandoned(let key)): document.failure = .init(requests: .abandoned, key: "\(key)")
+        case nil: break
+        }
+        document.hindrance = nodeosGuard.hindranceToTest(facts).map {
+            switch $0 {
+            case .turnedOff: .turnedOff
+            case .noGates: .noGates
+            case .linksPastGate: .linksPastGate
+            case .notScheduled: .notScheduled
+            case .groupUnsettled: .groupUnsettled
+            }
+        }
+        document.lastPassAt = nodeosGuard.productionTest.lastPass.map { UTCInstant(unixMilliseconds: $0) }
+        document.lastBlockAt = nodeosGuard.productionTest.lastBlock.map { UTCInstant(unixMilliseconds: $0) }
+        return document
+    }
+}
