@@ -173,13 +173,13 @@ _prodha() {
     unset 'unparsed_words[0]'
     unparsed_words=("${unparsed_words[@]}")
     case "${subcommand}" in
-    status|doctor|history|log|bundle|console|setup|validate|activate|deactivate|member|certificate|transfer|maintenance|pause|resume|after-turn|stop-nodeos|failover|confirm|survive|rejoin|run|reload|demo|bench|help)
+    status|doctor|history|log|bundle|console|setup|validate|activate|deactivate|member|key|certificate|transfer|maintenance|pause|resume|after-turn|stop-nodeos|failover|confirm|survive|rejoin|run|reload|demo|bench|help)
         # Offer subcommand argument completions
         "_prodha_${subcommand}"
         ;;
     *)
         # Offer subcommand completions
-        COMPREPLY+=($(compgen -W 'status doctor history log bundle console setup validate activate deactivate member certificate transfer maintenance pause resume after-turn stop-nodeos failover confirm survive rejoin run reload demo bench help' -- "${cur}"))
+        COMPREPLY+=($(compgen -W 'status doctor history log bundle console setup validate activate deactivate member key certificate transfer maintenance pause resume after-turn stop-nodeos failover confirm survive rejoin run reload demo bench help' -- "${cur}"))
         ;;
     esac
 }
@@ -472,9 +472,9 @@ _prodha_console() {
 
 _prodha_setup() {
     repeating_flags=()
-    non_repeating_flags=(--sole-producer --remote-prometheus --dry-run --yes -y --version -h --help)
-    repeating_options=(--nodeos-config --nodeos-script --nodeos-arguments --accept --witness)
-    non_repeating_options=(--nodeos-url --nodeos-version --finalizer-permission --name --add-peer --add-region --remove-peer --update --install --directory --output -o)
+    non_repeating_flags=(--sole-producer --start --remote-prometheus --dry-run --yes -y --version -h --help)
+    repeating_options=(--nodeos-config --nodeos-script --nodeos-arguments --accept --witness --keep-key)
+    non_repeating_options=(--nodeos-url --nodeos-version --finalizer-permission --name --add-peer --add-region --remove-peer --update --install --new-key --directory --output -o)
     __prodha_offer_flags_options -1
 
     # Offer option value completions
@@ -500,7 +500,7 @@ _prodha_setup() {
         return
         ;;
     '--accept')
-        __prodha_add_completions -W 'closed-http'$'\n''open-api'$'\n''public-info'$'\n''finalizer-host'$'\n''real-keosd'$'\n''host-network'$'\n''all-keys'$'\n''nodeos-errors'
+        __prodha_add_completions -W 'closed-http'$'\n''open-api'$'\n''public-info'$'\n''finalizer-host'$'\n''real-keosd'$'\n''host-network'$'\n''all-keys'$'\n''nodeos-errors'$'\n''unchecked-keys'
         return
         ;;
     '--name')
@@ -524,6 +524,13 @@ _prodha_setup() {
         ;;
     '--install')
         __prodha_add_completions -o plusdirs -fX '!*.@(tar)'
+        return
+        ;;
+    '--new-key')
+        __prodha_add_completions -f
+        return
+        ;;
+    '--keep-key')
         return
         ;;
     '--directory')
@@ -975,6 +982,147 @@ _prodha_member_set() {
     case "${positional_number}" in
     1)
         __prodha_add_completions -W "$(__prodha_custom_complete ---completion member set -- positional@0 "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    esac
+}
+
+_prodha_key() {
+    repeating_flags=()
+    non_repeating_flags=(--version -h --help)
+    repeating_options=()
+    non_repeating_options=()
+    __prodha_offer_flags_options 0
+
+    # Offer subcommand / subcommand argument completions
+    local -r subcommand="${unparsed_words[0]}"
+    unset 'unparsed_words[0]'
+    unparsed_words=("${unparsed_words[@]}")
+    case "${subcommand}" in
+    add|prune)
+        # Offer subcommand argument completions
+        "_prodha_key_${subcommand}"
+        ;;
+    *)
+        # Offer subcommand completions
+        COMPREPLY+=($(compgen -W 'add prune' -- "${cur}"))
+        ;;
+    esac
+}
+
+_prodha_key_add() {
+    repeating_flags=()
+    non_repeating_flags=(--force --no-color --version -h --help)
+    repeating_options=()
+    non_repeating_options=(--restart --nodeos-config --reload --self --wait --config --peer --cacert --cert --key --timeout --output -o)
+    __prodha_offer_flags_options 1
+
+    # Offer option value completions
+    case "${prev}" in
+    '--restart')
+        return
+        ;;
+    '--nodeos-config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(ini)'
+        return
+        ;;
+    '--reload')
+        return
+        ;;
+    '--self')
+        return
+        ;;
+    '--wait')
+        return
+        ;;
+    '--config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
+        return
+        ;;
+    '--peer')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion key add -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--cacert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--cert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--key')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
+        return
+        ;;
+    '--timeout')
+        return
+        ;;
+    '--output'|'-o')
+        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
+        return
+        ;;
+    esac
+
+    # Offer positional completions
+    case "${positional_number}" in
+    1)
+        __prodha_add_completions -f
+        return
+        ;;
+    esac
+}
+
+_prodha_key_prune() {
+    repeating_flags=()
+    non_repeating_flags=(--no-color --version -h --help)
+    repeating_options=(--keep)
+    non_repeating_options=(--nodeos-config --reload --self --wait --config --peer --cacert --cert --key --timeout --output -o)
+    __prodha_offer_flags_options 0
+
+    # Offer option value completions
+    case "${prev}" in
+    '--keep')
+        return
+        ;;
+    '--nodeos-config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(ini)'
+        return
+        ;;
+    '--reload')
+        return
+        ;;
+    '--self')
+        return
+        ;;
+    '--wait')
+        return
+        ;;
+    '--config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
+        return
+        ;;
+    '--peer')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion key prune -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--cacert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--cert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--key')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
+        return
+        ;;
+    '--timeout')
+        return
+        ;;
+    '--output'|'-o')
+        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
         return
         ;;
     esac

@@ -20,6 +20,8 @@ public struct GroupSetup: Sendable {
         /// The nodeos that `running` is to come from.
         public var nodeosURL: String?
         public var accepted: Set<SetupConsent> = []
+        /// Without an operator to answer, a mere doubt about keys or a container's network is only a warning.
+        public var canAsk = true
 
         var hasCommandLineForEach: Bool { (arguments.isEmpty ? scripts.count : arguments.count) > 1 }
         var knownVersion: NodeosVersion? { version ?? running?.version }
@@ -52,11 +54,15 @@ public struct GroupSetup: Sendable {
         }
         if !files.isEmpty {
             if !files.contains(where: \.isRefused) {
-                SigningKeys(of: files, chain: choices.running?.authorities).complete(&files)
+                SigningKeys(of: files, chain: choices.running?.authorities).complete(
+                    &files, mayAsk: choices.canAsk || choices.accepted.contains(.allKeys))
             }
             try guardNodeos(files, choices)
         }
         notes = (notes + finalizers.notes).uniqued()
+        for index in notes.indices where !choices.canAsk && notes[index].consent == .hostNetwork {
+            notes[index].consent = nil
+        }
         isUsable = !notes.contains { $0.severity == .error }
         var check = NodeosConfigCheck()
         check.reportsExposure = !choices.accepted.contains(.openAPI)
@@ -183,14 +189,25 @@ public struct GroupSetup: Sendable {
             steps: isDryRun ? [] : steps(in: folder))
     }
 
-    func steps(in folder: String) -> [SetupStep] {
-        let old = producer.map { machine in
-            InstallationSteps.Producer(
-                machine: machine, listener: nodeos[machine]?.formerListener, http: nodeos[machine]?.formerHTTP,
-                names: nodeos[machine]?.producers)
+    private var oldProducer: InstallationSteps.Producer? {
+        producer.map { machine in
+            let own = nodeos[machine]
+            var old = InstallationSteps.Producer(machine: machine, listener: own?.formerListener)
+            if let http = own?.formerHTTP, let names = own?.producers {
+                old.turn = .init(url: "http://\(http)", producers: names)
+            }
+            return old
         }
+    }
+
+    func serviceRecord(of machine: GroupPlan.Machine) -> ServiceRecord? {
+        guard let service = services[machine.name], service.isCertain else { return nil }
+        return ServiceRecord(nodeos: service, turn: machine == producer ? oldProducer?.turn : nil)
+    }
+
+    func steps(in folder: String) -> [SetupStep] {
         let start = InstallationSteps(plan: plan, services: services).start(
-            after: old, preparation: finalizers.registration)
+            after: oldProducer, preparation: finalizers.registration)
         let last = [
             PrometheusFiles(plan: plan).hint(in: folder),
             "Keep \(folder) where nobody else can read it: it has the group's keys.",

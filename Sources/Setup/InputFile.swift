@@ -36,6 +36,11 @@ extension InputFile {
     }
 }
 
+/// Nil if the file cannot be read.
+func contents(ofFile path: String) -> [UInt8]? {
+    (try? Data(contentsOf: URL(filePath: path.literalPath))).map(Array.init)
+}
+
 /// Paths as text, because they are of another machine.
 extension String {
     var lastPathPart: String { String(split(separator: "/").last ?? "") }

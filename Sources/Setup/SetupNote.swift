@@ -21,6 +21,8 @@ public enum SetupConsent: String, Hashable, Sendable, CaseIterable {
     case allKeys = "all-keys"
     /// The files are written although nodeos may not start with them.
     case nodeosErrors = "nodeos-errors"
+    /// Signing keys leave the archives although the chain was not asked whether it still needs them.
+    case uncheckedKeys = "unchecked-keys"
 }
 
 /// A line of one of the operator's files.

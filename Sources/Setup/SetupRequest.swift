@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Configuration
 import Crypto
 import FoundationEssentials
 import Operations
@@ -26,6 +27,7 @@ public struct SetupRequest: Sendable {
             "--nodeos-version": [choices.version?.name ?? ""],
             "--finalizer-permission": [choices.finalizerPermission ?? ""],
             "--accept open-api": ["\(choices.accepted.contains(.openAPI))"],
+            "--accept all-keys": ["\(choices.accepted.contains(.allKeys))"],
         ]
         return texts.mapValues { $0.map { Data(SHA256.hash(data: Array($0.utf8))).base64EncodedString() } }
     }
@@ -34,19 +36,57 @@ public struct SetupRequest: Sendable {
     private static let scriptsName = "--nodeos-script"
 
     /// The arguments that are not those of the record. What the installation itself changes in the files is no difference.
-    /// - Parameter installed: the `nodeos.ini` of each archive.
-    func differences(from record: SetupRecord, installed: [String]) -> [String] {
+    func differences(from record: SetupRecord, archives: [MachineArchive]) -> [String] {
         digests.filter { name, new in
             guard let old = record.request[name], old.count == new.count else { return true }
             return new.indices.contains { index in
                 switch name {
                 case _ where new[index] == old[index]: false
-                case Self.filesName: !installed.contains(files[index].text)
+                case Self.filesName: !Self.isInstalled(files[index], from: archives)
                 case Self.scriptsName: !hasOnlyLostItsOptions(index, since: record)
                 default: true
                 }
             }
         }.keys.sorted()
+    }
+
+    /// The same for a folder without a record, as far as its files tell. Members may have changed since.
+    func differences(from archives: [MachineArchive], originals: [InputFile]) -> [String] {
+        let founders = archives.map(\.machine).filter { !$0.joins && plan.regions.map(\.name).contains($0.region) }
+        let hasMachines = plan.machines.allSatisfy { new in
+            founders.contains {
+                ($0.name, $0.address.host, $0.site, $0.isWitness) == (
+                    new.name, new.address.host, new.site, new.isWitness
+                )
+                    && (!new.isPortGiven || $0.address == new.address)
+            }
+        }
+        let hasFiles = zip(files, plan.guarded).allSatisfy { file, machine in
+            let original = originals.first { files.count == 1 || $0.name.lastPathPart.hasPrefix("\(machine.name)-") }
+            return file.text == original?.text ?? "" || Self.isInstalled(file, from: archives)
+        }
+        let nodeos = archives.first(where: \.hasNodeos)?.configuration.nodeos
+        let isSole = if case .only? = nodeos?.producers { false } else { nodeos != nil }
+        let isSame = [
+            "the machines": hasMachines && founders.count == plan.machines.count,
+            "--name": archives[0].groupName == plan.name,
+            Self.filesName: hasFiles && files.isEmpty == (nodeos == nil),
+            "--remote-prometheus": !plan.hasReaderToken || archives[0].configuration.readTokenFile != nil,
+            "--sole-producer": choices.isSoleProducer == isSole || isSole && choices.nodeosURL != nil,
+            "--finalizer-permission": choices.finalizerPermission == nil,
+            "--accept all-keys": !choices.accepted.contains(.allKeys),
+        ]
+        return isSame.filter { !$0.value }.keys.sorted()
+    }
+
+    /// Whether it is the `nodeos.ini` of an archive. During a rotation, their signing keys differ.
+    private static func isInstalled(_ file: InputFile, from archives: [MachineArchive]) -> Bool {
+        archives.contains { archive in
+            guard let text = archive.nodeosText, let gate = archive.configuration.nodeos.signer?.listen else {
+                return false
+            }
+            return Set([text, file.text].map { ProviderLines($0).text(after: .keep([]), gate: gate) }).count == 1
+        }
     }
 
     private func hasOnlyLostItsOptions(_ index: Int, since record: SetupRecord) -> Bool {

@@ -35,7 +35,6 @@ struct AfterTurnCommand: Command {
     }
 
     func execute() throws {
-        Invocation.current.sink.writeError(line: "waiting for the end of the next turn of \(producers)")
         var end = TurnEnd(of: Set(producers.split(separator: ",").map(String.init)))
         try end.wait(asking: url)
         execvp(command[0], command.map { strdup($0) } + [nil])

@@ -29,7 +29,7 @@ struct Prodha: ParsableCommand {
                 name: "Setup",
                 subcommands: [
                     SetupCommand.self, ValidateCommand.self, ActivateCommand.self, DeactivateCommand.self,
-                    MemberCommand.self, CertificateCommand.self,
+                    MemberCommand.self, KeyCommand.self, CertificateCommand.self,
                 ]),
             CommandGroup(
                 name: "Maintenance",

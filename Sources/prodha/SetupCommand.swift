@@ -13,7 +13,7 @@ struct SetupCommand: Command {
             Makes a folder with an archive for each machine, which --install unpacks there, and with the group's \
             own authority, which `prodha certificate` needs. Shows what it is going to write, and asks. Then \
             prints the commands for each machine, in a safe order. --add-peer, --add-region and --remove-peer change an \
-            existing folder. Every form can be repeated: it then changes nothing, and exits with 0.
+            existing folder, and --new-key and --keep-key rotate its signing key, as `prodha key` does on the machines. Every form can be repeated: it then changes nothing, and exits with 0.
 
             With --nodeos-config the archives have a configuration for nodeos, too, that works behind prodha: \
             `nodeos.ini`, to take the place of config.ini. Keys that sign blocks move from it to prodha; those of a \
@@ -25,11 +25,13 @@ struct SetupCommand: Command {
               prodha setup east=10.0.0.1,10.0.0.2,10.0.0.3 --nodeos-config config.ini
               prodha setup east=a,b,c --name wax --nodeos-config config.ini --nodeos-script start.sh
               prodha setup bp=paris/10.0.0.1,oslo/10.0.0.2,rome/10.0.0.3 --witness 10.0.0.3
-              prodha setup --install east-2.tar
+              prodha setup --install east-2.tar --start
+              prodha setup --new-key next.key
               prodha setup --add-peer 10.0.0.4
               prodha setup --add-region west=10.1.0.1,10.1.0.2,10.1.0.3
 
-            Exit codes: 0 written, there already, or shown with --dry-run; 1 nothing was written; 64 usage; 69 the nodeos of \
+            Exit codes: 0 written, there already, or shown with --dry-run; 1 nothing was written, or a command of --start has failed; 3 the \
+            chain may need a key that --keep-key would remove; 64 usage; 69 the nodeos of \
             --nodeos-url does not answer; 74 the files cannot be written, or others are in their place; 78 nodeos's configuration cannot be used, or \
             needs an --accept.
             """)
@@ -113,6 +115,23 @@ struct SetupCommand: Command {
         completion: .file(extensions: ["tar"]))
     var install: String?
 
+    @Flag(
+        help:
+            "With --install: also replace nodeos's config.ini, restart nodeos as its script or unit showed, and start the peer."
+    )
+    var start = false
+
+    @Option(
+        help: ArgumentHelp(
+            "Add the signing key in this file to the archives; a missing file gets a new key. For a keosd, give the public key.",
+            valueName: "file"), completion: .file())
+    var newKey: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Take all signing keys out of the archives but this public key; once for each.", valueName: "key"))
+    var keepKey: [String] = []
+
     @Flag(help: "Let the APIs listen on the network, with TLS and a reading token, for a Prometheus elsewhere.")
     var remotePrometheus = false
 
@@ -132,18 +151,22 @@ struct SetupCommand: Command {
 
     var printsErrorsAsJSON: Bool { output == .json }
 
-    private var changes: [String] { [addPeer, addRegion, removePeer, update, install].compactMap { $0 } }
+    private var changes: [String] {
+        [addPeer, addRegion, removePeer, update, install, newKey, keepKey.first].compactMap { $0 }
+    }
+    private var changesKeys: Bool { newKey != nil || !keepKey.isEmpty }
 
     func validate() throws {
         let ofNewGroup = [
             regions, nodeosConfig, nodeosScript, nodeosArguments,
-            [nodeosUrl, name, finalizerPermission].compactMap { $0 },
+            [changesKeys ? nil : nodeosUrl, name, finalizerPermission].compactMap { $0 },
         ].joined()
         guard changes.isEmpty || changes.count == 1 && ofNewGroup.isEmpty && !soleProducer else {
             throw ValidationError(
-                "give one of --add-peer, --add-region, --remove-peer, --update and --install, without the arguments of a new group: "
-                    + "the archives in the folder have the rest")
+                "give one of --add-peer, --add-region, --remove-peer, --new-key, --keep-key, --update and --install, "
+                    + "without the arguments of a new group: the archives in the folder have the rest")
         }
+        if start, install == nil { throw ValidationError("--start needs --install") }
         if update != nil, dryRun { throw ValidationError("--update has no --dry-run") }
         if ["active", "owner"].contains(finalizerPermission) {
             throw ValidationError("--finalizer-permission gets a new key, so name a new permission, such as finkeys")
@@ -161,6 +184,14 @@ struct SetupCommand: Command {
     }
 
     private func change() throws -> SetupReport {
+        if changesKeys {
+            let keys = try FolderKeys(SetupFolder(directory), nodeosURL: nodeosUrl, isDryRun: dryRun)
+            if let newKey { return try keys.add(newKey) }
+            let line = ProgressLine()
+            defer { line.clear() }
+            return try keys.keep(keepKey, isUnchecked: accept.contains(.uncheckedKeys), progress: line.show)
+        }
+        if let install, start { return try MachineStart(install).run(isDryRun: dryRun) }
         if let install { return try ArchiveInstallation.run(install, isDryRun: dryRun) }
         if let update { return try GroupFile.update(from: update) }
         var change = try FolderChange(SetupFolder(directory))
@@ -199,7 +230,7 @@ struct SetupCommand: Command {
         (choices.scripts, choices.arguments) = (try nodeosScript.map(InputFile.init(reading:)), nodeosArguments)
         (choices.isSoleProducer, choices.finalizerPermission) = (soleProducer, finalizerPermission)
         (choices.version, choices.nodeosURL) = (nodeosVersion.flatMap(NodeosVersion.init), nodeosUrl)
-        choices.accepted = Set(accept)
+        (choices.accepted, choices.canAsk) = (Set(accept), ask != nil && !dryRun)
         if let ask, !dryRun, !nodeosConfig.isEmpty, !hasCommandLine {
             let answer = ask("Options on nodeos's command line, as `ps -o args= -C nodeos` shows them [none]: ") ?? ""
             if !answer.allSatisfy(\.isWhitespace) { choices.arguments = [answer] }

@@ -47,6 +47,8 @@ public struct NodeosSettings: FileObject, Hashable, Sendable {
 
             public var publicKey: PublicKey
             public var source: Source
+
+            package init(publicKey: PublicKey, source: Source) { (self.publicKey, self.source) = (publicKey, source) }
         }
 
         /// A key as written in the file, before validation.

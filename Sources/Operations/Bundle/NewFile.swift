@@ -12,8 +12,14 @@ public enum NewFile {
         guard errno == ENOENT else { throw .cannotWrite(path, number: errno) }
     }
 
-    public static func write(_ path: String, _ bytes: [UInt8]) throws(CommandError) {
+    /// - Parameter model: has the owner and the mode that the file gets instead.
+    public static func write(_ path: String, _ bytes: [UInt8], like model: stat? = nil) throws(CommandError) {
         try create(path) { descriptor throws(CommandError) in
+            if let model {
+                // Only root can give a file away, and any other user writes one of their own.
+                _ = fchown(descriptor, model.st_uid, model.st_gid)
+                guard fchmod(descriptor, model.st_mode & 0o777) == 0 else { throw .cannotWrite(path, number: errno) }
+            }
             do throws(SystemError) {
                 try StandardOutput.write(bytes, to: descriptor)
             } catch {
@@ -23,10 +29,10 @@ public enum NewFile {
     }
 
     /// Like `write`, but takes the place of an existing file, in one step.
-    package static func replace(_ path: String, _ bytes: [UInt8]) throws(CommandError) {
+    package static func replace(_ path: String, _ bytes: [UInt8], like model: stat? = nil) throws(CommandError) {
         let new = "\(path).new"
         unlink(new)
-        try write(new, bytes)
+        try write(new, bytes, like: model)
         guard rename(new, path) == 0 else { throw .cannotWrite(path, number: errno) }
     }
 

@@ -56,7 +56,7 @@ public struct PeerView: Hashable, Sendable {
     public var id: Int? { report.target.id }
     public var status: StatusDocument? { report.answer?.status }
     var site: String? { status?.peer.site ?? links.compactMap(\.site).first }
-    var isWitness: Bool? { status?.peer.witness ?? links.compactMap(\.witness).first }
+    package var isWitness: Bool? { status?.peer.witness ?? links.compactMap(\.witness).first }
     var linksUp: Int? { status?.peers.count(where: \.connected) }
     var linksTotal: Int? { status?.peers.count }
     /// The time since any other peer last heard this one.

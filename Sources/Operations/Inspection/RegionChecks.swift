@@ -58,7 +58,7 @@ extension RegionView {
         return machines + sites.map { Loss(peers: $0.peers, site: $0.name, survival: survival(ofLosing: $0.peers)) }
     }
 
-    func survival(ofLosing lost: [Int]) -> Survival {
+    package func survival(ofLosing lost: [Int]) -> Survival {
         facts?.survival(ofLosing: Set(lost)) ?? .unknown(because: "no peer answers")
     }
 }

@@ -21,7 +21,7 @@ public struct CommandError: Error, Hashable, Sendable, CustomStringConvertible {
     package static func usage(_ message: String) -> Self { Self(message, name: "usage", exitCode: 64) }
     package static func unreachable(_ message: String) -> Self { Self(message, name: "unreachable", exitCode: 69) }
     package static func cannotWrite(_ message: String) -> Self { Self(message, name: "cannot_write", exitCode: 74) }
-    static func denied(_ message: String) -> Self { Self(message, name: "unauthorized", exitCode: 77) }
+    package static func denied(_ message: String) -> Self { Self(message, name: "unauthorized", exitCode: 77) }
     static func credentials(_ message: String) -> Self { Self(message, name: "credentials", exitCode: 78) }
 
     package static func badConfiguration(_ message: String, findings: [Diagnostic]? = nil) -> Self {

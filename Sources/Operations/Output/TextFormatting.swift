@@ -81,3 +81,8 @@ extension StringProtocol {
         return start.lastIndex { !$0.isWhitespace }.map { String(start[...$0]) } ?? ""
     }
 }
+
+extension String {
+    /// The same path in a form that Foundation reads as the system does. It would expand a leading `~`.
+    package var literalPath: String { hasPrefix("~") ? "./" + self : self }
+}

@@ -23,11 +23,8 @@ public struct CertificateAuthority: Sendable {
     func file(_ name: String) -> String { "\(folder)/\(name)" }
 
     func read(_ name: String) throws(CommandError) -> [UInt8] {
-        do {
-            return Array(try Data(contentsOf: URL(filePath: file(name))))
-        } catch {
-            throw .cannotWrite("cannot read \(file(name))")
-        }
+        guard let bytes = contents(ofFile: file(name)) else { throw .cannotWrite("cannot read \(file(name))") }
+        return bytes
     }
 
     /// Creates the authority itself.

@@ -14,7 +14,7 @@ public struct FolderChange {
 
     private let folder: SetupFolder
     private(set) var archives: [MachineArchive] = []
-    private var removed: [MachineArchive] = []
+    private(set) var removed: [MachineArchive] = []
     private var new: [GroupPlan.Machine] = []
     private var record: SetupRecord?
     private var summary: [String] = []
@@ -48,7 +48,7 @@ public struct FolderChange {
         archives.sort { place($0.machine) < place($1.machine) }
     }
 
-    private var plan: GroupPlan {
+    var plan: GroupPlan {
         let regions = archives.map(\.machine).grouped(by: \.region).map { GroupPlan.Region(name: $0, machines: $1) }
         var plan = GroupPlan(regions: regions, name: folder.groupName)
         plan.hasReaderToken = archives.contains { $0.configuration.readTokenFile != nil }

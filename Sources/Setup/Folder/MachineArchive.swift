@@ -1,7 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Configuration
-import FoundationEssentials
 import Keys
 import Operations
 import Vocabulary
@@ -9,7 +8,7 @@ import Vocabulary
 /// One machine's archive from `prodha setup`. The archives are the folder's only record of the group.
 struct MachineArchive {
     static let groupFile = "group.yaml"
-    private static let nodeosFile = "nodeos.ini"
+    static let nodeosFile = "nodeos.ini"
     private static let secretFile = "signer.secret"
 
     /// Without the folder of a named group.
@@ -19,9 +18,9 @@ struct MachineArchive {
     var machine: GroupPlan.Machine
 
     init(reading path: String) throws(CommandError) {
-        guard let data = try? Data(contentsOf: URL(filePath: path)) else { throw .cannotWrite("cannot read \(path)") }
+        guard let data = contents(ofFile: path) else { throw .cannotWrite("cannot read \(path)") }
         let foreign = CommandError.badConfiguration("\(path) is not a machine's archive as prodha setup wrote it")
-        guard var entries = Tar.entries(of: Array(data)),
+        guard var entries = Tar.entries(of: data),
             let file = entries.first(where: { $0.name.hasSuffix(Self.groupFile) })
         else { throw foreign }
         let folder = file.name.dropLast(Self.groupFile.count)
@@ -59,6 +58,25 @@ struct MachineArchive {
         nodeosText.flatMap { NodeosConfigFile.options(in: $0).finalizerProviders.first }
     }
 
+    var signingKeys: [KeyChange.Key] { configuration.nodeos.signer?.keys ?? [] }
+    var service: ServiceRecord? { text(of: ServiceRecord.file).flatMap { ServiceRecord.decoded(Array($0.utf8)) } }
+
+    /// Only the entries change, and `configuration` does not.
+    func applying(_ change: KeyChange) throws(CommandError) -> Self {
+        guard let signer = configuration.nodeos.signer else { return self }
+        let keys = try change.applied(to: signer.keys, of: "\(machine.name).tar", in: UsualFile.groupFolder(groupName))
+        let group = try SignerLines.replacing(in: text(of: Self.groupFile) ?? "", of: configuration, with: keys)
+        var new = self
+        new.edit(Self.groupFile) { _ in group }
+        new.edit(Self.nodeosFile) { ProviderLines($0).text(after: change, gate: signer.listen) }
+        let unused = signer.keys.filter { !keys.contains($0) }.compactMap(\.file?.lastPathPart)
+        new.entries.removeAll { unused.contains($0.name) }
+        if case .add(let key) = change, keys != signer.keys, let content = key.fileContent {
+            new.put(.init(name: key.fileName, bytes: content, access: .daemon))
+        }
+        return new
+    }
+
     func hasSameFiles(as other: Self) -> Bool {
         entries.elementsEqual(other.entries) { $0.name == $1.name && $0.bytes == $1.bytes }
     }
@@ -89,6 +107,7 @@ struct MachineArchive {
             }
             return copy
         }
+        if let service { copy.put(ServiceRecord(nodeos: service.nodeos).entry) }
         let (secret, former) = (SigningSecret(), text(of: Self.secretFile)?.filter { !$0.isNewline })
         copy.edit(Self.secretFile) { _ in "\(secret.text)\n" }
         copy.edit(Self.nodeosFile) { text in

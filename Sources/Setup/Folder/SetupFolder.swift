@@ -13,6 +13,7 @@ public struct SetupFolder: Sendable {
 
     /// Has the group's name, if there is one.
     private static let nameFile = "name"
+    private static let originalSuffix = "config.ini.before-prodha"
 
     let authority: CertificateAuthority
     public var path: String { authority.folder }
@@ -21,21 +22,39 @@ public struct SetupFolder: Sendable {
             .flatMap { UsualFile.isGroupName($0) ? $0 : nil }
     }
 
-    public init(_ path: String) { authority = CertificateAuthority(folder: path) }
+    public init(_ path: String) { authority = CertificateAuthority(folder: path.literalPath) }
 
     /// The result of an earlier run with the same request. Nil if there was no run, and an error if it had another request.
     public func repetition(of request: SetupRequest, isDryRun: Bool = false) throws(CommandError) -> SetupReport? {
-        guard let record = try SetupRecord.read(in: path) else { return nil }
-        let archives = try FolderChange(self).archives
-        let differences = request.differences(from: record, installed: archives.compactMap(\.nodeosText))
+        let record = try SetupRecord.read(in: path)
+        guard record != nil || (try? peerNames())?.isEmpty == false else { return nil }
+        let present = try FolderChange(self)
+        let archives = present.archives
+        let differences =
+            if let record {
+                request.differences(from: record, archives: archives)
+            } else {
+                request.differences(from: archives + present.removed, originals: try originals())
+            }
         guard differences.isEmpty else {
             // A dry run may show what another request would give.
             if isDryRun { return nil }
             throw cannotMake("it exists, and was made with other values of \(enumeration(differences)); \(Self.remedy)")
         }
+        let summary =
+            record == nil
+            ? "\(path) was made from the same machines and config.ini, and stays as it is. It has no record of a script."
+            : "\(path) was made from the same arguments and files, and stays as it is."
         return SetupReport(
             isChanged: false, isDryRun: isDryRun, directory: path, machines: archives.map(\.machine),
-            summary: ["\(path) was made from the same arguments and files, and stays as it is."], steps: record.steps)
+            summary: [summary], steps: record?.steps ?? [])
+    }
+
+    /// The copies of each `config.ini` from before prodha.
+    func originals() throws(CommandError) -> [InputFile] {
+        let names = (try? FileManager.default.contentsOfDirectory(atPath: path)) ?? []
+        return try names.filter { $0.hasSuffix(Self.originalSuffix) }.sorted().map(authority.file).map(
+            InputFile.init(reading:))
     }
 
     private static let remedy = "extend it with --add-peer or --add-region, or choose another one with --directory"
@@ -60,8 +79,8 @@ public struct SetupFolder: Sendable {
         try authority.create()
         if let name = setup.plan.name { try NewFile.write(authority.file(Self.nameFile), Array(name.utf8)) }
         for (index, original) in setup.request.files.enumerated() where !original.text.isEmpty {
-            let name = setup.request.files.count == 1 ? "config.ini" : "\(setup.plan.guarded[index].name)-config.ini"
-            try NewFile.write(authority.file("\(name).before-prodha"), Array(original.text.utf8))
+            let prefix = setup.request.files.count == 1 ? "" : "\(setup.plan.guarded[index].name)-"
+            try NewFile.write(authority.file(prefix + Self.originalSuffix), Array(original.text.utf8))
         }
         var random = SystemRandomNumberGenerator()
         let secret = Data((0..<24).map { _ in random.next() as UInt8 }).base64EncodedString()
@@ -95,6 +114,7 @@ public struct SetupFolder: Sendable {
                     .init(name: $0.name, bytes: Array("\($0.key)\n".utf8), access: .daemon)
                 }
             }
+            if let record = setup.serviceRecord(of: machine) { items.append(record.entry) }
             try pack(items, "\(machine.name).tar")
         }
     }

@@ -25,9 +25,14 @@ struct SetupRecord: Codable {
     }
 
     func write(in folder: String) throws(CommandError) {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
-        guard let json = try? encoder.encode(self) else { preconditionFailure("a record has only texts and flags") }
-        try NewFile.update("\(folder)/\(Self.file)", Array(json) + "\n".utf8)
+        try NewFile.update("\(folder)/\(Self.file)", recordJSON(self))
     }
+}
+
+/// The same record always gives the same bytes.
+func recordJSON(_ record: some Encodable) -> [UInt8] {
+    let encoder = JSONEncoder()
+    encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
+    guard let json = try? encoder.encode(record) else { preconditionFailure("a record has only texts and flags") }
+    return Array(json) + "\n".utf8
 }

@@ -1,7 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Configuration
-import FoundationEssentials
 import Operations
 import POSIX
 import Vocabulary
@@ -30,7 +29,7 @@ public enum ArchiveInstallation {
         guard others.isEmpty else {
             throw .cannotWrite(
                 "nothing was installed, because \(path) differs from \(enumeration(others.map(\.name))); take a change of "
-                    + "members with --update, or remove the files if no group uses them")
+                    + "members with --update, one of keys with prodha key, or remove the files if no group uses them")
         }
         let due = entries.filter { !isInPlace($0) }
         for entry in due where !isDryRun { try put(entry) }
@@ -46,15 +45,15 @@ public enum ArchiveInstallation {
     private static func mode(of entry: Tar.Entry) -> mode_t { (mode_t(entry.access.mode, radix: 8) ?? 0o600) & 0o755 }
 
     /// As with tar, the files stay with the caller unless that is root and the user exists.
-    private static func owner(of entry: Tar.Entry) -> (user: uid_t, group: gid_t) {
-        guard geteuid() == 0, let user = getpwnam(entry.access.owner)?.pointee else { return (geteuid(), getegid()) }
+    static func owner(of access: Tar.Access) -> (user: uid_t, group: gid_t) {
+        guard geteuid() == 0, let user = getpwnam(access.owner)?.pointee else { return (geteuid(), getegid()) }
         return (user.pw_uid, user.pw_gid)
     }
 
     private static func isInPlace(_ entry: Tar.Entry) -> Bool {
         var status = stat()
         return stat(entry.name, &status) == 0 && status.st_mode & 0o777 == mode(of: entry)
-            && status.st_uid == owner(of: entry).user
+            && status.st_uid == owner(of: entry.access).user
     }
 
     private static func put(_ entry: Tar.Entry) throws(CommandError) {
@@ -65,7 +64,7 @@ public enum ArchiveInstallation {
         } else if access(entry.name, F_OK) != 0 {
             try NewFile.write(entry.name, entry.bytes)
         }
-        let (user, group) = owner(of: entry)
+        let (user, group) = owner(of: entry.access)
         guard chown(entry.name, user, group) == 0, chmod(entry.name, mode(of: entry)) == 0 else {
             throw .cannotWrite(entry.name, number: errno)
         }
@@ -74,7 +73,21 @@ public enum ArchiveInstallation {
 
 extension NewFile {
     static func holds(_ path: String, _ bytes: [UInt8]) -> Bool {
-        (try? Data(contentsOf: URL(filePath: path))) == Data(bytes)
+        contents(ofFile: path) == bytes
+    }
+
+    /// Gives existing files a new text. Each keeps its owner, its mode and the symbolic links to it.
+    /// - Parameter isSecret: only the owner may read them afterwards.
+    static func edit(_ files: [InputFile], isSecret: Bool = false) throws(CommandError) {
+        for file in files {
+            var status = stat()
+            guard stat(file.name, &status) == 0, let target = realpath(file.name, nil) else {
+                throw .cannotWrite(file.name, number: errno)
+            }
+            defer { free(target) }
+            if isSecret { status.st_mode &= 0o600 }
+            try replace(String(cString: target), Array(file.text.utf8), like: status)
+        }
     }
 
     /// Like `replace`, but leaves a file alone that has this content.

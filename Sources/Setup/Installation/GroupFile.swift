@@ -1,9 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Configuration
-import FoundationEssentials
 import Operations
-import POSIX
 import Vocabulary
 
 /// A `group.yaml` as text, so that single keys can be replaced while all other lines stay as they are.
@@ -69,8 +67,7 @@ public struct GroupFile {
     {
         let archive = try MachineArchive(reading: path)
         let file = "\(root)/\(archive.groupName.map { "\($0)/" } ?? "")\(MachineArchive.groupFile)"
-        var status = stat()
-        guard let data = try? Data(contentsOf: URL(filePath: file)), stat(file, &status) == 0 else {
+        guard let data = contents(ofFile: file) else {
             throw .cannotWrite("cannot read \(file); on a new machine, give --install instead")
         }
         func load(_ bytes: [UInt8]) throws(CommandError) -> Configuration {
@@ -81,7 +78,7 @@ public struct GroupFile {
         var text = GroupFile(String(decoding: data, as: UTF8.self))
         let archived = GroupFile(archive.text(of: MachineArchive.groupFile) ?? "")
         text.takeMembers(from: archived)
-        let old = try load(Array(data))
+        let old = try load(data)
         let hostsBefore = Set(old.peers.map(\.address.host))
         let hostsAfter = Set(try load(Array(text.text.utf8)).peers.map(\.address.host))
         text.takeGates(
@@ -93,10 +90,7 @@ public struct GroupFile {
         guard old != new else {
             return SetupReport(isChanged: false, directory: file.parentFolder, summary: ["\(file) is up to date"])
         }
-        try NewFile.replace(file, Array(text.text.utf8))
-        // Only root can give a file away, and any other user has written one of their own.
-        _ = chown(file, status.st_uid, status.st_gid)
-        guard chmod(file, status.st_mode & 0o777) == 0 else { throw .cannotWrite(file, number: errno) }
+        try NewFile.edit([InputFile(name: file, text: text.text)])
         let verb = old.regions == new.regions ? "reload" : "restart"
         let instance = archive.groupName ?? String(new.selfID)
         return SetupReport(

@@ -24,9 +24,14 @@ struct InstallationSteps {
     struct Producer {
         var machine: GroupPlan.Machine
         var listener: HostPort?
-        var http: HostPort?
-        /// Nil if it makes all blocks.
-        var names: [String]?
+        /// Nil if it makes all blocks, or has no chain API.
+        var turn: Turn?
+    }
+
+    /// The turn after which a plain nodeos can be restarted.
+    struct Turn: Codable {
+        var url: String
+        var producers: [String]
     }
 
     let plan: GroupPlan
@@ -53,8 +58,13 @@ struct InstallationSteps {
         var commands = (service?.precondition ?? []) + ["prodha setup --install \(machine.name).tar"]
         if let service { commands += [service.install("\(plan.folder)/nodeos.ini")] + service.restart(after: wait) }
         commands.append("systemctl enable --now \(plan.unit(of: machine))")
+        let text = [heading ?? "On \(machine.address.host):"] + (service?.remarks ?? [])
+        guard service?.isCertain ?? services.values.contains(where: \.isCertain) else {
+            return SetupStep(text, on: machine, commands + last)
+        }
         return SetupStep(
-            [heading ?? "On \(machine.address.host):"] + (service?.remarks ?? []), on: machine, commands + last)
+            text + ["  # --start does all this:"] + commands.map { "  #   \($0)" }, on: machine,
+            ["prodha setup --install \(machine.name).tar --start"] + last)
     }
 
     /// - Parameter preparation: what must be done when the other machines run, and before the group produces.
@@ -67,10 +77,8 @@ struct InstallationSteps {
             return steps + [SetupStep(["Then, on \(operators.address.host):"], on: operators, [activate])]
         }
         let host = old.machine.address.host
-        var wait: ShellCommand = ""
-        if let names = old.names, let http = old.http {
-            wait = "prodha after-turn http://\(http) \(names.joined(separator: ",")) "
-        }
+        let wait: ShellCommand =
+            old.turn.map { "prodha after-turn \($0.url) \($0.producers.joined(separator: ",")) " } ?? ""
         guard let listener = old.listener else {
             let heading =
                 "If \(host) produces now, production stops with these commands there, and goes on with the last:"

@@ -11,10 +11,15 @@ public struct NodeosProcess {
 
     public let id: pid_t
 
+    /// Every process of the machine. Only a nodeos has a `configFile`.
+    static var all: [Self] {
+        ((try? FileManager.default.contentsOfDirectory(atPath: "/proc")) ?? []).compactMap { pid_t($0) }.sorted().map(
+            Self.init)
+    }
+
     public static func all(reading file: String) throws(CommandError) -> [Self] {
         guard let wanted = identity(of: file) else { throw .usage("cannot find \(file): \(errorText())") }
-        let ids = ((try? FileManager.default.contentsOfDirectory(atPath: "/proc")) ?? []).compactMap { pid_t($0) }
-        return ids.sorted().map(Self.init).filter { $0.configFile.flatMap(identity) == wanted }
+        return all.filter { $0.configFile.flatMap(identity) == wanted }
     }
 
     /// Asks it to end, and waits. It is never killed, because that would leave its database dirty.
@@ -38,7 +43,7 @@ public struct NodeosProcess {
     private var isRunning: Bool { read("stat").split(separator: ")").last.map { !$0.hasPrefix(" Z") } ?? false }
 
     /// As a path that is right here even if the process has other mounts. Nil if it is no nodeos.
-    private var configFile: String? {
+    var configFile: String? {
         let words = read("cmdline").split(separator: "\0", omittingEmptySubsequences: false).map(String.init)
         guard words[0].lastPathPart.hasPrefix("nodeos") else { return nil }
         let home = read("environ").split(separator: "\0").first { $0.hasPrefix("HOME=") }.map {

@@ -54,6 +54,19 @@ struct NodeosService: Hashable, Sendable, Codable {
         return "\"$(stat -Lc \(script?.isForRoot == false ? "%U" : "%u") \(ownFolder))\""
     }
 
+    /// The commands need no variable and no decision of the operator, so prodha may run them.
+    var isCertain: Bool { !isAssumed && configFile != nil && stop != nil && script?.detaches != false }
+
+    /// Restarts a nodeos whose command line stays as it is.
+    var laterRestart: [ShellCommand] {
+        var service = self
+        service.movedOptions = nil
+        if case .container(let engine, let name, _) = manager {
+            service.manager = .container(engine: engine, name: name, script: nil)
+        }
+        return service.precondition + service.restart(after: "")
+    }
+
     /// What the operator must know or do before the commands.
     var remarks: [String] {
         var lines: [String] = []

@@ -51,9 +51,14 @@ struct FinalizerKeys: Sendable {
             notes.append(SetupNote(.warning, at: place, text))
         }
         guard old.contains(where: { $0 == nil }) || permission != nil else { return }
+        // A new policy needs the proofs of all keys, and a registration only of those that the chain lacks.
+        let known = producers == nil ? [] : choices.running?.finalizerKeys ?? []
+        let due = all.indices.filter {
+            old[$0].flatMap { FinalizerKey(text: $0.publicKey) }.map(known.contains) != true
+        }
         var keys: [FinalizerKeyPair] = []
         do throws(PlainError) {
-            for provider in old { keys.append(try choices.springUtil.key(for: provider?.data)) }
+            for index in due { keys.append(try choices.springUtil.key(for: old[index]?.data)) }
         } catch {
             let text =
                 "setup has made no finalizer keys, although each nodeos needs its own: \(error); run setup where Spring is installed"
@@ -61,20 +66,22 @@ struct FinalizerKeys: Sendable {
             return
         }
         let machines = all.map(\.addresses.machine)
-        for index in all.indices where old[index] == nil {
-            all[index].ini.add("signature-provider", keys[index].provider)
+        for (index, key) in zip(due, keys) where old[index] == nil {
+            all[index].ini.add("signature-provider", key.provider)
             all[index].ini.note(at: nil, "\(machines[index].address.host) gets a new finalizer key")
         }
         guard let account = producers?.first else {
             setPolicy(of: keys, on: machines, at: place)
             return
         }
-        registration = keys.indices.map {
-            Self.registration(of: keys[$0], on: machines[$0], account: account, isNew: old[$0] == nil)
+        registration = zip(due, keys).map {
+            Self.registration(of: $1, on: machines[$0], account: account, isNew: old[$0] == nil)
         }
         guard let permission else { return }
         let activation = Activation(account: account, permission: permission)
-        for index in all.indices { all[index].activation = (keys[index].publicKey, activation) }
+        for index in all.indices {
+            all[index].activation = all[index].ini.options.finalizerProviders.first.map { ($0.publicKey, activation) }
+        }
         registration.append(
             SetupStep(
                 ["With the same wallet, make a permission that can only activate these keys:"],

@@ -57,7 +57,14 @@ struct SigningKeys {
 
     private var unmet: ChainAuthority? { authorities?.first { !$0.isMet(by: sources.map(\.key)) } }
 
-    func complete(_ files: inout [EditedINI]) {
+    /// The files show, or the chain does, that a machine could not sign with its own keys.
+    private var isOneUnable: Bool {
+        Set(names).count > 1
+            || lines.contains { own in own.isEmpty || authorities?.contains { !$0.isMet(by: own.map(\.key)) } == true }
+    }
+
+    /// - Parameter mayAsk: if not, the machines keep keys that may all be right, as after `regproducer2`.
+    func complete(_ files: inout [EditedINI], mayAsk: Bool) {
         // `GuardedNodeos` refuses such files.
         guard let first = sources.first, !allNames.isEmpty else { return }
         if let unmet {
@@ -78,9 +85,15 @@ struct SigningKeys {
             return
                 "\(files[index].file) has \(keys) for \(names[index].isEmpty ? "nobody" : enumeration(names[index].sorted()))"
         }
+        let facts = "the files' signing keys or producers differ: \(held.joined(separator: ", ")); \(doubt)"
+        guard mayAsk || isOneUnable else {
+            return files[0].warn(
+                at: first.place,
+                "\(facts). Does the chain accept each of them? Each machine keeps its own; with --accept all-keys, it gets all"
+            )
+        }
         files[0].note(
-            at: first.place,
-            "the files' signing keys or producers differ: \(held.joined(separator: ", ")); \(doubt). May every machine get all of them?",
+            at: first.place, "\(facts). May every machine get all of them?",
             needs: .allKeys)
         for index in files.indices {
             for line in missing(from: lines[index]) { files[index].add(Self.option, line.verbatim, from: line.place) }

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Antelope
 import Checks
 import Configuration
 import Keys
@@ -16,7 +17,7 @@ struct GuardedNodeos: Sendable {
         enum Place: Hashable, Sendable {
             /// The private key, which moves into a file that prodha reads.
             case file(String)
-            case keosd(String)
+            case keosd(ServiceURL)
         }
 
         var publicKey: PublicKey
@@ -131,6 +132,10 @@ struct GuardedNodeos: Sendable {
         guard !names.isEmpty else {
             throw problem(at: nil, "there is no producer-name; if it is on nodeos's command line, give --nodeos-script")
         }
+        if let entry = entries.first(where: { $0.value.isEmpty || (try? Name($0.value)) == nil }) {
+            throw problem(
+                at: entry, "this producer-name is no account; write up to 12 of a-z, 1-5 and '.', without quotes")
+        }
         let others = choices.running.map { $0.producers.subtracting(names).sorted() }
         if choices.isSoleProducer, let other = others?.first {
             throw problem(at: nil, "--sole-producer is wrong: the running nodeos has \(other) in its schedule")
@@ -230,7 +235,7 @@ struct GuardedNodeos: Sendable {
         }
         ini.note(
             at: entry, "prodha on every machine asks the keosd at \(url.endpoint), which must have the key unlocked")
-        return Key(publicKey: publicKey, text: provider.publicKey, place: .keosd(provider.data))
+        return Key(publicKey: publicKey, text: provider.publicKey, place: .keosd(url))
     }
 
     // MARK: - prodha's files
@@ -290,15 +295,12 @@ struct GuardedNodeos: Sendable {
             [links.peers.isEmpty ? "    peers: []" : "    peers:"] + links.peers.map { "      - \(quoted("\($0)"))" }
         if let activation { lines += activation.settings.block(finalizerKey: activation.finalizerKey, in: folder) }
         lines += ["  signer:", "    secret_file: \(folder)/\(Self.secretFile)"]
-        for (index, key) in keys.enumerated() {
-            if index == 1 { lines.append("    keys:") }
-            let indent = index == 0 ? "    " : "        "
-            lines.append((index == 0 ? indent : "      - ") + "public_key: \(key.text)")
+        let signer = keys.enumerated().map { index, key -> KeyChange.Key in
             switch key.place {
-            case .file: lines.append(indent + "key_file: \(folder)/\(Self.keyFile(index))")
-            case .keosd(let url): lines.append(indent + "keosd_url: \(quoted(url))")
+            case .file: .init(publicKey: key.publicKey, source: .file("\(folder)/\(Self.keyFile(index))"))
+            case .keosd(let url): .init(publicKey: key.publicKey, source: .keosd(url))
             }
         }
-        return lines
+        return lines + SignerLines.lines(of: signer).map { "    \($0)" }
     }
 }

@@ -40,6 +40,12 @@ extension NodeosVersion {
 
 /// What a running nodeos tells about itself and its chain.
 public struct RunningNodeos: Hashable, Sendable {
+    struct Head: Hashable, Sendable {
+        var number: UInt32
+        var irreversible: UInt32
+        var ageMS: Int64
+    }
+
     private static let timeout = TimeAmount.seconds(10)
 
     /// Nil if it is not recognized.
@@ -49,35 +55,50 @@ public struct RunningNodeos: Hashable, Sendable {
     /// Those of the schedules, and the registered ones of the producers that were asked for.
     var authorities: [ChainAuthority] = []
     var hasSavanna = false
+    /// Those of the active policy, and the registered ones of the producers that were asked for.
+    var finalizerKeys: Set<FinalizerKey> = []
+    /// Read last, so all of the above is in this block or an earlier one.
+    var head: Head?
 
     static func ask(at address: String, about own: [String]) throws(CommandError) -> RunningNodeos {
         let url: ServiceURL
         do { url = try ServiceURL(parsing: address) } catch { throw .usage("--nodeos-url: \(error)") }
         do {
-            let (info, schedule) = (try send(.info, to: url), try send(.schedule, to: url))
-            var running = RunningNodeos(
-                version: NodeosVersion(info), producers: Set(schedule.producers.map { "\($0.name)" }))
+            let schedule = try send(.schedule, to: url)
+            var running = RunningNodeos(producers: Set(schedule.producers.map { "\($0.name)" }))
             running.authorities = schedule.producers.compactMap { ChainAuthority($0.authority, of: $0.name) }
             for name in own.compactMap({ try? Name($0) }) {
                 let registered = try sendIfServed(.registeredAuthority(of: name, contract: Name("eosio")), to: url)
                 if let registered, let authority = ChainAuthority(registered, of: name) {
                     running.authorities.append(authority)
                 }
+                running.finalizerKeys.formUnion(
+                    try sendIfServed(.finalizerKeys(of: name, contract: Name("eosio")), to: url) ?? [])
             }
-            running.hasSavanna = try sendIfServed(.finalizerInfo, to: url)?.active.isEmpty == false
+            let policy = try sendIfServed(.finalizerInfo, to: url)?.active ?? []
+            running.hasSavanna = !policy.isEmpty
+            running.finalizerKeys.formUnion(policy.compactMap { FinalizerKey(text: $0.publicKey) })
+            let info = try send(.info, to: url)
+            running.version = NodeosVersion(info)
+            running.head = Head(
+                number: info.head.blockNumber, irreversible: info.irreversible.blockNumber,
+                ageMS: UTCInstant.now.unixMilliseconds - info.headTime.unixMilliseconds)
             return running
         } catch {
             throw .unreachable(
-                "cannot ask the nodeos at \(url): \(error); it needs chain_api_plugin, or leave --nodeos-url out")
+                "cannot ask the nodeos at \(url): \(error); it must run, and needs chain_api_plugin")
         }
     }
 
-    /// Empty for the first block of a chain.
-    static func headProducer(at address: String) throws(CommandError) -> String {
+    func accepts(_ keys: [PublicKey], forAnyOf names: [String]) -> Bool {
+        authorities.contains { names.contains($0.producer) && $0.isMet(by: keys) }
+    }
+
+    static func info(at address: String) throws(CommandError) -> NodeosInfo {
         let url: ServiceURL
         do { url = try ServiceURL(parsing: address) } catch { throw .usage("\(error)") }
         do {
-            return try send(.info, to: url).headProducer.map { "\($0)" } ?? ""
+            return try send(.info, to: url)
         } catch {
             throw .unreachable("cannot ask the nodeos at \(url): \(error); it needs chain_api_plugin")
         }

@@ -28,12 +28,11 @@ struct Launcher: Sendable {
     /// Programs that run a command in a container whose network is set elsewhere.
     private static let opaque: Set = [
         "crun", "docker-compose", "incus", "kubectl", "lxc", "lxc-attach", "lxc-execute", "lxc-start", "machinectl",
-        "nsjail",
-        "podman-compose", "runc", "ssh",
+        "multipass", "nsjail", "pct", "podman-compose", "runc", "ssh", "vagrant", "vzctl",
     ]
     private static let userOptions: [String: [String]] = [
         "chpst": ["-u"], "daemonize": ["-u"], "doas": ["-u"], "runuser": ["-u", "--user"], "setpriv": ["--reuid"],
-        "start-stop-daemon": ["-c", "--chuid"], "sudo": ["-u", "-Hu", "-iu", "-Eu", "--user"], "systemd-run": ["--uid"],
+        "start-stop-daemon": ["-c", "--chuid"], "sudo": ["--user"], "systemd-run": ["--uid"],
     ]
 
     private let words: [ScriptWord]
@@ -64,7 +63,14 @@ struct Launcher: Sendable {
     private func user(ofProgram index: Int) -> ScriptWord? {
         let (program, rest) = (words[index].text.lastPathPart, index + 1..<words.count)
         if let options = Self.userOptions[program], let user = values(of: options, in: rest).first { return user }
-        if program == "sudo" { return ScriptWord(text: "root", place: words[index].place) }
+        if program == "sudo" {
+            // The option may follow flags and have its value attached, as in `-Hiu eos` and `-ueos`.
+            for place in rest {
+                guard let name = words[place].text.wholeMatch(of: /-[AbEHiknPSs]*u(.*)/)?.1 else { continue }
+                return name.isEmpty ? words.dropFirst(place + 1).first : words[place].with(text: name)
+            }
+            return ScriptWord(text: "root", place: words[index].place)
+        }
         guard ["su", "runuser", "gosu", "su-exec", "setuidgid"].contains(program) else { return nil }
         return rest.first { !words[$0].text.hasPrefix("-") && !["-s", "--shell", "-g"].contains(words[$0 - 1].text) }
             .map { words[$0] }
@@ -74,6 +80,7 @@ struct Launcher: Sendable {
     var detaches: Bool {
         let flags = words.map(\.text).filter { $0.hasPrefix("-") }
         return has("daemonize", "pm2", "start-stop-daemon", "systemd-run", "tmux")
+            || has("setsid") && flags.contains { ["-f", "--fork"].contains($0) }
             || (engine != nil || has("screen")) && flags.contains { $0 == "--detach" || Self.isCluster($0, with: "d") }
     }
 
@@ -86,8 +93,17 @@ struct Launcher: Sendable {
     private var engineIndex: Int? { words.firstIndex { Self.engines.contains($0.text.lastPathPart) } }
     var engine: String? { engineIndex.map { words[$0].text.lastPathPart } }
     var isInContainer: Bool {
-        engine != nil || words.contains { Self.opaque.contains($0.text.lastPathPart) }
+        engine != nil || words.indices.contains(where: isOpaque)
             || has("ctr", "systemd-nspawn", "chroot")
+    }
+
+    private func isOpaque(_ index: Int) -> Bool {
+        let (program, rest) = (words[index].text.lastPathPart, words[(index + 1)...])
+        if program == "systemd-run" {
+            return !values(of: ["-M", "--machine", "-H", "--host"], in: rest.indices).isEmpty
+        }
+        // An engine may stand in a variable, as in `$DOCKER run`.
+        return Self.opaque.contains(program) || !words[index].isKnown && ["run", "exec"].contains(rest.first?.text)
     }
 
     /// The options of `docker run`. The image follows them.
@@ -150,7 +166,7 @@ struct Launcher: Sendable {
             )
         }
         switch program {
-        case _ where Self.opaque.contains(program): return Isolation(place: place, cause: program)
+        case _ where isOpaque(index): return Isolation(place: place, cause: program)
         case "ctr" where !has("--net-host"): return Isolation(place: place, cause: program, remedy: "add --net-host")
         case "pasta": return Isolation(place: place, cause: program, remedy: "start it without pasta")
         case "bwrap" where has("--share-net"), "rootlesskit" where has("--net=host"): return nil

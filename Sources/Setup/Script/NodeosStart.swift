@@ -42,8 +42,9 @@ struct NodeosStart {
                 launcher, from: folders.count == 1 ? calls[0].folder : nil, home: file?.name.homeFolder, given: given)
             if let unit = script?.unit {
                 service.manager = .unit(name: unit.name, owner: unit.manager)
+                if unit.hasOwnRoot { (service.configFile, service.dataFolder) = (given, nil) }
             } else if let file {
-                service.manager = manager(of: file, calls: calls, launcher: launcher)
+                service.manager = manager(of: file, commands: script?.commands ?? [], launcher: launcher)
             }
         }
         if let moved = commandLine?.moved, !moved.isEmpty { service.movedOptions = NodeosCommandLine.list(moved) }
@@ -130,10 +131,16 @@ struct NodeosStart {
         service.dataFolder = onMachine(commandLine?.value(of: "data-dir"))
     }
 
-    private func manager(of file: InputFile, calls: [ScriptCommand], launcher: Launcher) -> NodeosService.Manager {
+    private func manager(of file: InputFile, commands: [ScriptCommand], launcher: Launcher) -> NodeosService.Manager {
+        let calls = commands.filter { $0.nodeos != nil }
         let plain = calls.first { $0.scriptArguments.isEmpty || !Set($0.scriptArguments).isDisjoint(with: ["*", ""]) }
         let start = calls.first { $0.scriptArguments.contains("start") }
         guard let call = start ?? plain, var path = file.path, !launcher.has("pm2") else { return .unknown }
+        // A loop starts nodeos again by itself, so a second run of the script would fight with the first.
+        guard !call.isInLoop else { return .unknown }
+        let waits = commands.drop { $0.nodeos == nil }.contains {
+            $0.waits && [[], call.scriptArguments].contains($0.scriptArguments)
+        }
         // The original of a copy most likely lies with nodeos's other files.
         let folders = [service.configFile?.parentFolder, service.dataFolder].compactMap(\.self)
         if !file.name.hasPrefix("/"), let first = folders.first,
@@ -144,7 +151,7 @@ struct NodeosStart {
         let script = NodeosService.Script(
             path: path, argument: start == nil ? nil : "start",
             isForRoot: launcher.user != nil || launcher.isInContainer,
-            detaches: call.isInBackground || launcher.detaches)
+            detaches: (call.isInBackground || launcher.detaches) && !waits)
         guard launcher.isInContainer else { return .script(script) }
         // Podman's containers belong to the user who has started them, which the script does not show.
         guard let engine = launcher.engine, engine != "podman", let name = launcher.containerName else {

@@ -37,6 +37,13 @@ struct ScriptCommand: Sendable {
     var isInBackground = false
     /// The script runs it only with one of these as its first argument. Empty if there is no such condition.
     var scriptArguments: [String] = []
+    var isInLoop = false
+
+    /// The script does not return from it while nodeos runs.
+    var waits: Bool {
+        let followsLog = words.first?.text == "tail" && words.contains { $0.text.contains(/^(-\w*[fF]|--follow)/) }
+        return !isInBackground && (followsLog || ["wait", "fg", "less"].contains(words.first?.text))
+    }
 
     /// Programs that may name nodeos or a script, and do not start it.
     private static let bystanders: Set = [
@@ -71,7 +78,9 @@ struct ScriptCommand: Sendable {
         let candidates = words.indices.dropFirst(image ?? 0).filter { index in
             let previous = index == 0 ? "exec" : words[index - 1].text
             guard index == image || !naming.contains(previous), !words[index].text.hasPrefix("-") else { return false }
-            guard index + 1 < words.count else { return ["exec", "nohup"].contains(previous) || image != nil }
+            guard index + 1 < words.count else {
+                return ["env", "exec", "nohup"].contains(previous.lastPathPart) || image != nil
+            }
             let next = words[index + 1]
             return next.text != "--" && (next.text.hasPrefix("-") || !next.isKnown && !Self.isNodeos(next))
         }

@@ -71,9 +71,20 @@ struct ScriptVariables {
         }
     }
 
-    /// `NAME:-`, as scripts with `set -u` write it, has the values of `NAME`.
+    /// `NAME:-`, as scripts with `set -u` write it, has the values of `NAME`. `NAME:+WORDS` is nothing or those words.
     private func alternatives(of name: String) -> [Value]? {
-        values[name.hasSuffix(":-") ? String(name.dropLast(2)) : name]
+        if case let rest = name.drop(while: ShellSyntax.isOfAName), rest.hasPrefix(":+") {
+            let statements = ShellSyntax(String(rest.dropFirst(2))).statements
+            guard statements.count == 1, case .command(let command) = statements[0] else { return nil }
+            let parts = command.words.map(\.parts).joined(separator: [.text(" ")])
+            return [
+                [],
+                parts.flatMap { part -> Value in
+                    if case .variable(let name, _) = part { Self.unknown(name) } else { [part] }
+                },
+            ]
+        }
+        return values[name.hasSuffix(":-") ? String(name.dropLast(2)) : name]
     }
 
     static func size(of value: Value) -> Int {

@@ -37,6 +37,8 @@ struct ShellSyntax {
         /// It follows `&&` or `||`, so it may not run.
         var isConditional = false
         var isInBackground = false
+        /// It follows `|`.
+        var readsPipe = false
     }
 
     enum Block { case branches, loop, group, subshell }
@@ -53,6 +55,9 @@ struct ShellSyntax {
 
     /// Stands for the usual ways in which a script finds its own folder.
     static let scriptFolder = "(dirname $0)"
+
+    /// In statements. It keeps the time for a script linear.
+    private static let longestBackgroundBlock = 100
 
     private static let blocks: [String: Block] = [
         "if": .branches, "for": .loop, "select": .loop, "while": .loop, "until": .loop, "{": .group,
@@ -151,12 +156,16 @@ struct ShellSyntax {
     }
 
     private static func output(of command: String) -> Part {
+        // This is the way to write a comment within a continued line.
+        if command.drop(while: \.isWhitespace).first == "#", !command.contains("\n") { return .separator }
         let words = command.split { " \"'$(){}[]&;>`".contains($0) }.filter { !$0.hasPrefix("-") }
         let neutral: Set<Substring> = ["cd", "pwd", "readlink", "realpath", "/dev/null"]
         switch Array(words.filter { !neutral.contains($0) }.reversed().drop { $0 == "1" || $0 == "2" }.reversed()) {
         case ["dirname", "0"], ["dirname", "BASH_SOURCE"], ["dirname", "BASH_SOURCE", "0"]:
             return .variable(scriptFolder, splits: false)
-        case ["which", "nodeos"], ["command", "nodeos"]: return .text("nodeos")
+        case let rest where rest.count == 2 && ["which", "command"].contains(rest[0]) && !command.contains("$"):
+            guard rest[0] == "which" || command.split(separator: " ").contains("-v") else { fallthrough }
+            return .text(String(rest[1]))
         default: return words == ["pwd"] ? .variable("PWD", splits: false) : .unknown("$(\(command))")
         }
     }
@@ -193,16 +202,28 @@ struct ShellSyntax {
         guard expectedPattern == nil else { return }
         let isDouble = sign != "\n" && skip(sign)
         endCommand()
-        if sign == "&", !isDouble { moveToBackground() }
+        if sign == "&", !isDouble, !command.readsPipe { moveToBackground() }
+        if sign == "|", !isDouble { command.readsPipe = true }
         if isDouble, sign == ";" { expectedPattern = .further } else if isDouble { command.isConditional = true }
         guard sign == "\n", let end = documentEnd.take() else { return }
         while !rest.isEmpty, take(until: "\n").drop(while: \.isWhitespace) != end {}
     }
 
+    /// Applies to a whole pipeline or block.
     private mutating func moveToBackground() {
-        guard case .command(var last)? = statements.last else { return }
-        last.isInBackground = true
-        statements[statements.count - 1] = .command(last)
+        var depth = 0
+        for index in statements.indices.reversed().prefix(Self.longestBackgroundBlock) {
+            switch statements[index] {
+            case .close: depth += 1
+            case .open: depth -= 1
+            case .command(var last):
+                last.isInBackground = true
+                statements[index] = .command(last)
+                if last.readsPipe { continue }
+            case .branch, .function: break
+            }
+            if depth <= 0 { return }
+        }
     }
 
     // MARK: - Words and statements

@@ -153,7 +153,8 @@ struct StartScript {
                 ScriptCommand(
                     outer: outer.outer + outer.words, words: own, folder: variables.text(of: "PWD"),
                     isInBackground: command.isInBackground || outer.isInBackground,
-                    scriptArguments: blocks.first { !$0.arguments.isEmpty }?.arguments ?? []))
+                    scriptArguments: blocks.first { !$0.arguments.isEmpty }?.arguments ?? [],
+                    isInLoop: blocks.contains { $0.kind == .loop }))
             if let after { variables.merge(after) }
             after = variables
         }

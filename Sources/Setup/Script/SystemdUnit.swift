@@ -90,6 +90,9 @@ struct SystemdUnit {
         return expanded(self["User"].last?.value ?? manager ?? "root")
     }
 
+    /// The paths of its command are not those of the machine.
+    var hasOwnRoot: Bool { !(self["RootDirectory"] + self["RootImage"]).isEmpty }
+
     var workingFolder: String? {
         expanded(String((self["WorkingDirectory"].last?.value ?? (manager == nil ? "/" : "%h")).trimmingPrefix("-")))?
             .resolved(in: nil)

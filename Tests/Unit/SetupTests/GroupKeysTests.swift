@@ -11,7 +11,9 @@ import Testing
     private let main = NewKey()
     private let backup = NewKey()
 
-    private func outcome(chain: [[NewKey]]?, threshold: Int = 1, mainIsInKeosd: Bool = false, more: String = "") throws
+    private func outcome(
+        chain: [[NewKey]]?, threshold: Int = 1, mainIsInKeosd: Bool = false, more: String = "", canAsk: Bool = true
+    ) throws
         -> Outcome
     {
         let place = mainIsInKeosd ? "KEOSD:http://127.0.0.1:8900/v1/wallet/sign_digest" : "KEY:\(main.privateText)"
@@ -22,6 +24,7 @@ import Testing
                 producer: "bp", threshold: threshold, weights: Dictionary(keys.map { ($0.publicKey, 1) }) { $1 })
         }
         return try Outcome(first, start: "producer-name = bp\n", others: [second, first]) { choices in
+            choices.canAsk = canAsk
             choices.running = authorities.map { RunningNodeos(producers: ["bp", "other"], authorities: $0) }
         }
     }
@@ -42,6 +45,13 @@ import Testing
             let shown = outcome.setup.text + outcome.setup.report(in: "f").document.json() + outcome.machines[1].text
             #expect(!shown.contains(main.privateText) && !shown.contains(backup.privateText))
         }
+    }
+
+    @Test func aScriptIsStoppedOnlyIfAMachineIsKnownToBeUnable() throws {
+        let unknown = try outcome(chain: nil, canAsk: false)
+        #expect(
+            unknown.consents == [] && keyCounts(unknown) == [1, 1, 1] && unknown.notes("Does the chain accept each"))
+        #expect(try outcome(chain: [[main]], mainIsInKeosd: true, canAsk: false).consents == [.allKeys])
     }
 
     @Test func whatTheChainDoesNotSettleIsOneQuestion() throws {
@@ -106,6 +116,15 @@ import Testing
         #expect(new.finalizer?.data == "PVT_BLS_3" && new.configuration.nodeos.finalizer?.finalizerKey == Self.keys[3])
         let permission = try PrivateKey(text: #require(new.text(of: "finalizer-permission.key")).trimmed).publicKey
         #expect(steps.contains("permission yourbp finkeys \(permission) active"))
+    }
+
+    @Test func aKeyThatTheChainHasIsNotRegisteredAgain() throws {
+        let known = try #require(FinalizerKey(text: Self.keys[0]))
+        let outcome = try outcome {
+            ($0.finalizerPermission, $0.running) = ("finkeys", RunningNodeos(producers: ["a"], finalizerKeys: [known]))
+        }
+        #expect(Self.keys.prefix(3).map { outcome.setup.nextSteps(in: "f").contains($0) } == [false, true, true])
+        #expect(outcome.machines.compactMap(\.prodha.nodeos.finalizer?.finalizerKey) == Array(Self.keys.prefix(3)))
     }
 
     @Test func aSoleProducerGetsAPolicyWithAMajorityOfItsKeys() throws {

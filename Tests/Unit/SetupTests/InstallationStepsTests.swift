@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Foundation
+import Operations
 import POSIX
 import Testing
 
@@ -59,6 +60,15 @@ import Testing
             ["-o 1000 /etc/prodha/nodeos.ini /srv/eos/etc/config.ini", "docker restart -t 600 bp"]
         ),
         ("/srv/run.sh", "docker run -d --name bp --net host img nodeos -e -d /data", ["${NODEOS_RESTART:?}"]),
+        ("/a/s.sh", "sudo -Hiu eos nodeos --config-dir /a &", ["-o eos ", ".tar --start"]),
+        ("/a/s.sh", "sudo -ueos nodeos --config-dir /a 2>&1 |\n logger &", ["-o eos ", ".tar --start"]),
+        ("/a/s.sh", "( cd /a; nodeos --config-dir . ) &", [".tar --start"]),
+        ("/a/s.sh", "setsid -f nodeos --config-dir /a", [".tar --start"]),
+        ("/a/s.sh", "nodeos --config-dir /a &\ntail -n 9 -f log", ["setsid -f bash ./s.sh", ".tar &&"]),
+        ("/a/s.sh", "nodeos --config-dir /a & wait $!", ["setsid -f bash ./s.sh"]),
+        ("/a/s.sh", "nodeos --config-dir /a |& tee log", ["setsid -f bash ./s.sh"]),
+        ("/a/s.sh", "while true; do nodeos --config-dir /a; done", ["${NODEOS_RESTART:?}", ".tar &&"]),
+        ("n.service", "RootDirectory=/jail\nExecStart=nodeos --config-dir /a", ["${NODEOS_CONFIG:?}", ".tar &&"]),
         (
             "unit", "User=%i\nExecStart=nodeos --config-dir $D",
             ["${NODEOS_CONFIG:?}", "${NODEOS_UNIT:?}", "${NODEOS_USER:?}"]
@@ -78,11 +88,34 @@ import Testing
             InputFile(name: "\($0).service", text: "ExecStart=nodeos --config-dir /\($0)")
         }
         let (setup, scratch) = (try Outcome("") { $0.scripts = units }.setup, try Scratch())
-        #expect(setup.steps(in: "f").first { $0.host == "192.0.2.2" }?.commands.contains("systemctl restart b") == true)
+        #expect(
+            setup.steps(in: "f").first { $0.host == "192.0.2.2" }?.text.joined().contains("systemctl restart b") == true
+        )
         try SetupFolder(scratch.path).create(setup)
         var change = try FolderChange(SetupFolder(scratch.path))
         try change.addPeer("192.0.2.4", witnesses: [])
         #expect(try change.write().text.contains("/c/config.ini") && !scratch.state().isEmpty)
+    }
+
+    @Test func aStartStopsAtAFailureAndRestartsNoNodeosThatIsGuarded() throws {
+        let scratch = try Scratch()
+        let unit = InputFile(
+            name: "n.service", text: "User=\(geteuid())\nExecStart=nodeos --config-dir \(scratch.path)")
+        try SetupFolder("\(scratch.path)/f").create(Outcome("") { $0.scripts = [unit] }.setup)
+        try scratch.write("config.ini", producer)
+        let script = "case $1 in is-*) grep -qs enable $0.log ;; *) echo $* >> $0.log; test -e $0.works ;; esac"
+        try scratch.write("systemctl", "#!/bin/sh\n\(script)\n")
+        var (start, invocation) = (try MachineStart("\(scratch.path)/f/east-2.tar"), Invocation.current)
+        (start.root, invocation.environment) = (scratch.path, ["PATH": "\(scratch.path):/usr/bin:/bin"])
+        let changes = try Invocation.$current.withValue(invocation) {
+            let failed = try? start.run().isChanged
+            try scratch.write("systemctl.works", "")
+            return try [failed, start.run(isDryRun: true).isChanged, start.run().isChanged, start.run().isChanged]
+        }
+        #expect(changes == [nil, true, true, false])
+        #expect(try scratch.read("systemctl.log") == "restart n\nrestart n\nenable --now prodha@2\n")
+        #expect(
+            try scratch.read("config.ini") == scratch.read("nodeos.ini") && scratch.read("config.ini.~1~") == producer)
     }
 
     @Test func onlyTheNodeosThatReadsTheFileIsStopped() throws {

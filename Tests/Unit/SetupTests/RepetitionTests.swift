@@ -51,6 +51,14 @@ import Testing
         #expect(try scratch.state() == before)
     }
 
+    @Test func aFolderWithoutARecordIsComparedByItsFiles() throws {
+        unlink("\(folder.path)/setup.json")
+        #expect(try folder.repetition(of: Self.request())?.isChanged == false)
+        for other in [try Self.request(producer + chainAPI), try Self.request(hosts: "a,b,d")] {
+            #expect(throws: CommandError.self) { try folder.repetition(of: other) }
+        }
+    }
+
     @Test func theSameChangeOfMembersWritesNothing() throws {
         let changes: [(inout FolderChange) throws -> Void] = [
             { try $0.addPeer("d", witnesses: []) }, { try $0.addRegion("west=e,f,g", witnesses: ["g"]) },

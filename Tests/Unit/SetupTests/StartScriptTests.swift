@@ -45,6 +45,7 @@ import Testing
         "run() {\n local P=$1\n nodeos -p $P$Q\n}\nQ=p\nrun b",
         "cat <<EOF\nit's nodeos -p x\nEOF\n$(which nodeos) -p bp",
         "su - nodeos -c \"nodeos -p bp -d $D\"", "tmux new -d -s nodeos 'nodeos -p bp'", "$BIN -p bp --data-dir d",
+        "S=$(ls)\nnodeos -p bp ${S:+--snapshot \"$S\"}", "nodeos \\\n `# -p old` \\\n -p bp",
         "A='-p bp'\neval nodeos $A",
         "ExecStart=/bin/sh -c 'exec nodeos -p bp >> log 2>&1'", "start-stop-daemon -S -x /usr/bin/nodeos -b -- -p bp",
         "docker run -dit --network host -p 1:1 img -p bp --data-dir /d",
@@ -58,7 +59,8 @@ import Testing
     }
 
     @Test(arguments: [
-        "echo hello", "nodeos --p2p-peer-address $SEED", "nodeos -e $MORE", "nodeos -p a\nnodeos -p b",
+        "echo hello", "nodeos -e ${S:+--p2p-peer-address $S}", "nodeos --p2p-peer-address $SEED", "nodeos -e $MORE",
+        "nodeos -p a\nnodeos -p b",
         "P=a\n[ -f x ] && P=b\nnodeos -p $P",
         "nodeos -p a $(cat more)", "if [ -f x ]; then\n X=\"--http-server-address 0.0.0.0:8888\"\nfi\nnodeos -e $X",
         "if a; then P=a; else nodeos -p $P; fi", "[ -f x ] &&\n P=a\nnodeos -p $P", "a || { b; P=a; }\nnodeos -p $P",
@@ -94,7 +96,8 @@ import Testing
     }
 
     @Test(arguments: [
-        "ip netns exec a", "sudo unshare -mn", "nsenter --net=/run/netns/a", "nerdctl run img",
+        "$(which docker) run img", "ip netns exec a", "sudo unshare -mn", "nsenter --net=/run/netns/a",
+        "nerdctl run img",
         "podman run --net=bridge img",
         "systemd-nspawn -D /m --network-veth", "firejail --net=eth0", "bwrap --unshare-all", "ctr run img id",
         "systemd-run -p PrivateNetwork=yes", "PrivateNetwork=true\nExecStart=",
@@ -110,10 +113,15 @@ import Testing
     }
 
     @Test(arguments: [
-        "docker exec c", "docker compose run c", "lxc exec c --", "kubectl exec p --", "docker run --net $N img",
+        "$DOCKER run img", "pct exec 101 --", "systemd-run -M box", "docker exec c", "docker compose run c",
+        "lxc exec c --", "kubectl exec p --", "docker run --net $N img",
     ])
     func aNetworkThatTheScriptDoesNotShowNeedsConsent(_ launcher: String) throws {
         #expect(try read("\(launcher) nodeos -p bp").notes.map(\.consent) == [.hostNetwork])
+        let unattended = try Outcome("") {
+            ($0.scripts, $0.canAsk) = ([InputFile(name: "s", text: "\(launcher) nodeos -e")], false)
+        }
+        #expect(unattended.consents == [] && unattended.notes("network of its own"))
     }
 
     @Test func aScriptThatGrowsWithoutEndIsRefused() {

@@ -1,0 +1,71 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Configuration
+import Operations
+import Vocabulary
+
+/// `prodha setup --install --start`: unpacks a machine's archive, puts its nodeos behind the gates, and starts its peer.
+public struct MachineStart {
+    /// In milliseconds: the age of the head of a nodeos that gets blocks, at most.
+    private static let liveHead: Int64 = 2000
+
+    private let path: String
+    private let archive: MachineArchive
+    var root = UsualFile.folder
+
+    public init(_ path: String) throws(CommandError) {
+        (self.path, archive) = (path, try MachineArchive(reading: path))
+        guard !archive.hasNodeos || archive.service != nil else {
+            throw .badConfiguration(
+                "\(path) does not say how nodeos is restarted, because no --nodeos-script showed that; leave out --start, and "
+                    + "run the commands that setup has printed")
+        }
+    }
+
+    public func run(isDryRun: Bool = false) throws(CommandError) -> SetupReport {
+        let unit = GroupPlan(regions: [], name: archive.groupName).unit(of: archive.machine)
+        // The unit is enabled last. From then on nodeos may produce for the group, and must not be restarted here.
+        let isFinished = isBehindItsGate ? try MachineShell.succeeds("systemctl is-enabled --quiet \(unit)") : false
+        let service = isFinished ? nil : archive.service
+        try MachineShell.run(service?.nodeos.precondition ?? [])
+        var report = try ArchiveInstallation.run(path, in: root, isDryRun: isDryRun)
+        if isFinished, try MachineShell.succeeds("systemctl is-active --quiet \(unit)") {
+            report.summary.append("\(unit) runs already")
+            return report
+        }
+        let install = [service?.nodeos.install("\(report.directory)/\(MachineArchive.nodeosFile)")].compactMap(\.self)
+        let start = (service?.nodeos.restart(after: "") ?? []) + ["systemctl enable --now \(unit)"]
+        report.isChanged = true
+        guard !isDryRun else {
+            report.steps = [SetupStep(["It would run:"], on: archive.machine, install + start)]
+            return report
+        }
+        if let turn = service?.turn, mayProduce(at: turn.url) {
+            var end = TurnEnd(of: Set(turn.producers))
+            try end.wait(asking: turn.url)
+        }
+        try MachineShell.run(install + start)
+        report.summary.append("started \(unit)")
+        return report
+    }
+
+    /// Whether the plain nodeos may still be making its turns.
+    private func mayProduce(at url: String) -> Bool {
+        let head = (try? RunningNodeos.ask(at: url, about: []))?.head
+        // If an earlier attempt has restarted it, it gets no block until the peer runs.
+        if isBehindItsGate { return head.map { $0.ageMS < Self.liveHead } ?? false }
+        let processes = archive.service?.nodeos.configFile.flatMap { try? NodeosProcess.all(reading: $0) } ?? []
+        return head != nil || !processes.isEmpty
+    }
+
+    /// True without a nodeos.
+    private var isBehindItsGate: Bool {
+        guard let file = archive.service?.nodeos.configFile, let signer = archive.configuration.nodeos.signer else {
+            return true
+        }
+        let urls = [try? NodeosConfigFile.text(of: file), archive.nodeosText].map {
+            ProviderLines($0 ?? "").url(ofGate: signer.listen)
+        }
+        return urls[0] == urls[1]
+    }
+}

@@ -1,0 +1,34 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import FoundationEssentials
+import Operations
+import POSIX
+
+/// `nodeos-service.json` in a machine's archive, and then beside its `group.yaml`: how its nodeos is restarted. Only a
+/// machine whose script or unit showed all of that has one.
+struct ServiceRecord: Codable {
+    static let file = "nodeos-service.json"
+
+    var nodeos: NodeosService
+    /// Set on the machine that produced before prodha.
+    var turn: InstallationSteps.Turn?
+
+    var entry: Tar.Entry { Tar.Entry(name: Self.file, bytes: recordJSON(self), access: .everybody) }
+
+    static func decoded(_ bytes: [UInt8]) -> Self? { try? JSONDecoder().decode(Self.self, from: Data(bytes)) }
+
+    /// Nil if the folder has none.
+    static func read(in folder: String) throws(CommandError) -> Self? {
+        let path = "\(folder)/\(file)"
+        var status = stat()
+        guard lstat(path, &status) == 0 else { return nil }
+        // Whoever can write it chooses what root runs.
+        guard [0, geteuid()].contains(status.st_uid), status.st_mode & 0o022 == 0 else {
+            throw .badConfiguration("\(path) names commands, so it must be a file that only root can write")
+        }
+        guard let record = contents(ofFile: path).flatMap(decoded) else {
+            throw .badConfiguration("\(path) is damaged; take it from this machine's archive, or remove it")
+        }
+        return record
+    }
+}

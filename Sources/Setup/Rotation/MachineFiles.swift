@@ -1,0 +1,111 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Configuration
+import FoundationEssentials
+import Keys
+import Operations
+import POSIX
+import Vocabulary
+
+/// The files on one machine that name its signing keys, as they were when a command began.
+struct MachineFiles {
+    let configuration: Configuration
+    let signer: NodeosSettings.Signer
+    let folder: String
+    let nodeos: InputFile
+    /// Nil if the operator has named another nodeos than the recorded or usual one.
+    let service: NodeosService?
+    private let group: InputFile
+
+    init(group path: String, selfID: Int?, nodeos nodeosPath: String?) throws(CommandError) {
+        group = InputFile(name: path, text: String(decoding: contents(ofFile: path) ?? [], as: UTF8.self))
+        let result = ConfigurationLoader.load(
+            file: path, overrides: .init(selfID: selfID), environment: [:], purpose: .tool)
+        guard let configuration = result.configuration, let folder = group.path?.parentFolder else {
+            throw .badConfiguration(
+                result.hasErrors ? "\(path) cannot be used" : "\(path) does not say which peer this is; give --self",
+                findings: result.diagnostics)
+        }
+        guard let signer = configuration.nodeos.signer else {
+            throw .usage("\(path) has no nodeos.signer; only a machine with a nodeos has signing keys")
+        }
+        (self.configuration, self.signer, self.folder) = (configuration, signer, folder)
+        let known = try ServiceRecord.read(in: folder)?.nodeos ?? NodeosService()
+        let file = nodeosPath ?? known.configFile ?? ""
+        service = file == known.configFile ? known : nil
+        let remedy = "give --nodeos-config the file that this peer's nodeos reads"
+        guard access(file, R_OK) == 0 else { throw .badConfiguration("cannot read \(file): \(errorText()); \(remedy)") }
+        nodeos = try InputFile(reading: file)
+        guard let url = ProviderLines(nodeos.text).url(ofGate: signer.listen) else {
+            throw .badConfiguration(
+                "\(file) has no signature-provider with this peer's gate, \(signer.listen); \(remedy)")
+        }
+        guard try NodeosProcess.all(reading: file).isEmpty else { return }
+        let other = NodeosProcess.all.first { process in
+            let text = process.configFile.flatMap { try? NodeosConfigFile.text(of: $0) }
+            return text.flatMap { ProviderLines($0).url(ofGate: signer.listen) } == url
+        }
+        if let other { throw .badConfiguration("nodeos, process \(other.id), does not read \(file); \(remedy)") }
+    }
+
+    var providers: ProviderLines { ProviderLines(nodeos.text) }
+
+    func keys(after change: KeyChange) throws(CommandError) -> [KeyChange.Key] {
+        try change.applied(to: signer.keys, of: group.name, in: folder)
+    }
+
+    // MARK: - What a change writes. Each list has only the files that differ.
+
+    func groupFile(after change: KeyChange) throws(CommandError) -> [InputFile] {
+        Self.changed(group, to: try SignerLines.replacing(in: group.text, of: configuration, with: keys(after: change)))
+    }
+
+    func nodeosFile(after change: KeyChange) -> [InputFile] {
+        Self.changed(nodeos, to: providers.text(after: change, gate: signer.listen))
+    }
+
+    /// The archive's `nodeos.ini`, and the backups that `install` has made of nodeos's file.
+    func copies(after change: KeyChange, couldProduce: ([PublicKey]) -> Bool) -> [InputFile] {
+        let place = nodeos.path?.parentFolder ?? folder
+        let backups = ((try? FileManager.default.contentsOfDirectory(atPath: place)) ?? []).filter {
+            $0.wholeMatch(of: /(.*)\.~\d+~/)?.1 == nodeos.name.lastPathPart[...]
+        }
+        let paths = ["\(folder)/\(MachineArchive.nodeosFile)"] + backups.sorted().map { "\(place)/\($0)" }
+        return paths.compactMap { try? InputFile(reading: $0) }.flatMap { file in
+            let lines = ProviderLines(file.text)
+            let text =
+                lines.isPlain(beside: signer.listen)
+                ? change.applied(toPlain: file.text, couldProduce: couldProduce)
+                : lines.text(after: change, gate: signer.listen)
+            return Self.changed(file, to: text)
+        }
+    }
+
+    private static func changed(_ file: InputFile, to text: String) -> [InputFile] {
+        text == file.text ? [] : [InputFile(name: file.name, text: text)]
+    }
+
+    // MARK: - Private keys
+
+    /// Gives the file of a new key the owner and mode of the gate's other secrets.
+    func store(_ key: AddedKey) throws(CommandError) {
+        let path = "\(folder)/\(key.fileName)"
+        guard let content = key.fileContent, try keys(after: .add(key)).contains(where: { $0.file == path }),
+            (try? KeyFile.read(path))?.publicKey != key.publicKey
+        else { return }
+        var model = stat()
+        let hasModel = (signer.keys.map(\.file) + [signer.secretFile]).compactMap(\.self).contains {
+            stat($0, &model) == 0
+        }
+        if !hasModel { (model.st_uid, model.st_gid) = ArchiveInstallation.owner(of: .daemon) }
+        model.st_mode = model.st_mode & 0o040 | 0o600
+        try NewFile.replace(path, content, like: model)
+    }
+
+    /// Those that are beside `group.yaml`, and that no other setting uses.
+    func keyFiles(of removed: [PublicKey]) -> [String] {
+        let used = [configuration.nodeos.finalizer?.keyFile, configuration.nodeos.p2p?.keyFile]
+        return signer.keys.filter { removed.contains($0.publicKey) }.compactMap(\.file)
+            .filter { $0.isWithin(folder) && !used.contains($0) }
+    }
+}
