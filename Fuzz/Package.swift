@@ -30,10 +30,8 @@ let linked: [LinkerSetting] = [
 ]
 
 /// A layer of ours. `Layers` is a link to the project's `Sources`, which `Fuzz/run` makes.
-func layer(_ name: String, _ dependencies: [Target.Dependency], without: [String] = []) -> Target {
-    .target(
-        name: name, dependencies: dependencies + products, path: "Layers/\(name)", exclude: without,
-        swiftSettings: checked)
+func layer(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
+    .target(name: name, dependencies: dependencies + products, path: "Layers/\(name)", swiftSettings: checked)
 }
 
 let package = Package(
@@ -51,13 +49,7 @@ let package = Package(
         layer("ProducerHA", ["Antelope", "Raft", "Vocabulary"]),
         layer("Names", ["POSIX", "Vocabulary"]),
         layer("Pacing", []),
-        // What reads bytes, without the links themselves, which would double the time to build.
-        layer(
-            "Transport", ["Configuration", "Names", "POSIX", "Pacing", "Raft", "Vocabulary"],
-            without: [
-                "Calls.swift", "Connection.swift", "PeerLinks.swift", "ConnectionEvents.swift", "Dialing.swift",
-                "Accepting.swift", "RemotePeer.swift",
-            ]),
+        layer("Transport", ["Configuration", "Names", "POSIX", "Pacing", "Raft", "Vocabulary"]),
         layer("HTTP", ["Names", "POSIX", "Pacing", "Vocabulary"]),
         layer("Leadership", ["Antelope", "ProducerHA", "Raft", "Vocabulary"]),
         layer("Guard", ["Antelope", "Keys", "Leadership", "ProducerHA", "Raft", "Vocabulary"]),

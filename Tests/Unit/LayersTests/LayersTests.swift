@@ -63,3 +63,14 @@ private let pure: [String: Set<String>] = [
         }
     }
 }
+
+/// Its build takes minutes, and is not part of `make test`.
+@Test func theFuzzPackageHasTheSameDependencies() throws {
+    let package = try String(contentsOf: root.appending(path: "Fuzz/Package.swift"), encoding: .utf8)
+    let lists = package.matches(of: /layer\(\s*("[^)]*)\)/).map { $0.1.matches(of: /"([^"]+)"/).map { String($0.1) } }
+    try #require(lists.count > 15)
+    for words in lists {
+        let layer = try #require(Layer.all.first { $0.name == words.first })
+        #expect(Set(words.dropFirst()) == layer.permitted.intersection(Layer.all.map(\.name)), "\(layer.name)")
+    }
+}
