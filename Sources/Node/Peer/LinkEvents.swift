@@ -31,7 +31,8 @@ extension RunningPeer: PeerLinksOwner {
     func linkDown(_ peer: PeerID, reason: String) {
         node.events.emit(
             .peer, "the link to peer \(peer) is down: \(reason)", ["peer": JSONValue(peer), "connected": false])
-        keep(nil, of: peer)
+        node.keep(nil, of: peer)
+        attachment?.handle(.group(.heard(nil, from: peer)))
         node.handle(.linkDown(peer))
     }
 
@@ -48,7 +49,8 @@ extension RunningPeer: PeerLinksOwner {
         if let news = MemberNews(encoded: report) { return membership.heard(news, from: peer) }
         if let report = MessageReport(encoded: report) { return messages.hear(report, from: peer) }
         guard let report = PeerReport(encoded: report) else { return }
-        keep(GuardReport(nodeos: report.nodeos, chain: report.chain, record: report.record), of: peer)
+        let ofGuard = GuardReport(nodeos: report.nodeos, chain: report.chain, record: report.record)
+        node.keep(ofGuard, of: peer)
         for departure in report.departures { leaders.add(departure) }
         node.perform { replica, _ in
             replica.hear(report.edit, from: peer)
@@ -57,6 +59,8 @@ extension RunningPeer: PeerLinksOwner {
         for heard in report.regions {
             regions.hear(heard.report, from: heard.sourcePeer, age: .milliseconds(heard.ageMS))
         }
+        // Last, because it may complete an activation, to which the news of other regions may object.
+        attachment?.handle(.group(.heard(ofGuard, from: peer)))
     }
 
     func statusForInquiry() -> [UInt8]? { readiness.admitsInquiry() ? snapshot().status.json() : nil }
@@ -85,9 +89,4 @@ extension RunningPeer: PeerLinksOwner {
     func refused(by peer: PeerID, with refusal: LinkRefusal) { survivors.refused(by: peer, with: refusal) }
 
     func failedToReach(_ peer: PeerID, after length: Duration) { survivors.failedToReach(peer, after: length) }
-
-    private func keep(_ report: GuardReport?, of peer: PeerID) {
-        node.keep(report, of: peer)
-        attachment?.handle(.group(.heard(report, from: peer)))
-    }
 }
