@@ -35,7 +35,9 @@ public struct Checksum256: Hashable, Sendable, CustomStringConvertible {
     }
 
     /// The SHA-256 digest of all parts together.
-    static func sha256(parts: ArraySlice<UInt8>...) -> Checksum256 {
+    static func sha256(parts: ArraySlice<UInt8>...) -> Checksum256 { sha256(joining: parts) }
+
+    static func sha256(joining parts: [ArraySlice<UInt8>]) -> Checksum256 {
         var hash = SHA256()
         for part in parts { part.withUnsafeBytes { hash.update(bufferPointer: $0) } }
         return hash.finalize().withUnsafeBytes { Checksum256(loading: $0) }

@@ -65,7 +65,7 @@ public struct TransactionReceipt: Hashable, Sendable {
     /// transaction for an id, if the bytes that its digest is computed from are themselves a transaction.
     func isOnlyOneWithItsDigest(in block: [UInt8]) -> Bool {
         guard case .packed(let packed) = transaction else { return false }
-        let hashed = packed.hashedBytes(in: block)
+        let hashed = packed.hashedParts(in: block).reduce(into: [UInt8]()) { $0 += $1 }
         return UnpackedTransaction(unpacking: hashed[...]).map { $0.id != .sha256(hashed) } ?? true
     }
 
@@ -98,14 +98,15 @@ public struct PackedTransaction: Hashable, Sendable {
     }
 
     /// `transaction.cpp`, `packed_transaction::packed_digest`.
-    func digest(in block: [UInt8]) -> Checksum256 { .sha256(hashedBytes(in: block)) }
+    func digest(in block: [UInt8]) -> Checksum256 { .sha256(joining: hashedParts(in: block)) }
 
-    /// They cover both byte strings with their lengths, and the signatures.
-    fileprivate func hashedBytes(in block: [UInt8]) -> [UInt8] {
+    /// They cover both byte strings with their lengths, and the signatures. Joining them would copy most of a block
+    /// on its way to the commit.
+    fileprivate func hashedParts(in block: [UInt8]) -> [ArraySlice<UInt8>] {
         let countedData = block[signatureList.upperBound + 1..<contextFreeData.upperBound]
         let countedTransaction = block[contextFreeData.upperBound..<transaction.upperBound]
         let prunable = Checksum256.sha256(parts: block[signatureList], countedData)
-        return [compression.rawValue] + Array(countedTransaction) + prunable.bytes
+        return [[compression.rawValue], countedTransaction, prunable.bytes[...]]
     }
 
     /// No signatures, the compression, two empty byte strings.

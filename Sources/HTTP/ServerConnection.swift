@@ -34,6 +34,8 @@ final class ServerConnection: ChannelInboundHandler {
 
     /// Bodies up to this size are accepted even above `HTTPLimits.maxBodyBytesInAll`, so that operators get through.
     private static let smallBodyBytes = 16 << 10
+    /// How much room a trusted client gets for bytes that it has only announced: a full block of a public chain.
+    private static let mostReservedBytes = 1 << 20
     /// Responses up to this size are sent even above `HTTPLimits.maxAnswerBytesInAll`.
     private static let smallAnswerBytes = 64 << 10
 
@@ -241,7 +243,15 @@ final class ServerConnection: ChannelInboundHandler {
         }
         server.heldBodyBytes += count
         heldBytes += count
-        if body.readableBytes == 0 { body = bytes } else { body.writeImmutableBuffer(bytes) }
+        guard body.readableBytes > 0 else {
+            body = bytes
+            return
+        }
+        // Growing step by step would copy a large block several times before it is committed.
+        if request?.isTrusted == true, body.writableBytes < count, let length = head?.headers.contentLength {
+            body.reserveCapacity(minimumWritableBytes: max(0, min(length - body.readableBytes, Self.mostReservedBytes)))
+        }
+        body.writeImmutableBuffer(bytes)
     }
 
     private func room(_ limit: Int) -> Int { request?.isTrusted == true ? 2 * limit : limit }
