@@ -41,6 +41,7 @@ public struct Daemon {
         umask(0o027)
         raiseOpenFileLimit()
         raisePriority()
+        releaseRelocationTable()
         let signals = blockSignals()
         var settings = NodeSettings(configuration, versions: versions)
         let attachment: AttachmentSettings?
