@@ -17,6 +17,12 @@ public struct HistoryDocument: Document {
 
     /// Both lists, in log order.
     public var all: [HistoryEntry] { (entries + (missedSlots ?? [])).sorted { $0.index < $1.index } }
+
+    /// How many slots were missed between the block of this entry and the group's block before it. Nil if the peer's
+    /// version does not count them.
+    public func missedSlots(before entry: LogEntryDocument) -> Int? {
+        missedSlots?.filter { $0.ends(at: entry) }.compactMap(\.slotCount).reduce(0, +)
+    }
 }
 
 public struct HistoryEntry: Codable, Hashable, Sendable {
@@ -35,6 +41,8 @@ public struct HistoryEntry: Codable, Hashable, Sendable {
     @Nullable public var givenUp: GivenUpRegion?
     /// For a switch, a text like "east to west, planned". For `left_behind`, which region continued from which block.
     @Nullable public var about: String?
+    /// For `missed_slots`, how many. Null from versions before 0.3.0: read `slotCount`.
+    @Nullable public var slots: Int?
     /// Null if no operator requested it.
     @Nullable public var act: OperatorAct?
     public var result: HistoryResult
@@ -45,7 +53,8 @@ public struct HistoryEntry: Codable, Hashable, Sendable {
 
     public init(
         index: UInt64, term: UInt64, epoch: UInt64, at: UTCInstant?, event: HistoryEvent, peer: Int? = nil,
-        base: UInt32? = nil, givenUp: GivenUpRegion? = nil, about: String? = nil, act: OperatorAct? = nil,
+        base: UInt32? = nil, givenUp: GivenUpRegion? = nil, about: String? = nil, slots: Int? = nil,
+        act: OperatorAct? = nil,
         result: HistoryResult = .done, outcome: String? = nil, durationMS: Milliseconds? = nil
     ) {
         self.givenUp = givenUp
@@ -57,10 +66,21 @@ public struct HistoryEntry: Codable, Hashable, Sendable {
         self.peer = peer
         self.base = base
         self.about = about
+        self.slots = slots
         self.act = act
         self.result = result
         self.outcome = outcome
         self.durationMS = durationMS
+    }
+
+    /// Whether the entry's block ended these missed slots. Dropped blocks may have the same index, but an earlier height.
+    public func ends(at entry: LogEntryDocument) -> Bool {
+        index == entry.index && base != nil && base == entry.block?.number
+    }
+
+    /// The number of missed slots, at most as many as a chain has. Released versions write it only at the start of `about`.
+    public var slotCount: Int? {
+        (slots ?? about.flatMap { Int($0.prefix(while: \.isNumber)) }).map { Int(UInt32(clamping: $0)) }
     }
 }
 

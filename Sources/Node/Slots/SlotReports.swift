@@ -74,7 +74,7 @@ extension SlotLedger: MetricValue {
                 index: index, term: gap.place?.term ?? replica.raft.term,
                 epoch: history.last { $0.index < index }?.epoch ?? replica.state.region.epoch,
                 at: gap.place.map { BlockTimestamp(slot: $0.slot).instant } ?? now, event: .missedSlots,
-                base: gap.place?.height, about: counted(gap.count, "time slot"), outcome: why(gap))
+                base: gap.place?.height, about: counted(gap.count, "time slot"), slots: gap.count, outcome: why(gap))
         }.sorted { $0.index < $1.index }
     }
 }

@@ -149,7 +149,11 @@ public struct BundleCollector: Sendable {
                 try EventsDocument(json: answers[$0]?.body(.events) ?? []).scrubbed(scrubber)
             }
             let log = region.respondents.compactMap { answers[$0.report.target]?.log.entries }.first { !$0.isEmpty }
-            let incident = Incident(region: region.name, events: events, log: log ?? [], notes: notes)
+            let gaps = region.respondents.compactMap {
+                try? HistoryDocument(json: answers[$0.report.target]?.body(.history) ?? []).scrubbed(scrubber)
+                    .missedSlots
+            }
+            let incident = Incident(region: region.name, events: events, log: log ?? [], gaps: gaps.first, notes: notes)
             bundle.add(
                 "\(folder)/incident.txt", "\(region.label): the timeline of log --incident",
                 text: Report<Incident>(format: .table, width: Terminal.unlimited).text(incident))

@@ -46,16 +46,18 @@ public struct Incident: Hashable, Sendable {
 
     /// - Parameters:
     ///   - log: committed entries, oldest first.
+    ///   - gaps: the missed slots in a peer's history; nil if they are not known.
     ///   - since: older items are omitted.
     init(
-        region: String?, events: [PeerEvents], log: [LogEntryDocument], since: UTCInstant? = nil,
-        notes: [String] = []
+        region: String?, events: [PeerEvents], log: [LogEntryDocument], gaps: [HistoryEntry]? = [],
+        since: UTCInstant? = nil, notes: [String] = []
     ) {
         self.region = region
         self.notes = notes
         clocks = events.compactMap(\.clock)
         let offsets = Dictionary(clocks.map { ($0.peer, $0.offset) }) { first, _ in first }
-        var items = Self.items(of: log, offsets)
+        if gaps == nil, !log.isEmpty { self.notes.append("no peer reports its missed time slots") }
+        var items = Self.items(ofGaps: gaps ?? [], in: log, offsets) + Self.items(of: log, offsets)
         for source in events {
             items += Self.items(of: source, offsets[source.peer] ?? 0)
             if source.missed {
@@ -70,35 +72,39 @@ public struct Incident: Hashable, Sendable {
     // MARK: - Log entries
 
     private static func items(of log: [LogEntryDocument], _ offsets: [Int: Double]) -> [Item] {
-        var items: [Item] = []
-        var leader: Int?
-        var last: LogEntryDocument.Block?
-        for entry in log {
-            if case .leads? = entry.operation?.event { leader = entry.operation?.peer }
-            let offset = leader.flatMap { offsets[$0] } ?? 0
-            var item = Item(
-                at: nil, term: entry.term, index: entry.index, peer: nil, kind: entry.kind.rawValue, text: "")
-            if let block = entry.block {
-                defer { last = block }
-                guard let before = last else { continue }
-                // Blocks between the two are another region's, or other producers'.
-                let blocks = max(1, Int64(block.number) - Int64(before.number))
-                let missed = (block.timestamp.unixMilliseconds - before.timestamp.unixMilliseconds) / slot - blocks
-                guard missed > 0 else { continue }
-                item.at = corrected(block.timestamp, offset)
-                item.kind = "gap"
-                item.text =
-                    "\(counted(Int(missed), "time slot")) without a block, between block \(before.number) and block "
-                    + "\(block.number)"
-                items.append(item)
-            } else if entry.region != nil || entry.operation != nil {
-                item.at = (entry.operation?.at ?? entry.region?.act?.at).map { corrected($0, offset) }
-                item.kind = entry.operation?.event.rawValue ?? "region"
-                item.text = entry.text(isDated: false)
-                items.append(item)
-            }
+        log.filter { $0.block == nil && ($0.region != nil || $0.operation != nil) }.map { entry in
+            let offset = offsetOfLeader(at: entry.index, in: log, offsets)
+            return Item(
+                at: (entry.operation?.at ?? entry.region?.act?.at).map { corrected($0, offset) }, term: entry.term,
+                index: entry.index, peer: nil, kind: entry.operation?.event.rawValue ?? "region",
+                text: entry.text(isDated: false))
         }
-        return items
+    }
+
+    /// One item for each index. A gap can have several causes, and the history lists each.
+    private static func items(ofGaps gaps: [HistoryEntry], in log: [LogEntryDocument], _ offsets: [Int: Double])
+        -> [Item]
+    {
+        Dictionary(grouping: gaps.filter { $0.index >= log.first?.index ?? 0 }, by: \.index).map { index, parts in
+            let offset = offsetOfLeader(at: index, in: log, offsets)
+            return Item(
+                at: parts[0].at.map { corrected($0, offset) }, term: parts[0].term, index: index, peer: nil,
+                kind: "gap",
+                text: parts.map { "\($0.what)\(place(of: $0, in: log)): \($0.resultText)" }.joined(separator: "; "))
+        }
+    }
+
+    private static func place(of gap: HistoryEntry, in log: [LogEntryDocument]) -> String {
+        guard let end = log.firstIndex(where: gap.ends), let after = log[end].block,
+            let before = log[..<end].last(where: { $0.block != nil })?.block
+        else { return "" }
+        return ", between block \(before.number) and block \(after.number)"
+    }
+
+    private static func offsetOfLeader(at index: UInt64, in log: [LogEntryDocument], _ offsets: [Int: Double]) -> Double
+    {
+        let leader = log.last { $0.index <= index && $0.operation?.event == .leads }?.operation?.peer
+        return leader.flatMap { offsets[$0] } ?? 0
     }
 
     // MARK: - Events
@@ -192,7 +198,9 @@ extension Inspector {
         } catch {
             notes.append("the log is not known: \(error)")
         }
-        return Incident(region: region.name, events: events, log: log, since: since, notes: notes)
+        var gaps: [HistoryEntry]?
+        for peer in region.respondents where gaps == nil { gaps = history(of: peer)?.missedSlots }
+        return Incident(region: region.name, events: events, log: log, gaps: gaps, since: since, notes: notes)
     }
 
     /// The number of log entries to read: half an hour of blocks.

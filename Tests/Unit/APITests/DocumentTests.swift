@@ -391,7 +391,7 @@ private let id1034 = String(repeating: "0", count: 5) + "40a" + String(repeating
             """
             {"schema_version":1,"region":"east","entries":[{"index":7,"term":2,"epoch":3,"at":"1970-01-01T00:00:00.000Z",
              "event":"transfer","peer":2,"base":null,"given_up":null,"about":null,"act":\(actJSON),"result":"failed","outcome":"peer 1 leads",
-             "duration_ms":12}], "missed_slots": null}
+             "slots":null,"duration_ms":12}], "missed_slots": null}
             """)
     }
 

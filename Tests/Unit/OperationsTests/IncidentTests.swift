@@ -67,18 +67,43 @@ import Testing
         }
     }
 
-    @Test func gapsAreCountedInSlots() {
+    private func gap(_ count: Int, index: UInt64, base: UInt32?, _ why: String) -> HistoryEntry {
+        HistoryEntry(
+            index: index, term: 2, epoch: 1, at: time(2500), event: .missedSlots, base: base,
+            about: "\(count) time slots", slots: count, outcome: why)
+    }
+
+    /// The empty slots before block 200 are another producer's, which the log does not show.
+    @Test func gapsAreThoseOfTheHistory() {
         let log = [
-            block(100, slot: 0, index: 1, term: 1), block(101, slot: 1, index: 2, term: 1),
-            leads(2, 2000, index: 3, term: 2), block(102, slot: 5, index: 4, term: 2),
-            block(103, slot: 6, index: 5, term: 2), block(104, slot: 8, index: 6, term: 2),
+            block(101, slot: 1, index: 12, term: 1), leads(2, 2000, index: 13, term: 2),
+            block(102, slot: 7, index: 14, term: 2), block(200, slot: 252, index: 15, term: 2),
         ]
-        let gaps = Incident(region: nil, events: [], log: log).items.filter { $0.kind == "gap" }
+        let gaps = [
+            gap(9, index: 3, base: 92, "older than the log"), gap(3, index: 14, base: 102, "lost"),
+            gap(2, index: 14, base: 102, "slow"), gap(4, index: 16, base: nil, "it goes on"),
+        ]
+        let items = Incident(region: nil, events: [], log: log, gaps: gaps).items.filter { $0.kind == "gap" }
+        let place = "without a block, between block 101 and block 102"
         #expect(
-            gaps.map(\.text) == [
-                "3 time slots without a block, between block 101 and block 102",
-                "1 time slot without a block, between block 103 and block 104",
+            items.map(\.text) == [
+                "3 time slots \(place): lost; 2 time slots \(place): slow", "4 time slots without a block: it goes on",
             ])
+        #expect(Incident(region: nil, events: [], log: log, gaps: nil).notes.count == 1)
+    }
+
+    @Test func aTransferCostsTheSlotsThatItsFirstBlockEnded() {
+        var ofRelease = gap(12, index: 14, base: 102, "slow")
+        ofRelease.slots = nil
+        let gaps = [
+            gap(5, index: 9, base: 99, "earlier"), gap(3, index: 14, base: 102, "handed over"), ofRelease,
+            gap(2, index: 14, base: 90, "dropped"),
+        ]
+        func cost(_ gaps: [HistoryEntry]?) -> Int? {
+            HistoryDocument(region: "east", entries: [], missedSlots: gaps)
+                .missedSlots(before: block(102, slot: 7, index: 14, term: 2))
+        }
+        #expect([cost(gaps), cost([]), cost(nil)] == [15, 0, nil])
     }
 
     /// Every peer reports the same change.

@@ -386,7 +386,12 @@ private enum Scene: String, CaseIterable {
                         event(2, 5, .peer, "the link to peer 1 is down: no answer within 1500 ms", 1),
                         event(2, 6, .role, "peer 2 leads", 12),
                     ], missed: true)
-            ], log: entries, since: nil, notes: ["peer 1 does not answer: connection refused; last heard 5.2 s ago"])
+            ], log: entries,
+            gaps: [
+                HistoryEntry(
+                    index: 5, term: 12, epoch: 1, at: time(9), event: .missedSlots, base: 412_345_679,
+                    about: "1 time slot", slots: 1, outcome: "the leader made no block")
+            ], notes: ["peer 1 does not answer: connection refused; last heard 5.2 s ago"])
     }
 
     @Test(arguments: [60, 100])

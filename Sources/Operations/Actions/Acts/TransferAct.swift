@@ -57,31 +57,31 @@ public struct TransferAct: Act {
         // Between two turns no block is due, and the slots until the next one belong to other producers.
         let isBetweenTurns = before.leaderStatus?.production.turnEndsInMS?.value == 0
         guard isBetweenTurns || before.isSeenProducing else { return run.outcome(.done, message, facts) }
-        let slots = isBetweenTurns ? 0 : runner.missedSlots(leader: leader, term: term, region)
-        let cost =
-            switch slots {
-            case nil: "no block was committed since: see prodha status"
-            case 0?: "no time slot was missed"
-            case let slots?: "\(counted(Int(slots), "time slot")) went without a block"
-            }
-        return run.outcome(.done, "\(message); \(cost)", facts.updated(with: ["missed_slots": slots]))
+        func done(_ cost: String, slots: Int?) -> ActOutcome {
+            run.outcome(.done, "\(message); \(cost)", facts.updated(with: ["missed_slots": slots]))
+        }
+        func done(missing slots: Int) -> ActOutcome {
+            done(
+                slots == 0 ? "no time slot was missed" : "\(counted(slots, "time slot")) went without a block",
+                slots: slots)
+        }
+        if isBetweenTurns { return done(missing: 0) }
+        guard let target = region.target(of: leader), let block = runner.firstBlock(of: term, at: target) else {
+            return done("no block was committed since: see prodha status", slots: nil)
+        }
+        let history = try? runner.inspector.document(Endpoints.history, of: target)
+        return history?.missedSlots(before: block).map(done(missing:))
+            ?? done("it has committed a block, but does not report missed slots", slots: nil)
     }
 }
 
 extension ActRunner {
-    /// Counts the empty slots between the old leader's last block and the new leader's first. Nil if no block arrives.
-    fileprivate func missedSlots(leader: Int, term: UInt64, _ region: RegionView) -> Int64? {
-        guard let target = region.target(of: leader) else { return nil }
+    /// Waits for the first block of a new leader. Nil if none arrives.
+    fileprivate func firstBlock(of term: UInt64, at target: PeerTarget) -> LogEntryDocument? {
         let deadline = clock.now + .milliseconds(3000)
         repeat {
-            if let log = try? inspector.document(Endpoints.log, query: "limit=200", of: target) {
-                let blocks = log.entries.compactMap { entry in entry.block.map { (entry.term, $0) } }
-                if let first = blocks.firstIndex(where: { $0.0 >= term }), first > 0 {
-                    let time =
-                        blocks[first].1.timestamp.unixMilliseconds - blocks[first - 1].1.timestamp.unixMilliseconds
-                    return max(0, time / Incident.slot - 1)
-                }
-            }
+            let log = try? inspector.document(Endpoints.log, query: "limit=200", of: target)
+            if let first = log?.entries.first(where: { $0.block != nil && $0.term >= term }) { return first }
             Pause.until(clock.now + .milliseconds(Self.pauseMS))
         } while clock.now < deadline && !Invocation.current.isStopped
         return nil

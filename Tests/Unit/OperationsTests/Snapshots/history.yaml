@@ -16,6 +16,7 @@ regions:
         outcome: null
         peer: null
         result: done
+        slots: null
         term: 1
       - about: null
         act: null
@@ -29,6 +30,7 @@ regions:
         outcome: null
         peer: 2
         result: done
+        slots: null
         term: 1
       - about: null
         act:
@@ -47,6 +49,7 @@ regions:
         outcome: "peer 2 leads"
         peer: 3
         result: failed
+        slots: null
         term: 1
       - about: null
         act:
@@ -65,6 +68,7 @@ regions:
         outcome: null
         peer: null
         result: done
+        slots: null
         term: 1
       - about: null
         act:
@@ -83,6 +87,7 @@ regions:
         outcome: null
         peer: 1
         result: done
+        slots: null
         term: 1
   - name: west
     told_by: null
@@ -118,4 +123,5 @@ regions:
         outcome: null
         peer: null
         result: done
+        slots: null
         term: 1

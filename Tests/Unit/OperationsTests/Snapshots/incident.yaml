@@ -43,4 +43,4 @@ items:
     index: 5
     peer: null
     kind: gap
-    what: "1 time slot without a block, between block 412345678 and block 412345679"
+    what: "1 time slot without a block, between block 412345678 and block 412345679: the leader made no block"
