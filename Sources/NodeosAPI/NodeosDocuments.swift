@@ -121,34 +121,13 @@ enum NodeosDocuments {
     }
 
     /// Code and message of an error in nodeos's format; nil for another format.
-    static func error(_ json: [UInt8]) -> (code: UInt64, message: String)? {
-        var scanner = JSONScanner(json)
-        var code: UInt64 = 0
-        var name = ""
-        var messages: [String] = []
-        do throws(InvalidJSON) {
-            try scanner.object { scanner, member throws(InvalidJSON) in
-                switch member {
-                case "error":
-                    try scanner.object { scanner, member throws(InvalidJSON) in
-                        switch member {
-                        case "code": code = try scanner.integer(UInt64.self)
-                        case "what": name = try scanner.string()
-                        case "details":
-                            messages += try scanner.strings(at: ["*", "message"]).prefix(max(0, 3 - messages.count))
-                        default: try scanner.skip()
-                        }
-                    }
-                case "message": messages.append(try scanner.string())
-                default: try scanner.skip()
-                }
-            }
-        } catch {
-            return nil
-        }
+    static func error(_ json: [UInt8]) -> (code: Int64?, message: String)? {
+        let body = NodeosErrorBody(json)
+        guard body.isWellFormed else { return nil }
+        let texts = [body.summary] + body.exception.details.prefix(2) + [body.exception.what]
         var all: [String] = []
-        for text in messages + [name] where !text.isEmpty && !all.contains(text) { all.append(text) }
-        return (code, onOneLine(all.joined(separator: ": "), limit: longestMessage))
+        for text in texts where !text.isEmpty && !all.contains(text) { all.append(text) }
+        return (body.exception.code, onOneLine(all.joined(separator: ": "), limit: longestMessage))
     }
 }
 

@@ -7,7 +7,7 @@ import Vocabulary
 /// nodeos's response to a call. Parsing a full block takes tens of milliseconds, so the caller chooses the thread.
 public struct NodeosResponse<Answer: Sendable>: Sendable {
     /// `unknown_block_exception`. `block_validate_exception` belongs to the same family but is not meant here.
-    private static var unknownBlock: UInt64 { 3_100_002 }
+    private static var unknownBlock: Int64 { 3_100_002 }
 
     let call: NodeosCall<Answer>
     let server: ServiceURL

@@ -134,22 +134,9 @@ enum PackedReply {
     /// An error of nodeos's API or of a trace. The text is that of Taurus's library: "3050003
     /// eosio_assert_message_exception: ...", then a line for each detail.
     private static func exception(_ scanner: inout JSONScanner) throws(InvalidJSON) -> (code: Int64, text: String) {
-        var (code, type, what) = (0 as Int64, "", "")
-        var details: [String] = []
-        try scanner.object { scanner, name throws(InvalidJSON) in
-            switch name {
-            case "code": code = try scanner.signedInteger()
-            case "name": type = try scanner.string()
-            case "what", "message": what = try scanner.string()
-            case "details":
-                try scanner.array { scanner, _ throws(InvalidJSON) in
-                    try scanner.member("message") { scanner throws(InvalidJSON) in details.append(try scanner.string())
-                    }
-                }
-            default: try scanner.skip()
-            }
-        }
-        return (code, (["\(code) \(type): \(what)"] + details).joined(separator: "\n"))
+        let exception = try NodeosException(from: &scanner)
+        let code = exception.code ?? 0
+        return (code, (["\(code) \(exception.name): \(exception.what)"] + exception.details).joined(separator: "\n"))
     }
 
     private static func exceptionText(_ scanner: inout JSONScanner) throws(InvalidJSON) -> [UInt8] {

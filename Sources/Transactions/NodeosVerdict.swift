@@ -16,9 +16,13 @@ public struct NodeosReply: Hashable, Sendable {
     public init(status: Int, body: [UInt8]) {
         self.status = status
         self.body = body
-        let isSuccess = (200..<300).contains(status)
-        errorCode = isSuccess ? nil : error?.code
-        verdict = isSuccess ? (try? NodeosVerdict.success(body)) ?? .unclear : NodeosVerdict.failure(self)
+        if (200..<300).contains(status) {
+            verdict = (try? NodeosVerdict.success(body)) ?? .unclear
+        } else {
+            let exception = NodeosErrorBody(body).exception
+            errorCode = exception.code.flatMap { UInt64(exactly: $0) }
+            verdict = NodeosVerdict.failure(self, raisedIn: exception.file)
+        }
     }
 }
 
@@ -65,8 +69,8 @@ public enum NodeosVerdict: Hashable, Sendable {
     /// The statuses with which nodeos reports an exception (`http_plugin.cpp`, `handle_exception`).
     private static let exceptionStatuses = [400, 401, 409, 422, 500]
 
-    fileprivate static func failure(_ reply: NodeosReply) -> NodeosVerdict {
-        guard exceptionStatuses.contains(reply.status), let (code, file) = reply.error else { return .unclear }
+    fileprivate static func failure(_ reply: NodeosReply, raisedIn file: String?) -> NodeosVerdict {
+        guard exceptionStatuses.contains(reply.status), let code = reply.errorCode else { return .unclear }
         if code == NodeosErrors.duplicate { return .duplicate }
         if code == NodeosErrors.expired { return .expired }
         if NodeosErrors.isRaisedBeforeKeeping(code, in: file) { return .refused }
@@ -76,27 +80,6 @@ public enum NodeosVerdict: Hashable, Sendable {
 }
 
 extension NodeosReply {
-    /// The error's code, and the source file of nodeos that raised it.
-    fileprivate var error: (code: UInt64, file: String?)? {
-        var code: UInt64?
-        var file: String?
-        var scanner = JSONScanner(body)
-        try? scanner.member("error") { scanner throws(InvalidJSON) in
-            try scanner.object { scanner, name throws(InvalidJSON) in
-                switch name {
-                case "code": code = try scanner.integer()
-                case "details":
-                    try scanner.array { scanner, position throws(InvalidJSON) in
-                        guard position == 0 else { return try scanner.skip() }
-                        try scanner.member("file") { scanner throws(InvalidJSON) in file = try scanner.string() }
-                    }
-                default: try scanner.skip()
-                }
-            }
-        }
-        return code.map { ($0, file) }
-    }
-
     /// The slot of the block into which nodeos executed the transaction. Nil if the response has no trace.
     public var slot: BlockTimestamp? {
         traceMember(after: #""block_time":""#, until: "\"").flatMap { BlockTimestamp($0) }

@@ -162,6 +162,7 @@ private let recorded = (
                 #"{"code":500,"message":"Internal Service Error","error":{"code":3040005,"name":"expired_tx_exception","what":"Expired Transaction","details":[]}}"#
             ) == .expired)
         #expect(verdict(500, #"{"code":500,"error":{"code":3050001,"name":"n"}}"#) == .refused)
+        #expect(verdict(500, #"{"error":{"code":3050003,"details":[{"message":"\a is no escape"}]}}"#) == .refused)
         for text in ["", "{}", "[]", "ok", #"{"transaction_id":"12"}"#, good + "x", #"{"error":{"code":"x"}}"#] {
             #expect(verdict(202, text) == .unclear, "\(text)")
             #expect(verdict(500, text) == .unclear && verdict(504, text) == .unclear, "\(text)")
